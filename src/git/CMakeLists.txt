@@ -34,6 +34,7 @@ quorate_module(git
     object/object_id.h
     object/parsed_object.h
     object/tree_diff.h
+    object/tree_iterator.h
     pack/bundle_header.h
     pack/chunk_table.h
     pack/commit_graph.h
@@ -86,6 +87,7 @@ quorate_module(git
     object/object_id.cc
     object/parsed_object.cc
     object/tree_diff.cc
+    object/tree_iterator.cc
     pack/bundle_header.cc
     pack/chunk_table.cc
     pack/commit_graph.cc

@@ -7,7 +7,6 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,52 +18,11 @@
 namespace quorate::query {
 namespace {
 
-bool IsFolderMode(std::uint32_t mode) {
-  return (mode & git::kTypeMask) == git::kDirectoryMode;
-}
-
-// Trees sort a folder as if its name ended with a slash.
-int CompareEntries(const git::TreeEntry& a, const git::TreeEntry& b) {
-  const std::size_t common = std::min(a.name.size(), b.name.size());
-  if (const int order = a.name.substr(0, common).compare(b.name.substr(0, common)); order != 0) {
-    return order;
-  }
-  const auto next = [common](const git::TreeEntry& entry) -> int {
-    if (entry.name.size() > common) {
-      return static_cast<unsigned char>(entry.name[common]);
-    }
-    return IsFolderMode(entry.mode) ? '/' : 0;
-  };
-  return next(a) - next(b);
-}
-
-// Removes the entries with which both trees begin, without parsing them.
-void SkipEqual(std::size_t id_size, std::string_view& before, std::string_view& after) {
-  constexpr std::size_t kBlock = 128;
-  const std::size_t size = std::min(before.size(), after.size());
-  std::size_t equal = 0;
-  while (equal + kBlock <= size &&
-         std::memcmp(before.data() + equal, after.data() + equal, kBlock) == 0) {
-    equal += kBlock;
-  }
-  while (equal < size && before[equal] == after[equal]) {
-    ++equal;
-  }
-  std::size_t whole = equal == before.size() || equal == after.size() ? equal : 0;
-  while (whole < equal) {
-    const std::size_t nul = before.find('\0', whole);
-    if (nul == std::string_view::npos || nul + 1 + id_size > equal) {
-      break;
-    }
-    whole = nul + 1 + id_size;
-  }
-  before.remove_prefix(whole);
-  after.remove_prefix(whole);
-}
+using git::EntryPair;
 
 // Whether the pathspec covers the entry, or for a folder something below it.
 bool IsWanted(const std::vector<std::string>& paths, std::string_view path, std::uint32_t mode) {
-  const bool is_folder = IsFolderMode(mode);
+  const bool is_folder = mode == git::kDirectoryMode;
   return paths.empty() || std::ranges::any_of(paths, [&](std::string_view wanted) {
            if (path.starts_with(wanted)) {
              return wanted.empty() || wanted.ends_with('/') || path.size() == wanted.size() ||
@@ -168,75 +126,28 @@ Result<ChangeList> AskGitForChanges(Repo& repo, const ObjectId& before, const Ob
 
 }  // namespace
 
-Result<std::optional<EntryPair>> TakeDifference(git::ObjectFormat format, std::string_view& before,
-                                                std::string_view& after) {
-  for (;;) {
-    SkipEqual(git::RawSize(format), before, after);
-    if (before.empty() && after.empty()) {
-      return std::optional<EntryPair>();
-    }
-    std::string_view rest_before = before;
-    std::string_view rest_after = after;
-    const git::TreeEntry a =
-        before.empty() ? git::TreeEntry() : QUORATE_TRY(git::TakeTreeEntry(format, rest_before));
-    const git::TreeEntry b =
-        after.empty() ? git::TreeEntry() : QUORATE_TRY(git::TakeTreeEntry(format, rest_after));
-    const int order = before.empty() ? 1 : after.empty() ? -1 : CompareEntries(a, b);
-    EntryPair pair{.name = order <= 0 ? a.name : b.name,
-                   .before = ObjectId::Zero(format),
-                   .after = ObjectId::Zero(format)};
-    if (order <= 0) {
-      before = rest_before;
-      pair.mode_before = CanonicalMode(a.mode);
-      pair.before = a.id;
-    }
-    if (order >= 0) {
-      after = rest_after;
-      pair.mode_after = CanonicalMode(b.mode);
-      pair.after = b.id;
-    }
-    if (pair.mode_before != pair.mode_after || pair.before != pair.after) {
-      return std::optional(pair);
-    }
-  }
+Result<git::TreeCursor> OpenTree(Repo& repo, const ObjectId& id) {
+  objects::SharedObject tree =
+      QUORATE_TRY(repo.Read(id.IsZero() ? repo.empty_tree() : id, ObjectType::kTree));
+  return git::TreeCursor(repo.format(), tree.content, std::move(tree.owner));
 }
 
 Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
                      const std::vector<std::string>& paths, const Visit<Change>& visit) {
-  struct Level {
-    objects::SharedObject before;
-    objects::SharedObject after;
-    std::size_t prefix_size;
-    std::size_t open_bytes;
-  };
-  std::vector<Level> levels;
-  std::string path;
+  git::TreeIterator trees;
   const auto enter = [&](const ObjectId& a, const ObjectId& b) -> Status {
-    Level level{QUORATE_TRY(repo.Read(a.IsZero() ? repo.empty_tree() : a, ObjectType::kTree)),
-                {},
-                path.size(),
-                levels.empty() ? 0 : levels.back().open_bytes};
-    level.after = QUORATE_TRY(repo.Read(b.IsZero() ? repo.empty_tree() : b, ObjectType::kTree));
-    level.open_bytes += level.before.content.size() + level.after.content.size();
-    levels.push_back(std::move(level));
-    return CheckOpenTrees(levels.size(), levels.back().open_bytes);
+    const git::TreeCursor old = QUORATE_TRY(OpenTree(repo, a));
+    const git::TreeCursor now = QUORATE_TRY(OpenTree(repo, b));
+    trees.Enter({old, now});
+    return CheckOpenTrees(trees.depth(), trees.open_bytes());
   };
   QUORATE_TRY(enter(before, after));
-  while (!levels.empty()) {
+  while (const std::optional<EntryPair> pair = QUORATE_TRY(trees.Next())) {
     QUORATE_TRY(repo.Step());
-    Level& level = levels.back();
-    const std::optional<EntryPair> pair =
-        QUORATE_TRY(TakeDifference(repo.format(), level.before.content, level.after.content));
-    if (!pair) {
-      levels.pop_back();
-      continue;
-    }
-    path.resize(level.prefix_size);
-    path += pair->name;
+    const std::string& path = trees.path();
     const bool had = pair->mode_before != 0 && IsWanted(paths, path, pair->mode_before);
     const bool has = pair->mode_after != 0 && IsWanted(paths, path, pair->mode_after);
-    if ((had || has) && IsFolderMode(std::max(pair->mode_before, pair->mode_after))) {
-      path += '/';
+    if ((had || has) && pair->is_folder()) {
       QUORATE_TRY(enter(pair->before, pair->after));
     } else if (had || has) {
       // A path with a slash at its end covers a submodule, but not a file that replaces it.

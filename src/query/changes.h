@@ -3,11 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "git/object/tree_iterator.h"
 #include "query/growing_charge.h"
 #include "query/pathspec.h"
 #include "query/repo.h"
@@ -59,15 +58,7 @@ Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
 Result<ChangeList> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
                                const ChangeOptions& options);
 
-// Takes the next name from two trees, each of which may lack it. Passes equal entries quickly. Nothing: both have ended.
-struct EntryPair {
-  std::string_view name;
-  std::uint32_t mode_before = 0;  // Canonical.
-  std::uint32_t mode_after = 0;
-  ObjectId before;
-  ObjectId after;
-};
-Result<std::optional<EntryPair>> TakeDifference(git::ObjectFormat format, std::string_view& before,
-                                                std::string_view& after);
+// The zero id stands for the empty tree.
+Result<git::TreeCursor> OpenTree(Repo& repo, const ObjectId& id);
 
 }  // namespace quorate::query

@@ -84,10 +84,9 @@ class LastCommitWalk {
 
   Status MarkChanged(const ObjectId& before, const ObjectId& after) {
     comparisons_ += 1;
-    objects::SharedObject a = QUORATE_TRY(repo_.Read(before, ObjectType::kTree));
-    objects::SharedObject b = QUORATE_TRY(repo_.Read(after, ObjectType::kTree));
-    while (const std::optional<EntryPair> pair =
-               QUORATE_TRY(TakeDifference(repo_.format(), a.content, b.content))) {
+    git::TreeCursor a = QUORATE_TRY(OpenTree(repo_, before));
+    git::TreeCursor b = QUORATE_TRY(OpenTree(repo_, after));
+    while (const std::optional<git::EntryPair> pair = QUORATE_TRY(a.TakeDifference(b))) {
       if (const auto found = numbers_.find(pair->name); found != numbers_.end()) {
         changed_[found->second] = comparisons_;
       }

@@ -1,69 +1,16 @@
 #include "git/object/tree_diff.h"
 
 #include <algorithm>
-#include <compare>
-#include <deque>
+#include <memory>
 #include <string>
 #include <utility>
 
-#include "git/object/parsed_object.h"
+#include "git/object/tree_iterator.h"
 
 namespace quorate::git {
 namespace {
 
-bool IsFolderEntry(const TreeEntry& entry) {
-  return entry.type() == ObjectType::kTree;
-}
-
-// Git sorts a folder as if its name ended with a slash.
-std::strong_ordering CompareInTreeOrder(const TreeEntry& a, const TreeEntry& b) {
-  const std::size_t common = std::min(a.name.size(), b.name.size());
-  if (const auto order = a.name.substr(0, common) <=> b.name.substr(0, common);
-      std::is_neq(order)) {
-    return order;
-  }
-  const auto next = [common](const TreeEntry& entry) {
-    const char end = IsFolderEntry(entry) ? '/' : '\0';
-    const bool ends = entry.name.size() == common;
-    return std::pair(static_cast<unsigned char>(ends ? end : entry.name[common]),
-                     entry.name.size());
-  };
-  return next(a) <=> next(b);
-}
-
-// Of the permissions, Git looks only at whether the owner may execute a regular file.
-std::uint32_t ModeThatCounts(const TreeEntry& entry) {
-  const std::uint32_t kind = entry.mode & kTypeMask;
-  return kind == kRegularMode ? kind | (entry.mode & 0100) : kind;
-}
-
-// Reads a tree entry by entry. It cannot move, because the entry points into the content.
-class TreeCursor {
- public:
-  TreeCursor(ObjectFormat format, std::string content)
-      : format_(format), content_(std::move(content)), rest_(content_) {}
-  TreeCursor(const TreeCursor&) = delete;
-  TreeCursor& operator=(const TreeCursor&) = delete;
-
-  Status Advance() {
-    entry_.reset();
-    if (!rest_.empty()) {
-      entry_ = QUORATE_TRY(TakeTreeEntry(format_, rest_));
-    }
-    return Ok();
-  }
-  const std::optional<TreeEntry>& entry() const { return entry_; }  // Nothing: at the end.
-  std::size_t size() const { return content_.size(); }
-
- private:
-  const ObjectFormat format_;
-  const std::string content_;
-  std::string_view rest_;
-  std::optional<TreeEntry> entry_;
-};
-
-// Walks the new tree and the old ones side by side. If a tree is not sorted, a file may be visited
-// although it did not change, but no changed file is missed.
+// Reads the trees for a TreeIterator, and charges the budget.
 class TreeComparison {
  public:
   enum class Visits : std::uint8_t { kAllChanges, kNewFiles };  // kAllChanges: one old tree.
@@ -73,40 +20,39 @@ class TreeComparison {
 
   Result<DiffEnd> Run(const std::vector<ObjectId>& before, const std::optional<ObjectId>& after) {
     QUORATE_TRY(Enter(before, after));
-    while (end_ == DiffEnd::kComplete && !folders_.empty()) {
-      QUORATE_TRY(Step());
+    while (end_ == DiffEnd::kComplete) {
+      const std::optional<EntryPair> pair = QUORATE_TRY(iterator_.Next());
+      if (!pair) {
+        break;
+      }
+      QUORATE_TRY(visits_ == Visits::kAllChanges || pair->mode_after != 0 ? Handle(*pair) : Ok());
     }
     return end_;
   }
 
  private:
-  // An open folder. Its trees are the last ones of `trees_`: the old ones, then the new one.
-  struct Folder {
-    std::size_t first_tree = 0;
-    std::size_t path_size = 0;
-  };
-
   Status Enter(const std::vector<ObjectId>& before, const std::optional<ObjectId>& after) {
-    if (after && std::ranges::find(before, *after) != before.end()) {
+    if (after ? std::ranges::count(before, *after) > 0 : before.empty()) {
       return Ok();
     }
-    if (folders_.size() > kTreeDepthMax) {
+    if (iterator_.depth() > kTreeDepthMax) {
       end_ = DiffEnd::kDepth;
       return Ok();
     }
-    folders_.push_back({.first_tree = trees_.size(), .path_size = path_.size()});
-    for (const ObjectId& id : before) {
-      QUORATE_TRY(Open(id, 1));
-    }
-    if (!after) {
-      trees_.emplace_back(ObjectFormat::kSha1, "");
-      return Ok();
+    const TreeCursor empty((after ? *after : before.front()).format(), "", nullptr);
+    const std::size_t old_trees = std::max<std::size_t>(1, before.size());
+    std::vector<TreeCursor> trees(old_trees + 1, empty);
+    open_bytes_ = iterator_.open_bytes();
+    for (std::size_t i = 0; i < before.size(); ++i) {
+      QUORATE_TRY(Open(before[i], 1, trees[i]));
     }
     // Each of its entries is compared with each old tree.
-    return Open(*after, std::max<std::size_t>(1, before.size()));
+    QUORATE_TRY(after ? Open(*after, old_trees, trees.back()) : Ok());
+    iterator_.Enter(std::move(trees));
+    return Ok();
   }
 
-  Status Open(const ObjectId& id, std::size_t passes) {
+  Status Open(const ObjectId& id, std::size_t passes, TreeCursor& tree) {
     if (!Spend(budget_.trees, 1, DiffEnd::kTrees)) {
       return Ok();
     }
@@ -114,82 +60,37 @@ class TreeComparison {
     if (!found && found.error().code() != Code::kResourceExhausted) {
       return std::move(found).error();
     }
-    std::string content = found && *found ? std::move((*found)->content) : std::string();
-    if (!found || content.size() > kOpenTreeBytesMax - open_bytes_) {
+    const auto content = std::make_shared<std::string>(
+        found && *found ? std::move((*found)->content) : std::string());
+    open_bytes_ += content->size();
+    if (!found || open_bytes_ > kOpenTreeBytesMax) {
       end_ = DiffEnd::kTreeSize;
-      return Ok();
+    } else if (Spend(budget_.tree_bytes, content->size() * passes, DiffEnd::kTreeBytes)) {
+      tree = TreeCursor(id.format(), *content, content);
     }
-    if (!Spend(budget_.tree_bytes, content.size() * passes, DiffEnd::kTreeBytes)) {
-      return Ok();
-    }
-    open_bytes_ += content.size();
-    return trees_.emplace_back(id.format(), std::move(content)).Advance();
+    return Ok();
   }
 
-  void Leave() {
-    while (trees_.size() > folders_.back().first_tree) {
-      open_bytes_ -= trees_.back().size();
-      trees_.pop_back();
-    }
-    folders_.pop_back();
-  }
-
-  // Handles the next entry of the innermost folder.
-  Status Step() {
-    TreeCursor& now = trees_.back();
-    const std::optional<TreeEntry> is = now.entry();
-    if (TreeCursor& old = trees_[folders_.back().first_tree];
-        visits_ == Visits::kAllChanges && old.entry() &&
-        (!is || std::is_lt(CompareInTreeOrder(*old.entry(), *is)))) {
-      const TreeEntry removed = *old.entry();
-      QUORATE_TRY(old.Advance());
-      return Handle(removed, {removed.id}, std::nullopt);
-    }
-    if (!is) {
-      Leave();
-      return Ok();
-    }
-    QUORATE_TRY(now.Advance());
-    const bool unchanged = QUORATE_TRY(TakeOldEntries(*is));
-    return unchanged ? Ok() : Handle(*is, old_ids_, is->id);
-  }
-
-  // Moves the old trees beyond `is`, and sets `old_ids_` to what they have under its name. Returns
-  // whether one of them has the same.
-  Result<bool> TakeOldEntries(const TreeEntry& is) {
-    old_ids_.clear();
-    bool unchanged = false;
-    for (std::size_t i = folders_.back().first_tree; i + 1 < trees_.size(); ++i) {
-      TreeCursor& old = trees_[i];
-      while (old.entry() && std::is_lt(CompareInTreeOrder(*old.entry(), is))) {
-        QUORATE_TRY(old.Advance());
-      }
-      if (old.entry() && std::is_eq(CompareInTreeOrder(*old.entry(), is))) {
-        const bool same_mode =
-            visits_ == Visits::kNewFiles || ModeThatCounts(*old.entry()) == ModeThatCounts(is);
-        unchanged = unchanged || (old.entry()->id == is.id && same_mode);
-        old_ids_.push_back(old.entry()->id);
-        QUORATE_TRY(old.Advance());
+  Status Handle(const EntryPair& pair) {
+    const auto after = pair.mode_after != 0 ? std::optional(pair.after) : std::nullopt;
+    std::vector<ObjectId> before(pair.mode_before != 0 ? 1 : 0, pair.before);
+    const TreeEntry entry{.mode = pair.mode_after, .name = pair.name, .id = pair.after};
+    for (TreeCursor& other : iterator_.others()) {
+      if (const std::optional<TreeEntry> old = QUORATE_TRY(other.SeekTo(entry))) {
+        before.push_back(old->id);
       }
     }
-    return unchanged;
-  }
-
-  Status Handle(const TreeEntry& entry, const std::vector<ObjectId>& before,
-                const std::optional<ObjectId>& after) {
-    path_.resize(folders_.back().path_size);
-    path_ += entry.name;
-    if (IsFolderEntry(entry)) {
-      path_ += '/';
+    if (pair.is_folder()) {
       return Enter(before, after);
     }
-    if (!Spend(budget_.files, 1, DiffEnd::kFiles) ||
-        !Spend(budget_.path_bytes, path_.size(), DiffEnd::kPathBytes)) {
+    if ((visits_ == Visits::kNewFiles && std::ranges::count(before, pair.after) > 0) ||
+        !Spend(budget_.files, 1, DiffEnd::kFiles) ||
+        !Spend(budget_.path_bytes, iterator_.path().size(), DiffEnd::kPathBytes)) {
       return Ok();
     }
     const bool has_before = visits_ == Visits::kAllChanges && !before.empty();
-    return visit_({.path = path_,
-                   .before = has_before ? std::optional(before.front()) : std::nullopt,
+    return visit_({.path = iterator_.path(),
+                   .before = has_before ? std::optional(pair.before) : std::nullopt,
                    .after = after});
   }
 
@@ -209,11 +110,8 @@ class TreeComparison {
   const FindTree& find_;
   DiffBudget& budget_;
   const VisitFile& visit_;
-  std::vector<Folder> folders_;
-  std::deque<TreeCursor> trees_;
-  std::size_t open_bytes_ = 0;
-  std::vector<ObjectId> old_ids_;
-  std::string path_;
+  TreeIterator iterator_;
+  std::size_t open_bytes_ = 0;  // With the trees that Enter() has read so far.
   DiffEnd end_ = DiffEnd::kComplete;
 };
 

@@ -7,57 +7,13 @@
 #include <string_view>
 
 #include "git/object/parsed_object.h"
+#include "git/object/tree_iterator.h"
 
 namespace quorate::objects::internal {
 namespace {
 
 // A commit may name thousands of parents, also the same one. Without a base the answer is only larger.
 constexpr std::size_t kBaseTreesMax = 8;
-
-// Compares the names of two entries as Git sorts them: a folder counts as if it ended with a slash.
-int CompareEntries(const git::TreeEntry& a, const git::TreeEntry& b) {
-  const std::size_t common = std::min(a.name.size(), b.name.size());
-  if (const int order = a.name.substr(0, common).compare(b.name.substr(0, common)); order != 0) {
-    return order;
-  }
-  const auto next = [common](const git::TreeEntry& entry) -> int {
-    if (common < entry.name.size()) {
-      return static_cast<unsigned char>(entry.name[common]);
-    }
-    return entry.type() == git::ObjectType::kTree ? '/' : 0;
-  };
-  return next(a) - next(b);
-}
-
-// Walks along a base tree while the entries of a new tree are read. If a tree is not sorted, it only misses matches.
-class BaseCursor {
- public:
-  explicit BaseCursor(SharedObject tree) : tree_(std::move(tree)), rest_(tree_.content) {}
-
-  // Passes the next entry if it has exactly these bytes.
-  bool SkipSame(std::string_view entry) { return git::TakePrefix(rest_, entry); }
-
-  // Passes all entries up to the name of `entry`. Returns the object of that name, if it has the same type.
-  Result<std::optional<git::ObjectId>> SeekTo(const git::TreeEntry& entry) {
-    while (!rest_.empty()) {
-      std::string_view after = rest_;
-      const git::TreeEntry next = QUORATE_TRY(git::TakeTreeEntry(entry.id.format(), after));
-      const int order = CompareEntries(next, entry);
-      if (order > 0) {
-        break;
-      }
-      rest_ = after;
-      if (order == 0 && next.type() == entry.type()) {
-        return std::optional(next.id);
-      }
-    }
-    return std::optional<git::ObjectId>();
-  }
-
- private:
-  SharedObject tree_;
-  std::string_view rest_;
-};
 
 }  // namespace
 
@@ -122,9 +78,10 @@ Status NewObjects::AddVersion(const git::ObjectId& id, git::ObjectType type,
 
 Status NewObjects::AddLevel(const Step& step) {
   const SharedObject tree = QUORATE_TRY(objects_.Read(step.tree, git::ObjectType::kTree));
-  std::vector<BaseCursor> bases;
+  std::vector<git::TreeCursor> bases;
   for (const git::ObjectId& base : step.bases) {
-    bases.emplace_back(QUORATE_TRY(objects_.Read(base, git::ObjectType::kTree)));
+    SharedObject read = QUORATE_TRY(objects_.Read(base, git::ObjectType::kTree));
+    bases.emplace_back(format_, read.content, std::move(read.owner));
   }
   std::vector<git::ObjectId> former;
   for (std::string_view rest = tree.content; !rest.empty();) {
@@ -132,7 +89,7 @@ Status NewObjects::AddLevel(const Step& step) {
     const std::size_t name_end = rest.find('\0');
     const std::string_view bytes = rest.substr(0, name_end + 1 + git::RawSize(format_));
     bool is_same = false;
-    for (BaseCursor& base : bases) {
+    for (git::TreeCursor& base : bases) {
       is_same = (name_end != std::string_view::npos && base.SkipSame(bytes)) || is_same;
     }
     if (is_same) {
@@ -141,10 +98,10 @@ Status NewObjects::AddLevel(const Step& step) {
     }
     const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(format_, rest));
     former.clear();
-    for (BaseCursor& base : bases) {
-      const std::optional<git::ObjectId> id = QUORATE_TRY(base.SeekTo(entry));
-      if (id && std::ranges::find(former, *id) == former.end()) {
-        former.push_back(*id);
+    for (git::TreeCursor& base : bases) {
+      const std::optional<git::TreeEntry> old = QUORATE_TRY(base.SeekTo(entry));
+      if (old && old->type() == entry.type() && std::ranges::count(former, old->id) == 0) {
+        former.push_back(old->id);
       }
     }
     if (entry.type() == git::ObjectType::kTree || (entry.type() && !no_blobs_)) {

@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -19,6 +20,9 @@ quorate_module(git
     config/import_marks.h
     config/repository_config.h
     config/repository_settings.h
+    history/ancestry.h
+    history/commit_table.h
+    history/history_walk.h
     internal/file_names.h
     internal/flaws.h
     internal/header_check.h
@@ -72,6 +76,9 @@ quorate_module(git
     config/config_variables.cc
     config/repository_config.cc
     config/repository_settings.cc
+    history/ancestry.cc
+    history/commit_table.cc
+    history/history_walk.cc
     internal/file_names.cc
     internal/flaws.cc
     internal/header_check.cc
@@ -153,6 +160,7 @@ quorate_module(git
     view_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env
+  EXTERNAL absl::flat_hash_map absl::inlined_vector
   PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${re2_LINK_LIBRARIES} ZLIB::ZLIB)
 
 quorate_testing(git

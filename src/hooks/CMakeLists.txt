@@ -3,9 +3,9 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 quorate_module(hooks
-  HEADERS allowed_hosts.h background_work.h commit_graph.h default_branch.h delivery.h event_sender.h hook_files.h
+  HEADERS allowed_hosts.h background_work.h default_branch.h delivery.h event_sender.h hook_files.h
           new_commits.h push_event.h refusal.h scripts.h target.h webhook_proxy.h webhook_state.h webhooks.h
-  SOURCES allowed_hosts.cc background_work.cc commit_graph.cc default_branch.cc delivery.cc event_sender.cc hook_files.cc
+  SOURCES allowed_hosts.cc background_work.cc default_branch.cc delivery.cc event_sender.cc hook_files.cc
           new_commits.cc push_event.cc scripts.cc target.cc webhook_proxy.cc webhook_state.cc webhooks.cc
   TESTS allowed_hosts_test.cc delivery_test.cc event_sender_test.cc push_event_test.cc scripts_test.cc webhooks_test.cc
   TEST_DEPS env_testing git_testing

@@ -38,9 +38,10 @@ TEST_F(EventSenderTest, AnEventThatIsTooLargeForTheReceiverIsSentWithFewerDetail
   // An endless history of empty commits.
   const FindObject find = [](const git::ObjectId& id, std::uint64_t) {
     const git::ObjectId parent = git::IdOf(id.format(), git::ObjectType::kBlob, id.raw());
-    return std::optional(
-        git::Object{.type = git::ObjectType::kCommit,
-                    .content = git::CommitContent({.tree = git::ObjectId(), .parents = {parent}})});
+    return std::optional(git::Object{
+        .type = git::ObjectType::kCommit,
+        .content = git::CommitContent(
+            {.tree = git::IdOf(id.format(), git::ObjectType::kTree, ""), .parents = {parent}})});
   };
   EXPECT_TRUE(Send(find));
   EXPECT_EQ(Count("failed"), 1);

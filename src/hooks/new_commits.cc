@@ -1,17 +1,18 @@
 #include "hooks/new_commits.h"
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 #include <utility>
 
 #include "base/to_utf8.h"
+#include "git/history/history_walk.h"
 #include "git/object/parsed_object.h"
 #include "git/object/tree_diff.h"
 
 namespace quorate::hooks {
 namespace {
 
+constexpr std::uint64_t kEventObjectBytesMax = 8 << 20;  // An event reads no larger object.
 constexpr std::size_t kCommitMessageBytesMax = 16 << 10;
 constexpr std::size_t kNameBytesMax = 1 << 10;
 constexpr git::DiffBudget kDiffBudget = {
@@ -35,16 +36,83 @@ bool Spend(std::size_t& left, std::string_view text) {
   return fits;
 }
 
+// The history that one event reads, within fixed bounds.
+class EventHistory {
+ public:
+  explicit EventHistory(const FindObject& find)
+      : find_([&find](const git::ObjectId& id) { return find(id, kEventObjectBytesMax); }) {}
+
+  // Null: it is not a commit, it cannot be read, or the bounds are reached.
+  git::CommitNode* Find(const std::optional<git::ObjectId>& id) {
+    const Result<git::CommitNode*> node = id ? table_.Get(*id) : Result<git::CommitNode*>(nullptr);
+    return id && node && !(*node)->tree.IsZero() ? *node : nullptr;
+  }
+
+  // Follows annotated tags. Returns nothing if the chain is too long or an object cannot be read.
+  std::optional<git::ObjectId> Peel(std::optional<git::ObjectId> id) const {
+    for (int depth = 0; id && depth <= kNestedTagsMax; ++depth) {
+      Result<std::optional<git::Object>> found = find_(*id);
+      const std::optional<git::Object> object = found ? *std::move(found) : std::nullopt;
+      if (!object || object->type != git::ObjectType::kTag) {
+        return object ? id : std::nullopt;
+      }
+      const Result<git::ParsedTag> tag = git::ParseTag(id->format(), object->content);
+      id = tag ? std::optional(tag->target) : std::nullopt;
+    }
+    return std::nullopt;
+  }
+
+  struct Range {
+    std::vector<git::CommitNode*> commits;  // The tip first.
+    bool complete = false;
+  };
+  // Like `git rev-list TIP --not BASES`. A base may be null. The flags stay until the next walk.
+  Range Walk(git::CommitNode& tip, const std::vector<git::CommitNode*>& bases) {
+    table_.ClearFlags();
+    git::HistoryWalk walk(table_, {});
+    walk.AddTip(tip, /*excluded=*/false);
+    for (git::CommitNode* const base : bases) {
+      if (base != nullptr) {
+        walk.AddTip(*base, /*excluded=*/true);
+      }
+    }
+    Range range;
+    range.complete =
+        walk.ListAll(range.commits) && std::ranges::none_of(unreadable_, [this](const auto& id) {
+          return table_.Get(id).value()->flags != 0;
+        });
+    std::erase_if(range.commits,
+                  [&walk](const auto* node) { return !walk.Shows(*node) || node->tree.IsZero(); });
+    return range;
+  }
+
+ private:
+  static constexpr int kNestedTagsMax = 10;
+
+  // An unreadable commit becomes a root without a tree, so that a walk lists the others.
+  Result<git::CommitLinks> Read(const git::ObjectId& id) {
+    Result<git::CommitLinks> links = commits_(id);
+    if (links || commits_.exhausted()) {
+      return links;
+    }
+    unreadable_.push_back(id);
+    return git::CommitLinks();
+  }
+
+  const git::BoundedCommits::Find find_;
+  git::BoundedCommits commits_{find_, /*commits_max=*/10'000, /*bytes_max=*/64 << 20};
+  git::CommitTable table_{[this](const git::ObjectId& id) { return Read(id); }};
+  std::vector<git::ObjectId> unreadable_;
+};
+
 // Describes commits until the limits are used up.
 class Summarizer {
  public:
-  Summarizer(CommitGraph& graph, const FindObject& find, const EventLimits& limits)
-      : graph_(graph), find_(find), left_(limits) {}
+  Summarizer(EventHistory& history, const FindObject& find, const EventLimits& limits)
+      : history_(history), find_(find), left_(limits) {}
 
-  // REQUIRES: the graph has the commit.
-  CommitSummary Summarize(const git::ObjectId& id) {
-    const CommitGraph::Commit& commit = *graph_.Find(id);
-    CommitSummary summary{.id = id, .tree = commit.tree, .date_unix = commit.date};
+  CommitSummary Summarize(const git::CommitNode& commit) {
+    CommitSummary summary{.id = commit.id, .tree = commit.tree, .date_unix = commit.date};
     const bool has_text = AddText(summary);
     const bool has_files = AddFiles(commit, summary);
     truncated_ = truncated_ || !has_text || !has_files;
@@ -68,7 +136,7 @@ class Summarizer {
             .email = Take(person.email.value_or(""), kNameBytesMax, encoding)};
   }
 
-  // Reads the commit again: the graph keeps no text, because it holds many more commits.
+  // Reads the commit again: the history keeps no text, because it holds many more commits.
   bool AddText(CommitSummary& summary) {
     const Result<std::optional<git::Object>> found = find_(summary.id, kEventObjectBytesMax);
     if (!found) {
@@ -90,10 +158,10 @@ class Summarizer {
   }
 
   // Compares with the first parent. Returns whether it has listed all files.
-  bool AddFiles(const CommitGraph::Commit& commit, CommitSummary& summary) {
+  bool AddFiles(const git::CommitNode& commit, CommitSummary& summary) {
     std::optional<git::ObjectId> old;
     if (!commit.parents.empty()) {
-      const CommitGraph::Commit* const parent = graph_.Find(commit.parents.front());
+      const git::CommitNode* const parent = history_.Find(commit.parents.front()->id);
       if (parent == nullptr) {
         return false;
       }
@@ -125,62 +193,57 @@ class Summarizer {
     return Ok();
   }
 
-  CommitGraph& graph_;
+  EventHistory& history_;
   const FindObject& find_;
   EventLimits left_;
   git::DiffBudget budget_ = kDiffBudget;
   bool truncated_ = false;
 };
 
-std::optional<git::ObjectId> CommitOf(CommitGraph& graph, const std::optional<git::ObjectId>& id) {
-  const std::optional<git::ObjectId> peeled = id ? graph.Peel(*id) : std::nullopt;
-  return peeled && graph.Find(*peeled) != nullptr ? peeled : std::nullopt;
-}
-
 // `walked` is the range from `before` to `tip`.
-bool IsRewritten(CommitGraph& graph, const CommitGraph::Range& walked, const git::ObjectId& before,
-                 const git::ObjectId& tip) {
-  const auto follows_before = [&](const git::ObjectId& id) {
-    return std::ranges::count(graph.Find(id)->parents, before) > 0;
+bool IsRewritten(EventHistory& history, const EventHistory::Range& walked,
+                 const git::ObjectId& before, const git::CommitNode& tip) {
+  const auto follows_before = [&before](const git::CommitNode* node) {
+    return std::ranges::count(node->parents, before, &git::CommitNode::id) > 0;
   };
-  if (before == tip || std::ranges::any_of(walked.commits, follows_before)) {
+  if (before == tip.id || std::ranges::any_of(walked.commits, follows_before)) {
     return false;
   }
   // If the two are too far apart for the walk, their dates decide.
-  const CommitGraph::Commit* const former = graph.Find(before);
-  return walked.complete || former == nullptr || former->date > graph.Find(tip)->date;
+  const git::CommitNode* const former = history.Find(before);
+  return walked.complete || former == nullptr || former->date > tip.date;
 }
 
 }  // namespace
 
 NewCommits FindNewCommits(const CommitRange& range, const FindObject& find,
                           const EventLimits& limits) {
-  CommitGraph graph(find);
+  EventHistory history(find);
   NewCommits found;
-  const std::optional<git::ObjectId> tip = graph.Peel(range.after);
-  if (!tip || graph.Find(*tip) == nullptr) {
-    found.truncated = !tip;  // Otherwise it is a tree or a file.
+  const std::optional<git::ObjectId> peeled = history.Peel(range.after);
+  git::CommitNode* const tip = history.Find(peeled);
+  if (tip == nullptr) {
+    found.truncated = !peeled;  // Otherwise it is a tree or a file.
     return found;
   }
-  const std::optional<git::ObjectId> before = CommitOf(graph, range.before);
-  const std::optional<git::ObjectId> default_tip = CommitOf(graph, range.default_tip);
-  const std::optional<git::ObjectId> base = before ? before : default_tip;
-  CommitGraph::Range walked =
-      graph.Walk(*tip, base ? std::vector{*base} : std::vector<git::ObjectId>());
+  git::CommitNode* const before = history.Find(history.Peel(range.before));
+  git::CommitNode* const default_tip = history.Find(history.Peel(range.default_tip));
+  EventHistory::Range walked = history.Walk(*tip, {before != nullptr ? before : default_tip});
   found.rewritten =
-      range.before && IsRewritten(graph, walked, before.value_or(*range.before), *tip);
+      range.before &&
+      IsRewritten(history, walked, before != nullptr ? before->id : *range.before, *tip);
   found.truncated = !walked.complete || walked.commits.size() > limits.commits;
   walked.commits.resize(std::min(walked.commits.size(), limits.commits));
 
-  Summarizer summarizer(graph, find, limits);
-  for (const git::ObjectId& id : walked.commits) {
-    found.commits.push_back(summarizer.Summarize(id));
+  Summarizer summarizer(history, find, limits);
+  for (const git::CommitNode* const node : walked.commits) {
+    found.commits.push_back(summarizer.Summarize(*node));
   }
-  if (before && default_tip && !found.commits.empty()) {
+  if (before != nullptr && default_tip != nullptr && !found.commits.empty()) {
     // A walk of its own, so that a default branch far ahead cannot use up the reads of the first.
-    const std::set<git::ObjectId> shared = graph.Walk(*tip, {*before, *default_tip}).excluded;
+    history.Walk(*tip, {before, default_tip});
     for (CommitSummary& commit : found.commits) {
-      commit.distinct = !shared.contains(commit.id);
+      commit.distinct = !history.Find(commit.id)->Has(git::HistoryWalk::kExcluded);
     }
   }
   if (found.commits.empty()) {

@@ -3,14 +3,20 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/result.h"
+#include "git/object/object.h"
 #include "git/object/object_id.h"
-#include "hooks/commit_graph.h"
 
 namespace quorate::hooks {
+
+// Behaves like ObjectStore::Find().
+using FindObject = std::function<Result<std::optional<git::Object>>(const git::ObjectId& id,
+                                                                    std::uint64_t size_max)>;
 
 // How much an event lists. Bytes are counted as JSON needs them.
 struct EventLimits {

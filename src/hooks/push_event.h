@@ -7,7 +7,6 @@
 
 #include "base/ids.h"
 #include "git/object/object_id.h"
-#include "hooks/commit_graph.h"
 #include "hooks/new_commits.h"
 
 namespace quorate::hooks {

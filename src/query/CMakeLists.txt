@@ -10,8 +10,6 @@ quorate_module(query
     blob.h
     bundle.h
     changes.h
-    commit_table.h
-    common_ancestors.h
     conflict_markers.h
     decorations.h
     file_actions.h
@@ -45,12 +43,10 @@ quorate_module(query
     tree_editor.h
     walk.h
   SOURCES
-    ancestry.cc
     attributes.cc
     blob.cc
     bundle.cc
     changes.cc
-    commit_table.cc
     conflict_markers.cc
     decorations.cc
     file_actions.cc

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "query/ancestry.h"
 #include "query/changes.h"
-#include "query/commit_table.h"
 #include "query/tree.h"
 
 namespace quorate::query {
@@ -26,7 +26,7 @@ class LastCommitWalk {
       : repo_(repo),
         folder_(
             std::string_view(entries.front().path).substr(0, entries.front().path.rfind('/') + 1)),
-        table_(repo),
+        table_(CommitsOf(repo)),
         found_(entries.size()),
         changed_(entries.size()) {
     for (std::uint32_t i = 0; i < entries.size(); ++i) {
@@ -35,13 +35,13 @@ class LastCommitWalk {
   }
 
   Result<std::vector<ObjectId>> Run(const ObjectId& commit) {
-    CommitNode& tip = *QUORATE_TRY(table_.Get(commit));
+    git::CommitNode& tip = *QUORATE_TRY(table_.Get(commit));
     Travellers all{.folder = QUORATE_TRY(FolderIn(tip)),
                    .names = std::vector<std::uint32_t>(found_.size())};
     std::iota(all.names.begin(), all.names.end(), 0);
     Send(tip, std::move(all));
     while (!queue_.empty()) {
-      CommitNode& node = queue_.Pop();
+      git::CommitNode& node = queue_.Pop();
       Travellers here = std::move(waiting_.extract(&node).mapped());
       for (std::size_t i = 0; i < node.parents.size() && !here.names.empty(); ++i) {
         QUORATE_TRY(PassOn(here, *node.parents[i]));
@@ -59,13 +59,13 @@ class LastCommitWalk {
     std::vector<std::uint32_t> names{};
   };
 
-  Result<ObjectId> FolderIn(const CommitNode& node) {
+  Result<ObjectId> FolderIn(const git::CommitNode& node) {
     const std::optional<Entry> entry = QUORATE_TRY(FindEntry(repo_, node.tree, folder_));
     return entry && entry->is_folder() ? entry->id : repo_.empty_tree();
   }
 
   // Leaves in `here` the names that the parent has otherwise.
-  Status PassOn(Travellers& here, CommitNode& parent) {
+  Status PassOn(Travellers& here, git::CommitNode& parent) {
     QUORATE_TRY(table_.Load(parent));
     Travellers leaving{.folder = QUORATE_TRY(FolderIn(parent))};
     leaving.names = std::exchange(here.names, {});
@@ -94,7 +94,7 @@ class LastCommitWalk {
     return Ok();
   }
 
-  void Send(CommitNode& node, Travellers travellers) {
+  void Send(git::CommitNode& node, Travellers travellers) {
     if (travellers.names.empty()) {
       return;
     }
@@ -109,9 +109,10 @@ class LastCommitWalk {
 
   Repo& repo_;
   const std::string_view folder_;
-  CommitTable table_;
-  DateQueue queue_;
-  absl::flat_hash_map<const CommitNode*, Travellers> waiting_;  // For the commits of the queue.
+  git::CommitTable table_;
+  git::DateQueue queue_;
+  absl::flat_hash_map<const git::CommitNode*, Travellers>
+      waiting_;  // For the commits of the queue.
   absl::flat_hash_map<std::string_view, std::uint32_t> numbers_;
   std::vector<ObjectId> found_;
   std::vector<std::uint64_t> changed_;  // The last comparison in which each name differed.

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "git/history/history_walk.h"
 #include "query/pathspec.h"
 #include "query/repo.h"
 #include "query/revision_set.h"
@@ -14,7 +15,7 @@
 namespace quorate::query {
 
 struct WalkOptions {
-  enum class Order : std::uint8_t { kDefault, kTopological, kDate };
+  using Order = git::HistoryOptions::Order;
 
   Order order = Order::kDefault;
   bool first_parent = false;

@@ -212,7 +212,7 @@ set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")
 
 quorate_fuzzer(service pushed_content_fuzz.cc CORPUS pushed_content
-  ONLY ../archive/format/segment.cc ../archive/format/words.cc ../hooks/commit_graph.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/fetch_answer.cc
+  ONLY ../archive/format/segment.cc ../archive/format/words.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/fetch_answer.cc
        ../objects/internal/fetch/bounded_objects.cc ../objects/internal/fetch/commit_walk.cc ../objects/internal/fetch/negotiation.cc ../objects/internal/fetch/new_objects.cc
        ../objects/internal/fetch/pack_stream.cc
   LINK absl::flat_hash_map absl::flat_hash_set quorate::git quorate::http_client nlohmann_json::nlohmann_json)

@@ -1,4 +1,6 @@
 // The commits that a walk has met, and a queue that returns the newest first.
+//
+// All walks of this folder are for one thread at a time. They block and fail like their ReadLinks.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -6,12 +8,35 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "query/repo.h"
+#include "git/object/parsed_object.h"
 
-namespace quorate::query {
+namespace quorate::git {
+
+using ReadLinks = std::function<Result<CommitLinks>(const ObjectId& commit)>;
+
+// Reads commits for walks that must stay short.
+class BoundedCommits {
+ public:
+  using Find = std::function<Result<std::optional<Object>>(const ObjectId&)>;
+  // A commit counts with its bytes, and with those of its parents' nodes.
+  BoundedCommits(Find find, std::uint64_t commits_max, std::uint64_t bytes_max)
+      : find_(std::move(find)), commits_left_(commits_max), bytes_left_(bytes_max) {}
+
+  // kResourceExhausted: exhausted(). kNotFound: there is no such commit. Also fails like `find`.
+  Result<CommitLinks> operator()(const ObjectId& id);
+  bool exhausted() const { return commits_left_ == 0 || bytes_left_ == 0; }
+
+ private:
+  Find find_;
+  std::uint64_t commits_left_;
+  std::uint64_t bytes_left_;
+};
 
 struct CommitNode {
   ObjectId id;
@@ -30,16 +55,18 @@ struct CommitNode {
 // Owns the nodes, about 160 bytes each.
 class CommitTable {
  public:
-  explicit CommitTable(Repo& repo) : repo_(repo) {}
+  explicit CommitTable(ReadLinks read) : read_(std::move(read)) {}
 
   Status Load(CommitNode& node);
   // Returns a loaded node.
   Result<CommitNode*> Get(const ObjectId& id);
+  // Prepares the table for another walk.
+  void ClearFlags();
 
  private:
   CommitNode* Intern(const ObjectId& id);
 
-  Repo& repo_;
+  ReadLinks read_;
   std::deque<CommitNode> nodes_;
   absl::flat_hash_map<std::string_view, CommitNode*> by_id_;
 };
@@ -67,4 +94,4 @@ class DateQueue {
       nullptr;  // What HasAnyWithout() found last, while it is in the queue.
 };
 
-}  // namespace quorate::query
+}  // namespace quorate::git

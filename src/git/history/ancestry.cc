@@ -1,13 +1,11 @@
-#include "query/ancestry.h"
+#include "git/history/ancestry.h"
 
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <vector>
 
-#include "query/common_ancestors.h"
-
-namespace quorate::query {
+namespace quorate::git {
 namespace {
 
 constexpr std::uint16_t kFromOne = 1;
@@ -18,7 +16,7 @@ constexpr std::uint16_t kRelated = 16;
 constexpr std::uint16_t kUnrelated = 32;
 
 // Marks the ancestors of both sides until only common ones are left. Returns the first common ones that it met. With
-// `until_one` it ends when the others reach `one`.
+// `until_one` it ends when the others reach `one`, or no longer can.
 Result<std::vector<CommitNode*>> FindCommon(CommitTable& table, CommitNode& one,
                                             const std::vector<ObjectId>& others, bool until_one) {
   DateQueue queue;
@@ -30,7 +28,9 @@ Result<std::vector<CommitNode*>> FindCommon(CommitTable& table, CommitNode& one,
     queue.Push(*other);
   }
   std::vector<CommitNode*> common;
-  while (queue.HasAnyWithout(kBelowCommon) && !(until_one && one.Has(kFromOthers))) {
+  // The ancestors of `one` cannot lead to it.
+  const std::uint16_t finished = until_one ? kFromOne : kBelowCommon;
+  while (queue.HasAnyWithout(finished) && !(until_one && one.Has(kFromOthers))) {
     CommitNode& node = queue.Pop();
     auto passed = static_cast<std::uint16_t>(node.flags & (kFromOne | kFromOthers | kBelowCommon));
     if (passed == (kFromOne | kFromOthers)) {
@@ -51,22 +51,27 @@ Result<std::vector<CommitNode*>> FindCommon(CommitTable& table, CommitNode& one,
   return common;
 }
 
-Result<bool> IsAncestorOfAny(Repo& repo, const ObjectId& ancestor,
+Result<bool> IsAncestorOfAny(const ReadLinks& read, const ObjectId& ancestor,
                              const std::vector<ObjectId>& descendants) {
-  CommitTable table(repo);
+  CommitTable table(read);
   CommitNode* const one = QUORATE_TRY(table.Get(ancestor));
+  // Most pushes add one commit. Its date may equal that of its parent, which would be walked first.
+  const CommitNode* const tip = QUORATE_TRY(table.Get(descendants.front()));
+  if (std::ranges::count(tip->parents, one) > 0) {
+    return true;
+  }
   QUORATE_TRY(FindCommon(table, *one, descendants, /*until_one=*/true));
   return one->Has(kFromOthers);
 }
 
 }  // namespace
 
-Result<std::vector<ObjectId>> FindMergeBases(Repo& repo, const ObjectId& one,
+Result<std::vector<ObjectId>> FindMergeBases(const ReadLinks& read, const ObjectId& one,
                                              const std::vector<ObjectId>& others) {
   if (std::ranges::count(others, one) > 0) {
     return std::vector{one};
   }
-  CommitTable table(repo);
+  CommitTable table(read);
   CommitNode* const first = QUORATE_TRY(table.Get(one));
   std::vector<CommitNode*> common =
       QUORATE_TRY(FindCommon(table, *first, others, /*until_one=*/false));
@@ -80,7 +85,7 @@ Result<std::vector<ObjectId>> FindMergeBases(Repo& repo, const ObjectId& one,
         rivals.push_back(rival->id);
       }
     }
-    if (rivals.empty() || !QUORATE_TRY(IsAncestorOfAny(repo, candidate->id, rivals))) {
+    if (rivals.empty() || !QUORATE_TRY(IsAncestorOfAny(read, candidate->id, rivals))) {
       bases.push_back(candidate->id);
     }
   }
@@ -88,22 +93,15 @@ Result<std::vector<ObjectId>> FindMergeBases(Repo& repo, const ObjectId& one,
 }
 
 Status LoadUntilMergeBases(CommitTable& table, const ObjectId& one, const ObjectId& other) {
-  std::vector<CommitNode*> marked = {QUORATE_TRY(table.Get(other))};
-  marked.push_back(QUORATE_TRY(table.Get(one)));
-  QUORATE_TRY(FindCommon(table, *marked.back(), {other}, /*until_one=*/false));
-  while (!marked.empty()) {
-    CommitNode& node = *marked.back();
-    marked.pop_back();
-    if (node.flags != 0) {
-      node.flags = 0;
-      marked.insert(marked.end(), node.parents.begin(), node.parents.end());
-    }
-  }
+  CommitNode* const first = QUORATE_TRY(table.Get(one));
+  QUORATE_TRY(FindCommon(table, *first, {other}, /*until_one=*/false));
+  table.ClearFlags();
   return Ok();
 }
 
-Result<bool> IsAncestor(Repo& repo, const ObjectId& ancestor, const ObjectId& descendant) {
-  return IsAncestorOfAny(repo, ancestor, {descendant});
+Result<bool> IsAncestor(const ReadLinks& read, const ObjectId& ancestor,
+                        const ObjectId& descendant) {
+  return IsAncestorOfAny(read, ancestor, {descendant});
 }
 
 // Depth first: a commit is decided when one parent is related, or all are not.
@@ -148,4 +146,4 @@ Result<bool> Reachability::IsAncestor(const ObjectId& other) {
   return wanted->Has(kRelated);
 }
 
-}  // namespace quorate::query
+}  // namespace quorate::git

@@ -1,9 +1,9 @@
-#include "query/commit_table.h"
+#include "git/history/commit_table.h"
 
 #include <algorithm>
 #include <cstdint>
 
-namespace quorate::query {
+namespace quorate::git {
 namespace {
 
 bool IsLater(const DateQueue::Item& a, const DateQueue::Item& b) {
@@ -11,6 +11,21 @@ bool IsLater(const DateQueue::Item& a, const DateQueue::Item& b) {
 }
 
 }  // namespace
+
+Result<CommitLinks> BoundedCommits::operator()(const ObjectId& id) {
+  if (exhausted()) {
+    return Error(Code::kResourceExhausted, "the history is too long for a short walk");
+  }
+  commits_left_ -= 1;
+  const std::optional<Object> object = QUORATE_TRY(find_(id));
+  if (!object || object->type != ObjectType::kCommit) {
+    return Error(Code::kNotFound, "commit " + id.ToHex() + " does not exist");
+  }
+  Result<CommitLinks> links = ParseCommitLinks(id.format(), object->content);
+  const std::uint64_t node_bytes = links ? links->parents.size() * sizeof(CommitNode) : 0;
+  bytes_left_ -= std::min(bytes_left_, object->content.size() + node_bytes);
+  return links;
+}
 
 CommitNode* CommitTable::Intern(const ObjectId& id) {
   if (const auto found = by_id_.find(id.raw()); found != by_id_.end()) {
@@ -26,7 +41,7 @@ Status CommitTable::Load(CommitNode& node) {
   if (node.loaded) {
     return Ok();
   }
-  const git::CommitLinks links = QUORATE_TRY(repo_.ReadLinks(node.id));
+  const CommitLinks links = QUORATE_TRY(read_(node.id));
   node.loaded = true;
   node.tree = links.tree;
   node.date = links.date;
@@ -40,6 +55,12 @@ Result<CommitNode*> CommitTable::Get(const ObjectId& id) {
   CommitNode* const node = Intern(id);
   QUORATE_TRY(Load(*node));
   return node;
+}
+
+void CommitTable::ClearFlags() {
+  for (CommitNode& node : nodes_) {
+    node.flags = 0;
+  }
 }
 
 void DateQueue::Push(CommitNode& node) {
@@ -65,4 +86,4 @@ bool DateQueue::HasAnyWithout(std::uint16_t flag) {
   return witness_ != nullptr;
 }
 
-}  // namespace quorate::query
+}  // namespace quorate::git

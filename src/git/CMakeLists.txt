@@ -135,6 +135,7 @@ quorate_module(git
     object/link_scanner_test.cc
     object/object_check_test.cc
     object/object_id_test.cc
+    object/parsed_object_test.cc
     object/tree_diff_test.cc
     pack/bundle_header_test.cc
     pack/commit_graph_test.cc

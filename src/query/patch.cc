@@ -43,6 +43,11 @@ Result<Side> DescribeSide(Repo& repo, Attributes& attributes, const FileVersion&
   side.size = QUORATE_TRY(repo.ReadInfo(version.id)).size;
   side.binary = side.size > kTextBytesMax;
   side.is_text = diff.state == Attribute::State::kSet;
+  // Such a file is streamed, so that a binary one needs no charge.
+  constexpr std::uint64_t kProbedBytesMin = 8 << 20;
+  if (!side.binary && !side.is_text && side.size > kProbedBytesMin) {
+    side.binary = LooksBinary(QUORATE_TRY(ReadBlobStart(repo, version.id, 8 << 10)));
+  }
   return side;
 }
 
@@ -206,22 +211,19 @@ Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string
                             change.before.id.ToHex(), change.after.id.ToHex()});
   Patch patch;
   bool in_hunks = false;
-  std::uint64_t charged = 0;
   QUORATE_TRY(repo.RunGit(
       command, RecordSplitter('\n', [&](std::string_view line) -> Status {
         in_hunks = in_hunks || line.starts_with("@@");
         patch.added += in_hunks && line.starts_with('+') ? 1 : 0;
         patch.removed += in_hunks && line.starts_with('-') ? 1 : 0;
-        if (!in_hunks || !options.with_text) {
-          return Ok();
+        if (in_hunks && options.with_text && patch.text.size() <= options.text_bytes_max) {
+          patch.text.append(line.substr(0, options.text_bytes_max - patch.text.size()))
+              .append("\n");
         }
-        if (const std::uint64_t size = patch.text.size() + line.size(); size > charged) {
-          patch.memory.push_back(QUORATE_TRY(repo.Charge(size + size / 2 - charged)));
-          charged = size + size / 2;
-        }
-        patch.text.append(line).append("\n");
         return Ok();
       })));
+  patch.memory = QUORATE_TRY(
+      repo.Charge(patch.text.size()));  // So far the charge of the process has covered it.
   return patch;
 }
 
@@ -274,7 +276,7 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
     if (options.words && !whole.text.empty()) {
       whole = WordsOfWholeFile(whole);
     }
-    whole.memory = {paid};
+    whole.memory = paid;
     return whole;
   }
   if (IsCostly(before.blob.content, after.blob.content)) {
@@ -289,7 +291,7 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   if (rule == nullptr && writer.is_within && options.with_text) {
     return ask_git();
   }
-  writer.patch.memory = {paid};
+  writer.patch.memory = paid;
   return std::move(writer.patch);
 }
 

@@ -1,6 +1,7 @@
 // Compares two versions of a file line by line, like `git diff`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -15,8 +16,9 @@ struct PatchOptions {
   enum class Whitespace : std::uint8_t { kCounts, kAmountIgnored, kIgnored };
 
   Whitespace whitespace = Whitespace::kCounts;
-  bool words = false;     // --word-diff=porcelain
-  bool with_text = true;  // Otherwise it only counts lines.
+  bool words = false;                      // --word-diff=porcelain
+  bool with_text = true;                   // Otherwise it only counts lines.
+  std::size_t text_bytes_max = 128 << 20;  // A longer text may be cut after the next byte.
 };
 
 struct Patch {
@@ -25,7 +27,7 @@ struct Patch {
   std::string text{};
   std::uint64_t added = 0;  // Lines; with `words`, runs of words.
   std::uint64_t removed = 0;
-  std::vector<MemoryCharge> memory{};  // Of a long text.
+  MemoryCharge memory{};  // Of a long text.
 };
 
 // A file that is larger than this counts as binary.

@@ -52,8 +52,12 @@ test_expect_success 'a costly diff has the lines of Git' '
   seq 30000 | rev >src/table && git -C src commit --quiet --all --message three && git -C src push --quiet "$url/p.git" main &&
   get diff >diff.json && grep --quiet "\"added\":$(git -C src diff --numstat HEAD~ | cut -f1)," diff.json'
 
+test_expect_success 'the diff of a large binary file needs little memory' '
+  head -c 45M /dev/zero >src/zeros && git -C src add . && git -C src commit --quiet --message zeros &&
+  git -C src push --quiet "$url/p.git" main && get diff >diff.json && grep --quiet "\"binary\":true" diff.json'
+
 test_expect_success 'a query that can never fit is refused at once' '
-  head -c 45M /dev/zero >src/zeros && git -C src add . && git -C src commit --quiet --message four &&
+  seq 6000000 >src/long && git -C src add . && git -C src commit --quiet --message four &&
   git -C src push --quiet "$url/p.git" main &&
   curl --silent --include "$url$repository/diff" >refusal &&
   grep --quiet "^HTTP/1.1 429" refusal && grep --quiet "^Retry-After" refusal && grep --quiet limits.memory_bytes refusal'

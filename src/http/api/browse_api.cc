@@ -138,13 +138,16 @@ std::string_view KindName(query::Change::Kind kind) {
   return "modified";
 }
 
+constexpr std::size_t kPatchBytesMax = 1 << 20;
+
 Result<query::Patch> PatchOf(query::Repo& repo, query::Attributes& attributes,
                              const query::Change& change) {
   query::Patch whole;
   for (const query::Change& part : query::SplitTypeChange(change)) {
-    const query::Patch patch = QUORATE_TRY(query::MakePatch(repo, attributes, part, {}));
+    const query::Patch patch =
+        QUORATE_TRY(query::MakePatch(repo, attributes, part, {.text_bytes_max = kPatchBytesMax}));
     whole.binary = whole.binary || patch.binary;
-    whole.text += patch.text;
+    whole.text.append(patch.text, 0, kPatchBytesMax + 1);
     whole.added += patch.added;
     whole.removed += patch.removed;
   }
@@ -202,7 +205,6 @@ Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
 }
 
 Json ChangedFileJson(const query::Change& change, const query::Patch& patch) {
-  constexpr std::size_t kPatchBytesMax = 1 << 20;
   const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
   return {{"change", KindName(change.kind)},
           {"old", SideJson(change.before)},

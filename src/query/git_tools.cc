@@ -20,8 +20,11 @@
 namespace quorate::query {
 namespace {
 
+// Git loads whole files of up to kTextBytesMax, and the caller does not know which.
+constexpr std::uint64_t kLoadedFileBytes = 24 << 20;
+
 Result<GitCommand> DiffCommand(Repo& repo, std::vector<std::string> arguments) {
-  GitCommand command{.arguments = std::move(arguments)};
+  GitCommand command{.arguments = std::move(arguments), .memory_bytes = kLoadedFileBytes};
   command.arguments.insert(command.arguments.begin(),
                            {"-c", fmt::format("core.bigFileThreshold={}", kTextBytesMax)});
   QUORATE_TRY(UseAttributes(repo, command));
@@ -82,6 +85,7 @@ Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, co
   AppendTips(set, command);
   command.arguments.insert(command.arguments.end(), {"--", options.path});
   QUORATE_TRY(UseMailmap(repo, command));
+  command.memory_bytes = kLoadedFileBytes;
   return repo.RunGit(command, sink);
 }
 
@@ -93,7 +97,8 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
                     fmt::format("core.bigFileThreshold={}", kTextBytesMax), "archive",
                     fmt::format("--format={}", kNames.at(static_cast<std::size_t>(options.format))),
                     "--prefix=" + options.prefix, id.ToHex(), "--"},
-      .is_download = true};
+      .is_download = true,
+      .memory_bytes = kLoadedFileBytes};
   if (options.with_attributes_of_head) {
     // There is no work tree, so only the file of the command counts.
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");

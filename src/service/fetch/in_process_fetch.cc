@@ -62,18 +62,25 @@ Awaitable<std::optional<Status>> InProcessFetch::Run() {
   // A request that waits holds no memory.
   answer_ = nullptr;
   piece_ = std::string();
-  const Result<Admission::Grant> permit = co_await services_.admission.AdmitFor(
-      WorkClass::kFetchStream, channel_, objects_max * kBytesPerObject);
-  if (!permit) {
-    co_return Status(permit.error());
-  }
-  limits.objects_max = objects_max;
   limits.bytes_max = kStreamReadBytesMax;
-  start = co_await Try(limits);
-  if (!start || *start != Start::kBegun) {
-    co_return start ? std::nullopt : std::optional<Status>(start.error());
-  }
-  co_return co_await Stream();
+  // Each try is charged for its limit. Where memory is short, a try with a low limit is worth its time.
+  const bool is_short = objects_max < services_.options.in_process_fetch_objects_max;
+  do {
+    if (*start == Start::kTooLarge) {
+      limits.objects_max =
+          is_short && limits.objects_max < objects_max / 8 ? objects_max / 8 : objects_max;
+    }
+    const Result<Admission::Grant> permit = co_await services_.admission.AdmitFor(
+        WorkClass::kFetchStream, channel_, limits.objects_max * kBytesPerObject);
+    if (!permit) {
+      co_return Status(permit.error());
+    }
+    start = co_await Try(limits);
+    if (start && *start == Start::kBegun) {
+      co_return co_await Stream();
+    }
+  } while (start && *start == Start::kTooLarge && limits.objects_max < objects_max);
+  co_return start ? std::nullopt : std::optional<Status>(start.error());
 }
 
 // Fails only like ReadRepository(). For any other error Git has a better message, or another copy of the object.

@@ -68,7 +68,8 @@ Json RefJson(const std::optional<txn::RefValue>& value) {
 
 Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t bytes_max,
                                              BodyMemory* memory) {
-  constexpr std::size_t kFreeBytes = 64 << 10;
+  constexpr std::size_t kGuessedBytes = 1 << 20;
+  std::uint64_t covered = 64 << 10;
   exchange.body().LimitBytes(bytes_max);
   std::string body;
   for (;;) {
@@ -80,12 +81,14 @@ Awaitable<Result<std::string>> ReadWholeBody(Exchange& exchange, std::size_t byt
       co_return body;
     }
     body += *piece;
-    // All at once, because bodies that grew side by side could wait for each other.
-    if (memory != nullptr && !memory->grant && body.size() > kFreeBytes) {
-      const std::uint64_t bytes = std::clamp<std::uint64_t>(
-          ParseNumber(exchange.head().Find("content-length")).value_or(bytes_max), 1, bytes_max);
-      Result<service::Admission::Grant> grant = co_await memory->admission.Admit(
-          service::WorkClass::kBody, exchange.client(), std::stop_token(), bytes * memory->factor);
+    if (memory != nullptr && body.size() > covered) {
+      const std::size_t guess = body.size() <= kGuessedBytes ? kGuessedBytes : bytes_max;
+      covered = std::clamp<std::uint64_t>(
+          ParseNumber(exchange.head().Find("content-length")).value_or(guess), 1, bytes_max);
+      memory->grant.reset();  // Bodies that grew side by side could wait for each other.
+      Result<service::Admission::Grant> grant =
+          co_await memory->admission.Admit(service::WorkClass::kBody, exchange.client(),
+                                           std::stop_token(), covered * memory->factor);
       if (!grant) {
         co_return Error(Code::kUnavailable, grant.error().message());
       }

@@ -13,6 +13,8 @@
 namespace quorate::service {
 namespace {
 
+constexpr std::chrono::seconds kStarvedAfter(5);
+
 // Ends the sleep of a waiting coroutine.
 struct WaitAlarm {
   explicit WaitAlarm(const asio::any_io_executor& executor) : back(executor), timer(executor) {}
@@ -38,9 +40,11 @@ struct ConcurrencyLimiter::Claim {
 
   net::Client& client;
   const net::Origin origin;
-  const std::uint64_t amount;
+  std::uint64_t amount;
   const bool is_push;
+  const bool is_for_buffer;
   bool is_growth = false;
+  std::chrono::nanoseconds since{0};   // When it began to wait, and then when it was granted.
   std::uint64_t caller_held = 0;       // 0 until it is granted.
   Claims::iterator position{};         // Among its caller's waiters, and then among the holders.
   std::shared_ptr<WaitAlarm> alarm{};  // Null unless it had to wait.
@@ -70,6 +74,13 @@ std::uint64_t ConcurrencyLimiter::Permit::caller_held() const {
   return claim_->caller_held;
 }
 
+void ConcurrencyLimiter::Permit::Shrink(std::uint64_t amount) {
+  QUORATE_CHECK(amount > 0);
+  const MutexLock lock(limiter_.mutex_);
+  limiter_.Reduce(*claim_, claim_->amount - std::min(amount, claim_->amount));
+  limiter_.GrantAll();
+}
+
 ConcurrencyLimiter::ConcurrencyLimiter(ConcurrencyLimiterOptions options, const env::Clock& clock,
                                        const LimiterMetrics& metrics)
     : options_(options),
@@ -83,8 +94,8 @@ Awaitable<Result<ConcurrencyLimiter::Permit>> ConcurrencyLimiter::Acquire(net::C
                                                                           Demand demand) {
   QUORATE_CHECK(demand.amount > 0 && demand.amount <= share_max());
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  const auto claim =
-      std::make_shared<Claim>(Claim{client, client.origin(), demand.amount, demand.is_push});
+  const auto claim = std::make_shared<Claim>(
+      Claim{client, client.origin(), demand.amount, demand.is_push, demand.is_for_buffer});
   Result<bool> granted = Enqueue(claim, executor);
   Permit permit(*this, claim);  // Also takes a claim that fails out of the queue.
   if (granted && !*granted) {
@@ -121,6 +132,7 @@ Result<bool> ConcurrencyLimiter::Enqueue(const std::shared_ptr<Claim>& claim,
   if (waiting_ > options_.waiting_max - (queue.size() > 1 ? options_.waiting_max / 8 : 0)) {
     return Error(options_.refusal, fmt::format("too many {} wait already", options_.what));
   }
+  claim->since = clock_.Monotonic();
   claim->alarm = std::make_shared<WaitAlarm>(executor);
   return false;
 }
@@ -202,6 +214,7 @@ void ConcurrencyLimiter::GrantAll() {
     ++permits_by_client_[&claim.client];
     caller->turn = ++turn_;
     claim.caller_held = caller->held += claim.amount;
+    claim.since = clock_.Monotonic();
     used_ += claim.amount;
     used_by_pushes_ += claim.is_push ? claim.amount : 0;
     QUORATE_CHECK(used_ <= options_.capacity);
@@ -224,16 +237,21 @@ void ConcurrencyLimiter::Withdraw(Claim& claim) {
     if (--permits_by_client_[&claim.client] == 0) {
       permits_by_client_.erase(&claim.client);
     }
-    caller.held -= claim.amount;
     caller.turn = ++turn_;
-    used_ -= claim.amount;
-    used_by_pushes_ -= claim.is_push ? claim.amount : 0;
-    Count(-static_cast<double>(claim.amount));
+    Reduce(claim, claim.amount);
   }
   if (caller.held == 0 && caller.waiting.empty()) {
     callers_.erase(found);
   }
   GrantAll();
+}
+
+void ConcurrencyLimiter::Reduce(Claim& claim, std::uint64_t amount) {
+  claim.amount -= amount;
+  callers_.at(claim.origin.caller).held -= amount;
+  used_ -= amount;
+  used_by_pushes_ -= claim.is_push ? amount : 0;
+  Count(-static_cast<double>(amount));
 }
 
 void ConcurrencyLimiter::Count(double amount) const {
@@ -243,6 +261,26 @@ void ConcurrencyLimiter::Count(double amount) const {
   }
 }
 
+// The reserve cannot help a claim that is larger. If one starves, returns the slow client with the largest buffer of a
+// caller that has a quarter of the resource besides.
+net::Client* ConcurrencyLimiter::FindHoarder(std::chrono::nanoseconds now) const {
+  const bool starves = std::ranges::any_of(callers_, [&](const auto& one) {
+    const Claim* const claim = one.second.held == 0 ? one.second.waiting.front().get() : nullptr;
+    return claim != nullptr && claim->amount > reserve_ && now - claim->since >= kStarvedAfter;
+  });
+  const Claim* largest = nullptr;
+  for (const std::shared_ptr<Claim>& claim : holders_) {
+    const bool is_slow = claim->is_for_buffer && now - claim->since >= 2 * kStarvedAfter &&
+                         claim->client.due() != net::Client::Time::max();
+    if (starves && is_slow &&
+        callers_.at(claim->origin.caller).held - claim->amount > options_.capacity / 4 &&
+        (largest == nullptr || claim->amount > largest->amount)) {
+      largest = claim.get();
+    }
+  }
+  return largest == nullptr ? nullptr : &largest->client;
+}
+
 void ConcurrencyLimiter::Evict() {
   const MutexLock lock(mutex_);
   std::vector<net::Client*> clients;
@@ -250,12 +288,15 @@ void ConcurrencyLimiter::Evict() {
   for (const auto& [client, permits] : permits_by_client_) {
     clients.push_back(client);
   }
-  if (waiting_ <=
-      static_cast<std::size_t>(std::ranges::count_if(clients, &net::Client::is_cut_off))) {
-    return;
+  const auto leaving =
+      static_cast<std::size_t>(std::ranges::count_if(clients, &net::Client::is_cut_off));
+  const std::chrono::nanoseconds now = clock_.Monotonic();
+  net::Client* victim = waiting_ > leaving ? net::MostOverdue(clients, now) : nullptr;
+  if (victim == nullptr && leaving == 0 && waiting_ > 0) {
+    victim = FindHoarder(now);
   }
-  if (net::Client* const client = net::MostOverdue(clients, clock_.Monotonic())) {
-    client->CutOff();
+  if (victim != nullptr) {
+    victim->CutOff();
   }
 }
 

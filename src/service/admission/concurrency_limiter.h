@@ -53,6 +53,8 @@ struct LimiterMetrics {
 struct Demand {
   std::uint64_t amount = 1;
   bool is_push = false;
+  bool is_for_buffer =
+      false;  // It holds a body or an answer, which a fast client takes within seconds.
   std::stop_token cancelled{};
   std::optional<std::chrono::milliseconds> wait_max{};  // In place of the limiter's.
   std::function<Awaitable<void>()> on_wait{};  // Called when a wait begins, and then every second.
@@ -73,6 +75,8 @@ class ConcurrencyLimiter {
 
     // What the caller held when it got this permit, including it.
     std::uint64_t caller_held() const;
+    // Returns all beyond `amount`. REQUIRES: amount > 0.
+    void Shrink(std::uint64_t amount);
 
    private:
     ConcurrencyLimiter& limiter_;
@@ -118,6 +122,8 @@ class ConcurrencyLimiter {
   Result<bool> Enqueue(const std::shared_ptr<Claim>& claim, const asio::any_io_executor& executor);
   Awaitable<bool> Wait(std::shared_ptr<Claim> claim, const Demand& demand);
   void Withdraw(Claim& claim);
+  void Reduce(Claim& claim, std::uint64_t amount) QUORATE_REQUIRES(mutex_);
+  net::Client* FindHoarder(std::chrono::nanoseconds now) const QUORATE_REQUIRES(mutex_);
   bool IsGranted(const Claim& claim) const;
   void GrantAll() QUORATE_REQUIRES(mutex_);
   Caller* FindNext() QUORATE_REQUIRES(mutex_);

@@ -228,6 +228,22 @@ TEST_F(ConcurrencyLimiterTest, SmallDemandsDoNotStarveALargeOne) {
   EXPECT_EQ(Return(1), "ann runs\n");
 }
 
+TEST_F(ConcurrencyLimiterTest, ACallerThatStarvesALargeDemandLosesItsSlowestClient) {
+  Make({.capacity = 80});
+  Ask("ci1", {.amount = 35});
+  Ask("ci2", {.amount = 35, .is_for_buffer = true});
+  const net::Client::Wait clone(*clients_["ci1"], net::Client::Side::kReads, std::chrono::hours(1));
+  Ask("ci3", {.amount = 35});
+  const net::Client::Wait slow(*clients_["ci2"], net::Client::Side::kReads, std::chrono::hours(1));
+  env_.Advance(std::chrono::seconds(5));
+  Ask("ann", {.amount = 20});
+  EXPECT_EQ(log_, "ci1 runs\nci2 runs\n");
+  env_.Advance(std::chrono::seconds(5));
+  gate_->Evict();
+  EXPECT_EQ(log_, "ci1 runs\nci2 runs\nci2 is cut off\n");
+  EXPECT_EQ(Return(1), "ann runs\n");
+}
+
 TEST_F(ConcurrencyLimiterTest, ARequestThatGrowsPassesThoseThatWaitForIt) {
   Make({.capacity = 80});
   Ask("ci1", {.amount = 40});

@@ -20,11 +20,8 @@
 namespace quorate::query {
 namespace {
 
-// Git loads whole files of up to kTextBytesMax, and the caller does not know which.
-constexpr std::uint64_t kLoadedFileBytes = 24 << 20;
-
 Result<GitCommand> DiffCommand(Repo& repo, std::vector<std::string> arguments) {
-  GitCommand command{.arguments = std::move(arguments), .memory_bytes = kLoadedFileBytes};
+  GitCommand command{.arguments = std::move(arguments)};
   command.arguments.insert(command.arguments.begin(),
                            {"-c", fmt::format("core.bigFileThreshold={}", kTextBytesMax)});
   QUORATE_TRY(UseAttributes(repo, command));
@@ -85,7 +82,7 @@ Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, co
   AppendTips(set, command);
   command.arguments.insert(command.arguments.end(), {"--", options.path});
   QUORATE_TRY(UseMailmap(repo, command));
-  command.memory_bytes = kLoadedFileBytes;
+  command.memory_bytes = 24 << 20;  // For a file of some megabytes.
   return repo.RunGit(command, sink);
 }
 
@@ -97,8 +94,7 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
                     fmt::format("core.bigFileThreshold={}", kTextBytesMax), "archive",
                     fmt::format("--format={}", kNames.at(static_cast<std::size_t>(options.format))),
                     "--prefix=" + options.prefix, id.ToHex(), "--"},
-      .is_download = true,
-      .memory_bytes = kLoadedFileBytes};
+      .is_download = true};
   if (options.with_attributes_of_head) {
     // There is no work tree, so only the file of the command counts.
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");

@@ -259,7 +259,7 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   }
   const std::string& driver = before.driver.empty() ? after.driver : before.driver;
   const auto ask_git = [&] {
-    constexpr std::uint64_t kBytesPerLine = 70;
+    constexpr std::uint64_t kBytesPerLine = 130;
     const std::uint64_t lines = CountLines(before.blob.content, after.blob.content);
     before.blob = after.blob = {};  // A request that waits holds nothing.
     paid = nullptr;

@@ -49,7 +49,8 @@ std::vector<ClassRow> ClassRows(const ServiceOptions& options) {
       {kQueryMemory,       "query_memory",       "large queries",       PlaceKind::kByte,         query_bytes,     0,  60s},
       {kQueryProcess,      "query_process",      "queries",             PlaceKind::kQueryProcess, children,        4,  wait},
       {kQuarantineProcess, "quarantine_process", "queries",             PlaceKind::kQueryProcess, children,        4,  wait},
-      {kDownloadProcess,   "download_process",   "downloads",           PlaceKind::kProcess,      children,        8,  wait},
+      // Git loads whole files, of which the caller knows nothing.
+      {kDownloadProcess,   "download_process",   "downloads",           PlaceKind::kProcess,      children,        32, wait},
       {kRemote,            "remote",             "mirrors and imports", PlaceKind::kProcess,      children,        16, wait},
       {kBody,              "body",               "large writes",        PlaceKind::kByte,         512 * kMebibyte, 0,  20s},
       // git-lfs gives up after 30 s of silence.
@@ -225,8 +226,10 @@ Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Clie
                     bytes_max / kMebibyte));
   }
   // The other amounts are estimates. Work that seems too large runs alone.
-  const std::uint64_t bytes = std::min(its.row.mebibytes * kMebibyte + demand.amount, bytes_max);
+  const std::uint64_t bytes = std::min(
+      std::min(its.row.mebibytes * kMebibyte, memory_->reserve()) + demand.amount, bytes_max);
   demand.amount = counts_bytes ? bytes : 1;
+  demand.is_for_buffer = counts_bytes;
   Result<ConcurrencyLimiter::Permit> place = co_await its.places.Acquire(client, demand);
   if (!place) {
     co_return std::move(place).error();
@@ -245,7 +248,11 @@ Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Clie
     grant.memory.emplace(*std::move(memory));
   }
   if (its.has_processes()) {
-    grant.watch = children_->Watch(bytes);
+    // A slow client must not keep a high estimate for long.
+    const std::uint64_t settled =
+        work == WorkClass::kDownloadProcess ? std::min(bytes, 4 * kMebibyte) : bytes;
+    grant.watch = children_->Watch(*std::move(grant.memory), bytes, settled);
+    grant.memory.reset();
     grant.limits.nice = NiceFor(grant.place.caller_held());
   }
   co_return std::move(grant);

@@ -58,7 +58,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   struct Grant {
     ConcurrencyLimiter::Permit place;
     std::optional<ConcurrencyLimiter::Permit> memory{};
-    std::shared_ptr<const void> watch{};  // Of the real memory of processes.
+    std::shared_ptr<const void> watch{};  // In place of `memory`, for processes.
     env::ChildLimits limits{};            // For the processes of this work.
   };
   using OnWait = std::function<Awaitable<void>()>;  // Demand::on_wait

@@ -10,6 +10,7 @@
 #include "env/testing/fake_metrics.h"
 #include "env/testing/manual_env.h"
 #include "net/fiber.h"
+#include "service/admission/child_memory.h"
 #include "service/read/worker.h"
 #include "service/testing/service_world.h"
 
@@ -76,6 +77,32 @@ TEST_F(AdmissionTest, ProcessesOfOneCallerGetLimitsAndLessPriority) {
     EXPECT_EQ(second.limits.nice, 3);
     EXPECT_EQ(services().admission.Describe().callers.at("ann").processes, 2U);
   }));
+}
+
+TEST_F(AdmissionTest, MeasurementsReplaceTheEstimateOfAProcess) {
+  struct Children final : env::ChildLauncher {
+    Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& /*options*/) override {
+      return Error(Code::kNotFound, "");
+    }
+    std::uint64_t MeasureMemory() override { return 10; }
+  } children;
+  env::ManualEnv env;
+  const auto budget = std::make_shared<ConcurrencyLimiter>(
+      ConcurrencyLimiterOptions{.capacity = 80}, env, LimiterMetrics(world_.metrics, "test"));
+  const auto memory = std::make_shared<ChildMemory>(budget, children, env, env);
+  std::shared_ptr<const void> watch;
+  Run(AsWorker([&](Worker& worker) {
+    auto permit = worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
+        [&] { return budget->Acquire(client_, {.amount = 32}); });
+    watch = memory->Watch(std::move(permit).value(), 32, 4);
+  }));
+  env.Advance(std::chrono::seconds(1));
+  EXPECT_EQ(budget->used(), 32U);
+  env.Advance(std::chrono::seconds(1));
+  EXPECT_EQ(budget->used(), 10U);
+  watch = nullptr;
+  env.Advance(std::chrono::seconds(1));
+  EXPECT_EQ(budget->used(), 0U);
 }
 
 TEST_F(AdmissionTest, AChargeEndsWithItsRequestAtTheLatest) {

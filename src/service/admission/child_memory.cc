@@ -5,18 +5,20 @@
 
 namespace quorate::service {
 
-std::shared_ptr<const void> ChildMemory::Watch(std::uint64_t bytes) {
+std::shared_ptr<const void> ChildMemory::Watch(ConcurrencyLimiter::Permit permit,
+                                               std::uint64_t bytes, std::uint64_t settled_bytes) {
   const MutexLock lock(mutex_);
-  charged_ += bytes;
+  const auto charge =
+      charges_.insert(charges_.end(), Charge{std::move(permit), bytes, settled_bytes});
   if (timer_ == nullptr) {
     MeasureLater();
   }
-  return {nullptr, [self = shared_from_this(), bytes](const void*) { self->Forget(bytes); }};
+  return {nullptr, [self = shared_from_this(), charge](const void*) { self->Forget(charge); }};
 }
 
-void ChildMemory::Forget(std::uint64_t bytes) {
+void ChildMemory::Forget(std::list<Charge>::iterator charge) {
   const MutexLock lock(mutex_);
-  charged_ -= bytes;
+  charges_.erase(charge);
 }
 
 void ChildMemory::MeasureLater() {
@@ -30,9 +32,18 @@ void ChildMemory::MeasureLater() {
 void ChildMemory::Measure() {
   const std::uint64_t measured = children_.MeasureMemory();
   const MutexLock lock(mutex_);
-  budget_->SetOverdraft(charged_ == 0 ? 0 : measured - std::min(measured, charged_));
+  std::uint64_t charged = 0;
+  for (Charge& charge : charges_) {
+    charge.bytes = ++charge.measurements > 4 ? charge.settled_bytes : charge.bytes;
+    charged += charge.bytes;
+  }
+  // First, so that no request gets memory that a process really uses.
+  budget_->SetOverdraft(charged == 0 ? 0 : measured - std::min(measured, charged));
+  for (Charge& charge : charges_) {
+    charge.permit.Shrink(charge.bytes);
+  }
   timer_ = nullptr;
-  if (charged_ > 0) {
+  if (charged > 0) {
     MeasureLater();
   }
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <utility>
 
@@ -24,13 +25,21 @@ class ChildMemory : public std::enable_shared_from_this<ChildMemory> {
         timers_(timers),
         strand_(pool.NewStrand()) {}
 
-  // While the result exists, `bytes` of the budget are charged for processes.
-  std::shared_ptr<const void> Watch(std::uint64_t bytes);
+  // Keeps the permit for `bytes` while the result exists. After a second it keeps only `settled_bytes`.
+  std::shared_ptr<const void> Watch(ConcurrencyLimiter::Permit permit, std::uint64_t bytes,
+                                    std::uint64_t settled_bytes);
 
  private:
+  struct Charge {
+    ConcurrencyLimiter::Permit permit;
+    std::uint64_t bytes;
+    std::uint64_t settled_bytes;
+    int measurements = 0;
+  };
+
   void MeasureLater() QUORATE_REQUIRES(mutex_);
   void Measure();
-  void Forget(std::uint64_t bytes);
+  void Forget(std::list<Charge>::iterator charge);
 
   const std::shared_ptr<ConcurrencyLimiter> budget_;
   env::ChildLauncher& children_;
@@ -38,7 +47,7 @@ class ChildMemory : public std::enable_shared_from_this<ChildMemory> {
   const std::unique_ptr<env::Strand> strand_;
 
   Mutex mutex_;  // Locked before that of the budget.
-  std::uint64_t charged_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::list<Charge> charges_ QUORATE_GUARDED_BY(mutex_);
   std::unique_ptr<env::Timer> timer_ QUORATE_GUARDED_BY(mutex_);
 };
 

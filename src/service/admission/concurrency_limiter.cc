@@ -78,6 +78,7 @@ void ConcurrencyLimiter::Permit::Shrink(std::uint64_t amount) {
   QUORATE_CHECK(amount > 0);
   const MutexLock lock(limiter_.mutex_);
   limiter_.Reduce(*claim_, claim_->amount - std::min(amount, claim_->amount));
+  limiter_.CountOverdraft();
   limiter_.GrantAll();
 }
 
@@ -300,17 +301,23 @@ void ConcurrencyLimiter::Evict() {
   }
 }
 
-void ConcurrencyLimiter::SetOverdraft(std::uint64_t amount) {
-  const MutexLock lock(mutex_);
-  amount = std::min(amount, share_max() - std::min(used_, share_max()));
+void ConcurrencyLimiter::CountOverdraft() {
+  const std::uint64_t amount =
+      std::min(real_overdraft_, share_max() - std::min(used_, share_max()));
   Count(static_cast<double>(amount) - static_cast<double>(overdraft_));
   overdraft_ = amount;
+}
+
+void ConcurrencyLimiter::SetOverdraft(std::uint64_t amount) {
+  const MutexLock lock(mutex_);
+  real_overdraft_ = amount;
+  CountOverdraft();
   GrantAll();
 }
 
 std::uint64_t ConcurrencyLimiter::used() const {
   const MutexLock lock(mutex_);
-  return used_ + overdraft_;
+  return used_ + real_overdraft_;
 }
 
 void ConcurrencyLimiter::ForEach(

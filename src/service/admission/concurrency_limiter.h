@@ -129,6 +129,7 @@ class ConcurrencyLimiter {
   Caller* FindNext() QUORATE_REQUIRES(mutex_);
   bool HoldsLittle(const Caller& caller) const;
   bool Fits(const Caller& caller) const QUORATE_REQUIRES(mutex_);
+  void CountOverdraft() QUORATE_REQUIRES(mutex_);
   void Count(double amount) const;
 
   const ConcurrencyLimiterOptions options_;
@@ -143,7 +144,8 @@ class ConcurrencyLimiter {
   std::size_t waiting_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::uint64_t used_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::uint64_t used_by_pushes_ QUORATE_GUARDED_BY(mutex_) = 0;
-  std::uint64_t overdraft_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t real_overdraft_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t overdraft_ QUORATE_GUARDED_BY(mutex_) = 0;  // The part of it that counts.
   std::uint64_t turn_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -98,7 +98,8 @@ class Dispatcher {
 
   gitaly::Repository target_;
   std::string name_;
-  std::optional<std::string> transaction_;  // Once the call has been passed on.
+  std::optional<service::Admission::Grant> place_;  // Until the worker has it.
+  std::optional<std::string> transaction_;          // Once the call has been passed on.
   service::RetryPolicy policy_{rpc_.effect};
   std::vector<NodeId> failed_;
 };
@@ -285,14 +286,13 @@ Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
     served = co_await (*streaming)(request);
   } else {
     service::Admission& admission = backend_.services.admission;
-    std::optional<service::Admission::Grant> place;
     if (!writes() && rpc_.needs >= Rpc::Needs::kRead && request.read.quarantine == nullptr) {
       Result<service::Admission::Grant> grant = co_await admission.Admit(
           service::WorkClass::kQuery, served_.call.client(), served_.call.cancelled());
       if (!grant) {
         co_return std::move(grant).error();
       }
-      place.emplace(*std::move(grant));
+      place_.emplace(*std::move(grant));
     }
     service::CallerPool pool =
         admission.Threads(writes() ? service::ThreadsFor::kWrites : service::ThreadsFor::kReads,
@@ -313,6 +313,10 @@ Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
 
 Status Dispatcher::RunBlocking(Request& request, net::Fiber& fiber, std::string& unsent) {
   service::Worker worker(backend_.services, fiber, served_.call.client(), served_.call.cancelled());
+  if (place_) {
+    worker.HoldPlace(*std::move(place_));
+    place_.reset();
+  }
   const std::unique_ptr<service::RepositoryReader> reader =
       rpc_.needs >= Rpc::Needs::kRead
           ? QUORATE_TRY(service::RepositoryReader::Open(worker, request.caller, request.repository,

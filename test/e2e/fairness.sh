@@ -45,7 +45,8 @@ test_expect_success 'the memory is free when the clients have left' '
   leave && eventually top_shows "^ +1 +0 +0 +0 +0 MiB .* 192.0.2.7$" && top_shows "node 1: requests hold 0 of 80 MiB"'
 
 test_expect_success 'one caller leaves the last process to the others' '
-  stall 3 "archive?format=tar" && eventually top_shows "^ +1 +3 +2 +1 .* 192.0.2.7$" &&
+  stall 30 "archive?format=tar" && eventually top_shows "^ +1 +30 +29 +1 .* 192.0.2.7$" &&
+  curl --silent --fail --max-time 50 --header "X-Forwarded-For: 192.0.2.7" "$url$repository/refs" >refs.json &&
   get "archive?format=tar" >all.tar && tar --list --file all.tar >names && grep --quiet noise names && leave'
 
 test_expect_success 'a costly diff has the lines of Git' '

@@ -84,7 +84,7 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
   service::Admission& admission = request.services.admission;
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
-  const Result<service::Admission::Grant> grant =
+  Result<service::Admission::Grant> grant =
       co_await admission.Admit(service::WorkClass::kQuery, exchange.client(), gone.get_token());
   if (!grant) {
     watch.reset();
@@ -96,6 +96,7 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
   Result<Served> answer = Served();
   std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
     worker.emplace(request.services, fiber, exchange.client(), gone.get_token());
+    worker->HoldPlace(*std::move(grant));
     answer = CatchExceptions([&] { return Serve(request, exchange, *worker, handler); });
   };
   service::CallerPool pool = admission.Threads(service::ThreadsFor::kReads, exchange.client());

@@ -36,6 +36,8 @@ class Worker {
 
   // Long work calls it often. It lets other requests have the thread now and then. kCancelled: the client has cancelled.
   Status Pace();
+  // Takes the place of a query. A download returns it early, because it may wait for slow clients.
+  void HoldPlace(Admission::Grant place) { place_.emplace(std::move(place)); }
   // As Admission::Admit().
   Result<Admission::Grant> Admit(WorkClass work, std::uint64_t bytes = 0);
   // As query::Repo::Charge(). The result may outlive the worker, and then counts no longer.
@@ -59,6 +61,7 @@ class Worker {
   net::Client& client_;
   const std::stop_token cancelled_;
   std::optional<std::chrono::nanoseconds> slice_began_;
+  std::optional<Admission::Grant> place_;
   std::shared_ptr<Charges> charges_;  // Null before the first.
 };
 

@@ -133,6 +133,11 @@ Awaitable<bool> JsonWrite::PassToLeader() {
   if (leader == nullptr) {
     co_return false;
   }
+  if (memory_
+          .grant) {  // Otherwise two nodes that pass writes to each other could both lack memory.
+    memory_.grant->place.Shrink(request_.body.size());
+    memory_.grant->memory->Shrink(request_.body.size());
+  }
   co_return co_await ForwardToLeader(request_.services, exchange_, request_.context, *leader,
                                      request_.body);
 }

@@ -54,6 +54,8 @@ for format in sha1 sha256; do
 
   test_expect_success "$format: each read gives the answer of Git" 'calls read'
 
+  test_expect_success "$format: pages add up to the whole list" 'calls read_pages'
+
   for way in http git; do
     test_expect_success "$format: stock Git clones, pushes and fetches through $way://" '
       there=$(via $way 1 $format.git) && rm -rf a b && git clone --quiet "$there" a && git -C a fsck &&

@@ -35,6 +35,33 @@ def fill
   same stored_refs, refs('refs/')
 end
 
+# Pages of two items add up to the whole list. The block makes the token from the last item, where the answer has none.
+def check_pages(name, list, **fields)
+  check("pages of #{name}") do
+    whole = items(name, list, **fields)
+    token = ''
+    same whole.size > 2, true
+    whole.each_slice(2) do |expected|
+      answers = call(name, **fields, pagination_params: { page_token: token, limit: 2 })
+      same answers.flat_map { |answer| answer[list.to_s].to_a }, expected
+      token = block_given? ? yield(expected.last) : answers.map { |answer| answer.pagination_cursor&.next_cursor }.join
+    end
+  end
+end
+
+def read_pages
+  check_pages('ListRefs', :references, patterns: ['refs/'], peel_tags: true, sort_by: { direction: :DESCENDING })
+  check_pages('FindLocalBranches', :local_branches, sort_by: :UPDATED_DESC, &:name)
+  check_pages('ListAllCommits', :commits) { |commit| commit['id'] }
+  [false, true].each { |reverse| check_pages('ListCommits', :commits, revisions: ['--all'], reverse: reverse) }
+  %i[DEFAULT TREES_FIRST].product([false, true]) do |sort, recursive|
+    check_pages('GetTreeEntries', :entries, revision: 'main', path: '.', sort: sort, recursive: recursive)
+  end
+  check('pages of FindCommits') do
+    same (0..5).flat_map { |offset| commits('FindCommits', revision: 'main', offset: offset, limit: 1) }, lines('rev-list main')
+  end
+end
+
 def read_references
   branches = ->(all) { all.map { |branch| "#{branch.target_commit.id} #{branch.name}" } }
   check('HasLocalBranches') { same call('HasLocalBranches').value, true }

@@ -328,6 +328,17 @@ class Restorer {
     return pack ? std::move(pack) : Result<Pack>(AsDamage(file.path, pack.error()));
   }
 
+  // A base repeats the objects of the segments before it.
+  Result<bool> WastesQuota(objects::PackReceiver& receiver) {
+    bool wastes = !QUORATE_TRY(repository_.transactions().FindUsage()).limits.empty();
+    const auto visit = [&](const git::ObjectId& id, git::ObjectType, std::uint64_t) -> Status {
+      wastes = wastes && QUORATE_TRY(repository_.objects().Contains(id));
+      return Ok();
+    };
+    QUORATE_TRY(wastes ? receiver.ForEachObject(visit) : Ok());
+    return wastes;
+  }
+
   // Returns the pack, if any. Gives the values of `segment` what annotated tags name, which an archive does not repeat.
   Result<Pack> ReadObjects(const SegmentName& name, Segment& segment) {
     const std::unique_ptr<objects::PackReceiver> receiver =
@@ -350,6 +361,9 @@ class Restorer {
         }
         move.after->peeled = target->peeled;
       }
+    }
+    if (pack != nullptr && QUORATE_TRY(WastesQuota(*receiver))) {
+      return Pack();
     }
     // Last, because the pack moves to a place where the receiver does not find it.
     QUORATE_TRY(pack == nullptr ? Ok() : pack->Persist());

@@ -9,6 +9,7 @@
 #include "cluster/disk/inventory_record.h"
 #include "consensus/conf_state.h"
 #include "env/device_error.h"
+#include "env/wait.h"
 #include "log/local_log.h"
 #include "objects/lfs_store.h"
 #include "raft/replica.h"
@@ -317,6 +318,15 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
     // start may need them.
     return Error(Code::kUnavailable, "the newest objects are not durable yet");
   }
+  const bool was_counted = HasUsageCounter();
+  if (options.everything && was_counted && has_others()) {
+    // Packs that the log names cannot be joined, and a quota counts their duplicate objects.
+    env::Retry retry({.pause = std::chrono::milliseconds(50), .timeout = std::chrono::seconds(3)});
+    do {
+      transactions_->ForgetLog();
+    } while (QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn < durable &&
+             !end_repack_.stop_requested() && retry.Pause());
+  }
   // Another member may still need a pack by the name that its entry has.
   const Lsn in_no_log =
       has_others() ? QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn : durable;
@@ -333,15 +343,13 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .cancelled = cancelled.get_token(),
       .on_step = std::move(options.on_step)};
   request.tips = QUORATE_TRY(ListTips());
-  const bool was_counted = HasUsageCounter();
-  const bool had_dropped = objects_->has_dropped();
   const objects::RepackReport report = QUORATE_TRY(objects_->Repack(request));
   if (report.packs_joined > 0) {
     RecordJoined();
   }
   // A measurement during the repack may have counted packs twice.
   const bool counted_meanwhile = !was_counted && HasUsageCounter();
-  const bool resized = report.loose_packed > 0 || (had_dropped && report.packs_joined > 0);
+  const bool resized = report.loose_packed > 0 || report.packs_joined > 0;
   if (counted_meanwhile || correction_failed_ ||
       (transactions_->status().leading && (options.everything || resized || !was_counted))) {
     CorrectUsage();

@@ -1,7 +1,10 @@
 #include "cluster/housekeeping/quotas.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "base/byte_size.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/rpc_server.h"
@@ -67,7 +70,16 @@ Status Quotas::CheckArrival(Repository& repository, const std::string& name,
   }
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
   const std::uint64_t bytes = QUORATE_TRY(repository.transactions().UsedBytes());
-  return txn::Usage{.limits = ToLimits(quotas, repository.partition())}.CheckFits(bytes);
+  for (const txn::ByteLimit& limit : ToLimits(quotas, repository.partition())) {
+    if (!txn::Usage{.limits = {limit}}.CheckFits(bytes)) {
+      return txn::QuotaRefusal(
+          fmt::format("{} may use {}, and would use {} with {}. Shrink the repository with "
+                      "`quorate repo gc --prune now NAME`, or ask an administrator",
+                      limit.subject, ReadableSize(limit.bytes),
+                      ReadableSize(limit.used_elsewhere + bytes), name));
+    }
+  }
+  return Ok();
 }
 
 void Quotas::Poll() {
@@ -91,7 +103,9 @@ Quotas::UsageByScope Quotas::Survey(bool fresh) {
   UsageByScope sums;
   for (const auto& [name, record] : deps_.catalog.List()) {
     const auto quotas = deps_.access.QuotasOf(name);
-    if (quotas.empty() || record.state == CatalogRecord::State::kDeleting) {
+    // A fork that is about to be refused must not stop the pushes of its scope.
+    if (quotas.empty() || record.state == CatalogRecord::State::kDeleting ||
+        record.is_unfinished_fork()) {
       continue;
     }
     Counted& one = counted[record.partition];

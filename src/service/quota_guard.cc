@@ -17,4 +17,16 @@ Status QuotaGuard::Check(txn::TransactionManager& transactions, std::uint64_t by
   return usage_->CheckFits(bytes);
 }
 
+Status QuotaGuard::CheckPack(txn::TransactionManager& transactions, std::uint64_t bytes) {
+  constexpr std::uint64_t kMarginBytes = 128 << 10;  // The client may compress less well.
+  if (bytes <= kMarginBytes) {
+    return Ok();
+  }
+  if (!usage_) {
+    usage_ = QUORATE_TRY(transactions.FindUsage());
+  }
+  return bytes - kMarginBytes <= usage_->bytes + usage_->bytes / 4 ? Ok()
+                                                                   : Check(transactions, bytes);
+}
+
 }  // namespace quorate::service

@@ -16,11 +16,9 @@ class QuotaGuard {
   // Returns a txn::QuotaRefusal() unless `bytes`, the size of the upload so far, fit. Blocks; before a refusal also on
   // the repository's group.
   Status Check(txn::TransactionManager& transactions, std::uint64_t bytes);
-  // Leaves a small pack to the commit, because it may have no new object.
-  Status CheckPack(txn::TransactionManager& transactions, std::uint64_t bytes) {
-    constexpr std::uint64_t kSmallBytes = 128 << 10;
-    return bytes > kSmallBytes ? Check(transactions, bytes) : Ok();
-  }
+  // The same for a pack that is still arriving. It may consist of objects that the repository has, so it passes while it
+  // is not much larger than the repository.
+  Status CheckPack(txn::TransactionManager& transactions, std::uint64_t bytes);
 
  private:
   std::optional<txn::Usage> usage_;

@@ -36,6 +36,16 @@ test_expect_success 'gc frees the space of a deleted branch at once' '
   push 1 team/tool :big && uses 1 1000 && at 2 repo gc --prune now team/tool && uses 3 500 &&
   git -C w switch --quiet main && grow 200000 && push 3 team/tool main && uses 1 700'
 
+test_expect_success 'a large pack without new objects takes no space, in a push or a restore' '
+  git -C behind fetch --quiet ../w "$(git -C w rev-parse main~2):refs/heads/old" && push 1 team/tool :first &&
+  git -C behind push --quiet "${url_of[2]}/team/tool.git" old && uses 1 700 &&
+  at 1 quota set wide/ --each 1m && push 1 wide/a main && at 1 repo archive wide/a && at 1 repo restore wide/a --as wide/b'
+
+test_expect_success 'gc frees the copies of a large file that small changes have brought' '
+  edit() { echo more >>w/data && git -C w commit --quiet --all --message more; } && at 1 quota set wide/ --each 30m &&
+  git -C w switch --quiet --create edits && grow 12000000 && push 1 wide/a edits && edit && push 2 wide/a edits &&
+  at 1 repo gc wide/a && edit && push 3 wide/a edits && git -C w switch --quiet main && at 1 repo delete wide/a'
+
 test_expect_success 'LFS files count until they are pruned' '
   tool=${url_of[2]}/team/tool.git && head --bytes 100000 /dev/urandom >one && head --bytes 100000 /dev/urandom >two &&
   same "$(lfs_put "$tool" one) $(lfs_put "$tool" two) $(lfs_put "$tool" one)" "200 507 200" && uses 2 800 &&
@@ -51,7 +61,7 @@ test_expect_success 'fork, rename, import and restore obey the quota of the new 
 
 test_expect_success 'the total counts a fork in full, and a deletion frees a place' '
   at 1 quota set team/ --total 1500k --repositories 3 && at 1 repo fork team/tool team/fork && refused at 2 repo fork team/tool team/more &&
-  refused push 2 team/new main && grep together said && uses 2 1400 &&
+  refused push 2 team/new main && grep "together.*; 1.3 MiB are used" said && uses 2 1400 &&
   eventually at 1 repo create team/third && refused at 2 repo create team/fourth && refused push 3 team/fourth first &&
   at 1 repo delete team/third && push 3 team/fourth first'
 

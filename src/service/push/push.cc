@@ -118,6 +118,15 @@ void Push::FinishPack() {
     return;
   }
   pack_ = std::move(*finished);
+  // The commit would refuse a large pack only after its copies have reached the other replicas.
+  if (pack_->record().inline_bytes.empty()) {
+    if (const Status fits = quota_.Check(repository_->transactions(), pack_->record().size);
+        !fits) {
+      if (const Result<bool> grows = HasNewObjects(); !grows || *grows) {
+        RefuseAll(fits.error());
+      }
+    }
+  }
 }
 
 Result<std::vector<std::pair<git::ObjectId, git::Object>>> Push::CopyObjects() {
@@ -159,6 +168,10 @@ std::string Push::TakeProgress() {
 
 void Push::RefuseAll(const Error& error) {
   unpack_error_ = error.message();
+  if (txn::IsQuotaRefusal(error)) {
+    messages_ +=
+        "hint: a clone that is behind sends old objects again; `git fetch` prevents that\n";
+  }
   may_retry_ = (error.code() == Code::kResourceExhausted && !txn::IsQuotaRefusal(error)) ||
                error.code() == Code::kUnavailable;
   if (error.code() != Code::kInvalidArgument) {

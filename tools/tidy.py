@@ -22,8 +22,8 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
-# The last release. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "7161ae2c69320fe9256da8ecf100a9d5abc70fa6"
+# The last release, or a later commit that renames things in most files. Files that are as this commit has them are left to `tools/lint --tidy`.
+BASE = "40437d4042e25d9cc7c6d373823701de71df0204"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

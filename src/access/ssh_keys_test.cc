@@ -30,7 +30,7 @@ TEST(SshKeysTest, SomethingElseIsNamed) {
   for (const std::string& bad :
        {std::string(), std::string("ssh-ed25519"), "ssh-rsa " + std::string(kBlob),
         std::string("ssh-ed25519 AAAA"), std::string("---- BEGIN SSH2 PUBLIC KEY ----")}) {
-    EXPECT_THAT(why(bad), testing::HasSubstr("no public key")) << bad;
+    EXPECT_THAT(why(bad), testing::HasSubstr("not a public key")) << bad;
   }
 }
 
@@ -68,8 +68,8 @@ TEST(SshKeysTest, ARefusalNamesItsCause) {
       {"no-pty " + kKeyLine, "options"},
       {"PuTTY-User-Key-File-3: ssh-rsa", "private key"},
       {std::string("s\0s\0h\0", 6), "UTF-16"},
-      {"ssh-rsa " + kEcdsaBlob, "no public key"},
-      {"", "no public key"}};
+      {"ssh-rsa " + kEcdsaBlob, "not a public key"},
+      {"", "not a public key"}};
   for (const auto& [text, cause] : cases) {
     const Result<PublicKey> key = ParsePublicKey(text);
     ASSERT_FALSE(key) << text;

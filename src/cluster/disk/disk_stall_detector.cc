@@ -33,4 +33,12 @@ bool DiskStallDetector::Hangs() const {
   return waited_ >= kHangsAfter;
 }
 
+std::chrono::microseconds DiskStallDetector::SyncTime() const {
+  return waited_.load() * kPeriod;
+}
+
+std::string DiskStallDetector::Problem() const {
+  return IsSlow() ? "the disk of the log is slow" : "";
+}
+
 }  // namespace quorate::cluster

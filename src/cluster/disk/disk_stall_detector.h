@@ -13,6 +13,7 @@
 #include <atomic>
 #include <chrono>
 #include <memory>
+#include <string>
 
 #include "base/result.h"
 #include "env/strand.h"
@@ -34,6 +35,10 @@ class DiskStallDetector {
   // kUnavailable: clients should use another node.
   Status Check() const;
   bool Hangs() const;
+  // The typical recent sync of the slowest volume, or 0 if it is not known.
+  std::chrono::microseconds SyncTime() const;
+  // What is wrong, with the name of the volume. Empty if nothing is.
+  std::string Problem() const;
 
  private:
   env::StrandPool& log_;

@@ -41,7 +41,8 @@ class RehearserTest : public OneRepositoryFixture {
                          .trial = counted,
                          .tasks = world_.env().TasksOn(pool_),
                          .cancelled = {}});
-    EXPECT_TRUE(rehearser.KeepRecords());
+    const Status kept = rehearser.KeepRecords();
+    EXPECT_TRUE(kept) << kept.error().message();
     for (int before = -1; before != trials_;) {
       before = trials_;
       EXPECT_TRUE(rehearser.RehearseNext());

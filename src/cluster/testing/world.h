@@ -52,6 +52,9 @@ class World {
       : storage({.name = "storage", .threads = storage_threads}) {
     options.data_directory = std::move(data);
     options.log_mode = mode;
+    // Tests set the clock ahead by days. An entry that is applied just then would be forgotten at
+    // once, and a transaction that began before it refused as too old.
+    options.transactions.window.age_max = std::chrono::years(100);
   }
   ~World() { Close(); }
 

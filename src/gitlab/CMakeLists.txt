@@ -112,6 +112,10 @@ quorate_module(gitlab
     hooks/hook_tar_test.cc
     names_test.cc
     token_test.cc
+  TEST_DEPS env_testing git_testing
   DEPS base env http_client peer net grpc git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)
+if(BUILD_TESTING)
+  target_link_libraries(gitlab_test PRIVATE nlohmann_json::nlohmann_json quorate_gitaly_proto)
+endif()

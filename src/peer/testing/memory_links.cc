@@ -60,6 +60,18 @@ struct PendingCall {
   std::unique_ptr<env::Timer> timer;
 };
 
+// One direction between two addresses that has had a delay.
+struct Wire {
+  struct Parcel {
+    std::chrono::nanoseconds due;
+    env::Task arrive;  // Runs with Hub::mutex_.
+  };
+
+  std::chrono::milliseconds delay{0};
+  std::deque<Parcel> parcels;
+  std::unique_ptr<env::Timer> timer;  // For the first parcel.
+};
+
 // Whether `node` accepts a connection from a node that introduces itself like this.
 bool Accepts(const Node& node, const Identity& other) {
   const auto peer = node.peers.find(other.node);
@@ -88,6 +100,10 @@ class MemoryNetwork::Hub : public std::enable_shared_from_this<Hub> {
   void Cut(const std::string& a, const std::string& b);
   void CutOneWay(const std::string& from, const std::string& to);
   void SetWeather(Weather weather);
+  void SetDelay(const std::string& a, const std::string& b, std::chrono::milliseconds one_way);
+  std::optional<std::chrono::milliseconds> FindDelay(const std::string& from,
+                                                     const std::string& to) const;
+  void DropParcels();
   void SetPaused(const std::string& address, bool paused);
   void Kill(const std::string& address);
   void Heal();
@@ -107,6 +123,9 @@ class MemoryNetwork::Hub : public std::enable_shared_from_this<Hub> {
   NodePointer Find(const Node& from, NodeId to) const;
   bool Connected(const Node& a, const Node& b) const;
   bool Reaches(const Node& a, const Node& b) const;
+  std::chrono::milliseconds DelayOf(const Node& from, const Node& to) const;
+  void Carry(const Node& from, const Node& to, env::Task arrive);
+  void Deliver(Wire& wire);
   void Refresh();
   void RefreshPeer(const NodePointer& node, NodeId id, Peer& peer);
   void AskUnlessStopped(std::unique_lock<std::mutex>& lock, const NodePointer& from,
@@ -130,6 +149,7 @@ class MemoryNetwork::Hub : public std::enable_shared_from_this<Hub> {
   std::uint64_t last_call_ = 0;
 
   const std::unique_ptr<env::Strand> delays_;
+  std::map<std::pair<std::string, std::string>, Wire> wires_;  // None is ever removed.
   Weather weather_;
   Prng prng_{1};
   std::map<std::uint64_t, std::unique_ptr<env::Timer>> delayed_;
@@ -187,6 +207,64 @@ void MemoryNetwork::Hub::SetWeather(Weather weather) {
   weather_ = weather;
 }
 
+void MemoryNetwork::Hub::SetDelay(const std::string& a, const std::string& b,
+                                  std::chrono::milliseconds one_way) {
+  const std::lock_guard lock(mutex_);
+  wires_[{a, b}].delay = one_way;
+  wires_[{b, a}].delay = one_way;
+}
+
+std::optional<std::chrono::milliseconds> MemoryNetwork::Hub::FindDelay(
+    const std::string& from, const std::string& to) const {
+  const std::lock_guard lock(mutex_);
+  const NodePointer a = Find(from);
+  const NodePointer b = Find(to);
+  return a != nullptr && b != nullptr && Reaches(*a, *b) ? std::optional(DelayOf(*a, *b))
+                                                         : std::nullopt;
+}
+
+std::chrono::milliseconds MemoryNetwork::Hub::DelayOf(const Node& from, const Node& to) const {
+  const auto wire = wires_.find({from.identity.peer_address, to.identity.peer_address});
+  return wire == wires_.end() ? std::chrono::milliseconds(0) : wire->second.delay;
+}
+
+void MemoryNetwork::Hub::Carry(const Node& from, const Node& to, env::Task arrive) {
+  const auto found = wires_.find({from.identity.peer_address, to.identity.peer_address});
+  if (found == wires_.end()) {
+    std::move(arrive)();
+    return;
+  }
+  Wire& wire = found->second;
+  wire.parcels.push_back({.due = clock_.Monotonic() + wire.delay, .arrive = std::move(arrive)});
+  if (wire.parcels.size() == 1) {
+    Deliver(wire);
+  }
+}
+
+void MemoryNetwork::Hub::Deliver(Wire& wire) {
+  const std::chrono::nanoseconds now = clock_.Monotonic();
+  for (; !wire.parcels.empty() && wire.parcels.front().due <= now; wire.parcels.pop_front()) {
+    std::move(wire.parcels.front().arrive)();
+  }
+  if (!wire.parcels.empty()) {
+    wire.timer =
+        timers_.After(wire.parcels.front().due - now, *delays_, [weak = weak_from_this(), &wire] {
+          if (const auto hub = weak.lock()) {
+            const std::lock_guard lock(hub->mutex_);
+            hub->Deliver(wire);
+          }
+        });
+  }
+}
+
+// A call on its way owns the hub.
+void MemoryNetwork::Hub::DropParcels() {
+  const std::lock_guard lock(mutex_);
+  for (auto& [ends, wire] : wires_) {
+    wire.parcels.clear();
+  }
+}
+
 void MemoryNetwork::Hub::SetPaused(const std::string& address, bool paused) {
   Apply([&] {
     const NodePointer node = Find(address);
@@ -221,6 +299,9 @@ void MemoryNetwork::Hub::Heal() {
   Apply([&] {
     cuts_.clear();
     weather_ = {};
+    for (auto& [ends, wire] : wires_) {
+      wire.delay = {};
+    }
     for (const auto& [address, node] : nodes_) {
       if (node->paused && !node->dead) {
         paused.push_back(address);
@@ -289,11 +370,13 @@ void MemoryNetwork::Hub::Send(const Node& from, NodeId to, Channel channel, std:
   Work work{.task = [target, sender = from.identity.node, message = std::move(message)]() mutable {
     target->handlers.on_message(sender, std::move(message));
   }};
-  if (weather_.delay_max > std::chrono::milliseconds(0)) {
-    RunLater(target, channel, std::move(work));
-  } else {
-    Run(target, channel, std::move(work));
-  }
+  Carry(from, *target, [this, target, channel, work = std::move(work)]() mutable {
+    if (weather_.delay_max > std::chrono::milliseconds(0)) {
+      RunLater(target, channel, std::move(work));
+    } else {
+      Run(target, channel, std::move(work));
+    }
+  });
 }
 
 void MemoryNetwork::Hub::RunLater(const NodePointer& node, Channel channel, Work work) {
@@ -417,19 +500,23 @@ void MemoryNetwork::Hub::Ask(const NodePointer& from, const NodePointer& to, Req
         const std::lock_guard lock(hub->mutex_);
         hub->Finish(id, Error(Code::kOutcomeUnknown, "no answer in time"));
       });
-  auto answer = [hub, id, to](Result<std::string> result) {
+  auto answer = [hub, id, from, to](Result<std::string> result) {
     const std::lock_guard lock(hub->mutex_);
-    if (result) {
-      hub->Finish(id, Links::Answer{.from = to->identity, .bytes = *std::move(result)});
-    } else {
-      hub->Finish(id, std::move(result).error());
-    }
+    hub->Carry(*to, *from, [hub, id, to, result = std::move(result)]() mutable {
+      if (result) {
+        hub->Finish(id, Links::Answer{.from = to->identity, .bytes = *std::move(result)});
+      } else {
+        hub->Finish(id, std::move(result).error());
+      }
+    });
   };
-  Run(to, channel,
-      {.task = [to, caller = from->identity, request = std::move(request),
-                answer = std::move(answer)]() mutable {
-        to->handlers.on_call(caller, request.method, std::move(request.bytes), std::move(answer));
-      }});
+  Work work{.task = [to, caller = from->identity, request = std::move(request),
+                     answer = std::move(answer)]() mutable {
+    to->handlers.on_call(caller, request.method, std::move(request.bytes), std::move(answer));
+  }};
+  Carry(*from, *to, [this, to, channel, work = std::move(work)]() mutable {
+    Run(to, channel, std::move(work));
+  });
 }
 
 // Does nothing if the call has ended.
@@ -543,7 +630,9 @@ class MemoryNetwork::MemoryLinks final : public Links {
 MemoryNetwork::MemoryNetwork(env::StrandPool& pool, env::Timers& timers, const env::Clock& clock)
     : hub_(std::make_shared<Hub>(pool, timers, clock)) {
 }
-MemoryNetwork::~MemoryNetwork() = default;
+MemoryNetwork::~MemoryNetwork() {
+  hub_->DropParcels();
+}
 
 std::unique_ptr<Links> MemoryNetwork::NewLinks(Identity identity, Handlers handlers) {
   return std::make_unique<MemoryLinks>(hub_, std::move(identity), std::move(handlers));
@@ -556,6 +645,14 @@ void MemoryNetwork::CutOneWay(const std::string& from, const std::string& to) {
 }
 void MemoryNetwork::SetWeather(Weather weather) {
   hub_->SetWeather(weather);
+}
+void MemoryNetwork::SetDelay(const std::string& a, const std::string& b,
+                             std::chrono::milliseconds one_way) {
+  hub_->SetDelay(a, b, one_way);
+}
+std::optional<std::chrono::milliseconds> MemoryNetwork::FindDelay(const std::string& from,
+                                                                  const std::string& to) const {
+  return hub_->FindDelay(from, to);
 }
 void MemoryNetwork::Pause(const std::string& address) {
   hub_->SetPaused(address, true);

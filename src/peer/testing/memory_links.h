@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "env/clock.h"
@@ -47,6 +48,12 @@ class MemoryNetwork {
   };
   void SetWeather(Weather weather);
 
+  // From now on messages, calls and answers between two nodes take so long in each direction. They keep their order.
+  void SetDelay(const std::string& a, const std::string& b, std::chrono::milliseconds one_way);
+  // How long bytes take from one node to another. Nothing: they do not arrive.
+  std::optional<std::chrono::milliseconds> FindDelay(const std::string& from,
+                                                     const std::string& to) const;
+
   // Stops a node like SIGSTOP. What was sent to it before, and messages sent to it now, arrive after
   // Resume(). What it sends itself meanwhile is lost.
   void Pause(const std::string& address);
@@ -56,7 +63,7 @@ class MemoryNetwork {
   // runs any more, and its own calls fail. Start it again with NewLinks().
   void Kill(const std::string& address);
 
-  // Undoes all cuts and pauses, and ends the weather.
+  // Undoes all cuts, delays and pauses, and ends the weather.
   void Heal();
 
  private:

@@ -120,6 +120,20 @@ TEST_F(MemoryLinksTest, MessagesAreLostAndLateInBadWeather) {
   EXPECT_THAT(Events(), ElementsAre("b got late from 1"));
 }
 
+TEST_F(MemoryLinksTest, ADelayHoldsForBothDirectionsAndKeepsTheOrder) {
+  Connect();
+  network_.SetDelay("a", "b", seconds(1));
+  a_->Call(kB, Channel::kCalls, "greet", "hello", seconds(9), Note());
+  EXPECT_THAT(Events(), ElementsAre());
+  env_.Advance(seconds(1));
+  EXPECT_THAT(Events(), ElementsAre("b was asked to greet"));
+  network_.Heal();
+  b_->Send(kA, Channel::kCalls, "next");
+  EXPECT_THAT(Events(), ElementsAre());
+  env_.Advance(seconds(1));
+  EXPECT_THAT(Events(), ElementsAre("hello!", "a got next from 2"));
+}
+
 TEST_F(MemoryLinksTest, APausedNodeHandlesLaterWhatItMissed) {
   Connect();
   network_.Pause("b");

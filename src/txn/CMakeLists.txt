@@ -41,6 +41,7 @@ quorate_module(txn
     lfs_records.cc
     life_cycle.cc
     outcome.cc
+    pace.cc
     snapshot.cc
     transaction.cc
     transaction_manager.cc
@@ -68,6 +69,7 @@ quorate_module(txn
     internal/verification/unchanged_commits_test.cc
     internal/verification/unknown_proposals_test.cc
     internal/verification/window_determinism_test.cc
+    pace_test.cc
     push_options_test.cc
     snapshot_test.cc
     testing/audit_test.cc

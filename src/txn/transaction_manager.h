@@ -50,6 +50,7 @@
 #include "txn/internal/unsafe_options.h"
 #include "txn/key_update.h"
 #include "txn/outcome.h"
+#include "txn/pace.h"
 #include "txn/peers.h"
 #include "txn/snapshot.h"
 #include "txn/transaction.h"
@@ -74,6 +75,7 @@ struct TransactionManagerOptions {
   std::function<bool()> stores_options_once{};
   // The same for entries that are linked by a running hash. After the first one, all are.
   std::function<bool()> links_entries{};
+  std::shared_ptr<const Pace> pace = std::make_shared<Pace>();  // Of the node. Never null.
   internal::UnsafeOptions testing{};
 };
 
@@ -211,6 +213,9 @@ class TransactionManager final : private log::StateMachine,
   // Any thread. Gives transactions that wait for a leader another try. To be called some times a
   // second while the group has other members.
   void RetryCommits();
+
+  // Extends the timeouts of waits for this group, or for other nodes.
+  const Pace& pace() const { return *options_.pace; }
 
   // Any thread. Finds what became of the transaction with this id (16 raw bytes). The answer covers
   // everything that the group committed before this call. `done` runs on the storage strand or the

@@ -37,6 +37,10 @@ struct UnsafeOptions {
   bool overlook_sleepers = false;       // The archiver takes a closed repository for archived.
   bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
   bool drop_renamed = false;  // A node takes a name that leaves the catalog for a deletion.
+  bool drop_late_read_answers = false;  // A read counts only the answer to its newest question.
+  bool answer_behind_syncs =
+      false;                    // A follower's heartbeat answers and questions wait for its disk.
+  bool fixed_timeouts = false;  // Elections and requests do not wait longer for slow nodes.
 #endif
 };
 

@@ -3,7 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include <boost/asio/executor_work_guard.hpp>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,43 +16,9 @@
 #include "service/channel.h"
 #include "service/layer.h"
 #include "service/push/push_session.h"
+#include "service/testing/memory_client.h"
 
 namespace quorate::service {
-
-// Sends its request in small pieces, and keeps the answer.
-class MemoryChannel final : public Channel, public ProgressSink {
- public:
-  explicit MemoryChannel(std::string request) : request_(std::move(request)) {}
-
-  Awaitable<Result<std::string_view>> Read() override {
-    const std::string_view piece = std::string_view(request_).substr(read_, 7);
-    read_ += piece.size();
-    co_return piece;
-  }
-  void StopReading() override {}
-  std::unique_ptr<net::GoneWatch> WatchGone(std::function<void()> /*on_gone*/) override {
-    return nullptr;
-  }
-  net::Client& client() override { return client_; }
-  Awaitable<Status> Write(std::string_view piece) override {
-    answer_ = answer_.value_or("").append(piece);
-    co_return Ok();
-  }
-  Awaitable<Status> Finish(std::string_view piece) override { return Write(piece); }
-  bool started() const override { return answer_.has_value(); }
-
-  void OnNamed(std::string_view /*transaction*/) override {}
-  std::chrono::milliseconds period() const override { return std::chrono::seconds(1); }
-  Awaitable<Status> Tick(std::string_view /*progress*/) override { co_return Ok(); }
-
-  std::string answer() const { return answer_.value_or(""); }
-
- private:
-  const std::string request_;
-  std::size_t read_ = 0;
-  std::optional<std::string> answer_;
-  net::Client client_{[] {}};
-};
 
 // Ann is an administrator. Bob may read "team/tool", which exists and is empty.
 class ServiceTest : public ::testing::Test {
@@ -98,13 +63,7 @@ class ServiceTest : public ::testing::Test {
 
   template <class T>
   T Run(Awaitable<T> work) {
-    std::optional<T> result;
-    auto busy = asio::make_work_guard(*context_);
-    asio::co_spawn(*context_, Keep(std::move(work), result),
-                   [&busy](const std::exception_ptr&) { busy.reset(); });
-    context_->restart();
-    context_->run();
-    return std::move(result).value();
+    return runner_.Run(std::move(work));
   }
 
   static git::SmallPush Commit(const std::string& text,
@@ -142,12 +101,7 @@ class ServiceTest : public ::testing::Test {
   RepositoryHandle repository_;
 
  private:
-  template <class T>
-  static Awaitable<void> Keep(Awaitable<T> work, std::optional<T>& result) {
-    result.emplace(co_await std::move(work));
-  }
-
-  const std::shared_ptr<asio::io_context> context_ = net::ContextLife::MakeContext();
+  CoroutineRunner runner_;
 };
 
 }  // namespace quorate::service

@@ -38,6 +38,7 @@ quorate_module(service
     fetch/upload_pack_process.h
     fetch/view_cache.h
     fork_guard.h
+    forwarder.h
     import/copy_refs.h
     import/create_filled.h
     import/import_pack.h
@@ -131,6 +132,7 @@ quorate_module(service
     fetch/upload_pack_process.cc
     fetch/view_cache.cc
     fork_guard.cc
+    forwarder.cc
     import/copy_refs.cc
     import/create_filled.cc
     import/import_pack.cc

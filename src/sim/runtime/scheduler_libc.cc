@@ -7,12 +7,15 @@
 #include <linux/futex.h>
 #include <pthread.h>
 #include <sched.h>
+#include <sys/epoll.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstdarg>
@@ -175,6 +178,12 @@ long Futex(DeterministicScheduler& turns, const int* word, int operation, int va
     default:
       QUORATE_CHECK(false);  // No library here uses another one.
   }
+}
+
+// Where a thread waits for an epoll descriptor. Descriptors may share a place.
+const void* PlaceOfEpoll(int epoll) {
+  static const std::array<char, 1024> places{};
+  return &places[static_cast<std::size_t>(epoll) % places.size()];
 }
 
 void FillWithRandom(DeterministicScheduler& turns, void* buffer, std::size_t size) {
@@ -371,6 +380,33 @@ int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* 
 int usleep(useconds_t span) {
   const timespec time = ToTimespec(std::chrono::microseconds(span));
   return ::nanosleep(&time, nullptr);
+}
+
+// Enough for Asio without sockets. It interrupts a wait with epoll_ctl(), and without a timer descriptor it
+// gives its next deadline to epoll_wait().
+int timerfd_create(clockid_t clock, int flags) noexcept {
+  static auto* const real = Real<decltype(timerfd_create)>("timerfd_create");
+  return DeterministicScheduler::Mine() == nullptr ? real(clock, flags)
+                                                   : static_cast<int>(Fail(ENOSYS));
+}
+int epoll_ctl(int epoll, int operation, int file, epoll_event* event) noexcept {
+  static auto* const real = Real<int(int, int, int, epoll_event*)>("epoll_ctl");
+  if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
+    turns->WakeAll(PlaceOfEpoll(epoll));
+  }
+  return real(epoll, operation, file, event);
+}
+int epoll_wait(int epoll, epoll_event* events, int events_max, int timeout_ms) {
+  static auto* const real = Real<int(int, epoll_event*, int, int)>("epoll_wait");
+  DeterministicScheduler* const turns = DeterministicScheduler::Mine();
+  const int ready = real(epoll, events, events_max, turns == nullptr ? timeout_ms : 0);
+  if (turns == nullptr || ready != 0 || timeout_ms == 0) {
+    return ready;
+  }
+  turns->WaitAt(PlaceOfEpoll(epoll), timeout_ms < 0
+                                         ? DeterministicScheduler::kNever
+                                         : turns->now() + std::chrono::milliseconds(timeout_ms));
+  return real(epoll, events, events_max, 0);
 }
 
 ssize_t getrandom(void* buffer, std::size_t size, unsigned flags) {

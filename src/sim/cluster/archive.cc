@@ -128,10 +128,10 @@ Result<SimulatedArchive::Moment> SimulatedArchive::End(RunFolder& place) {
       continue;
     }
     const std::optional<git::ObjectId> tip = QUORATE_TRY(
-        SimulatedClient(place, 0).ReadTip(place.nodes().front()->life(), *known.repository));
+        SimulatedClient(place, 0).ReadTip(*place.nodes().front()->life(), *known.repository));
     known.sent = tip ? std::set{*tip} : std::set<git::ObjectId>();
     known.lfs = QUORATE_TRY(
-        SimulatedClient(place, 0).ReadLfs(place.nodes().front()->life(), *known.repository));
+        SimulatedClient(place, 0).ReadLfs(*place.nodes().front()->life(), *known.repository));
   }
   return moment;
 }

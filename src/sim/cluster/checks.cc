@@ -199,7 +199,7 @@ std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::N
   };
   SimulatedClient client(place, 0);
   for (const auto& node : must_serve() ? running : RunFolder::Nodes()) {
-    if (const Status read = client.Read(node->life(), repository); !read) {
+    if (const Status read = client.Read(*node->life(), repository); !read) {
       return fmt::format("{} has a majority, and {} does not serve it: {}", repository.name,
                          node->name(), read.error().ToString());
     }

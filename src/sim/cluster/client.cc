@@ -10,9 +10,9 @@
 #include <set>
 #include <utility>
 
-#include "cluster/common/no_local_replica.h"
 #include "git/object/object_check.h"
 #include "git/testing/pack_builder.h"
+#include "service/commands/transact.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
 
@@ -20,9 +20,9 @@ namespace quorate::sim {
 namespace {
 
 using cluster::World;
+using service::Effect;
 using State = SimulatedRepository::State;
 
-constexpr const char* kBranch = "refs/heads/main";
 // The longest wait of a node is far shorter, even on a busy machine.
 constexpr std::chrono::minutes kTimeout(5);
 
@@ -68,10 +68,8 @@ std::string SimulatedClient::ChooseName(SimulatedRepository& repository) {
 Result<SimulatedClient::Handle> SimulatedClient::Find(NodeLife& life,
                                                       SimulatedRepository& repository) {
   const State before = repository.state;
-  auto [done, answer] = World::Promise<World::Found>();
   const std::string name = ChooseName(repository);
-  life.node().FindRepository(name, std::move(done));
-  Result<Handle> found = Await(std::move(answer), life, repository.name);
+  Result<Handle> found = ServeFind(life, name);
   was_gone_ = before == State::kGone;
   repository_ = &repository;
   const PartitionId meant = repository.partition;
@@ -88,30 +86,24 @@ Result<SimulatedClient::Handle> SimulatedClient::Find(NodeLife& life,
   return found;
 }
 
-// As a server passes a request on. `life` becomes the node that has a replica.
-Result<SimulatedClient::Handle> SimulatedClient::Reach(std::shared_ptr<NodeLife>& life,
-                                                       SimulatedRepository& repository) {
-  Result<Handle> found = Find(*life, repository);
-  const cluster::NoLocalReplica* const elsewhere =
-      found ? nullptr : cluster::NoLocalReplicaOf(found.error());
-  if (elsewhere == nullptr) {
-    return found;
+Status SimulatedClient::Send(NodeLife& life, SimulatedRepository& repository, Effect effect,
+                             std::function<Status(const ServedRequest&)> serve) {
+  const auto begun = std::chrono::steady_clock::now();
+  Status answer = SendRequest(place_, life,
+                              {.effect = effect,
+                               .find = [&](NodeLife& at) { return Find(at, repository); },
+                               .serve = std::move(serve)});
+  if (grey_ != nullptr) {
+    Validate(
+        life,
+        fmt::format("a {} of {}", effect == Effect::kReads ? "read" : "write", repository.name),
+        grey_->OnAnswer(life, begun, answer));
   }
-  auto [done, answer] = World::Promise<Result<cluster::Referral>>();
-  elsewhere->Refer({}, {}, std::move(done));
-  const cluster::Referral referral = QUORATE_TRY(Await(std::move(answer), *life, repository.name));
-  for (const auto& node : place_.nodes()) {
-    if (auto other = node->name() == referral.http_address ? node->life() : nullptr) {
-      life = std::move(other);
-      return Find(*life, repository);
-    }
-  }
-  return Error(Code::kUnavailable, referral.http_address + " does not run");
+  return answer;
 }
 
-Status SimulatedClient::Read(std::shared_ptr<NodeLife> life, SimulatedRepository& repository) {
-  const Handle open = QUORATE_TRY(Reach(life, repository));
-  QUORATE_TRY(ReadCurrent(*life, *open));
+Status SimulatedClient::Read(NodeLife& life, SimulatedRepository& repository) {
+  QUORATE_TRY(ReadTip(life, repository));
   return Ok();
 }
 
@@ -147,107 +139,99 @@ void SimulatedClient::Act() {
   const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
   const RunFolder::Nodes nodes = place_.nodes();
   const SimulatedNode& node = *nodes[prng_.Below(nodes.size())];
-  std::shared_ptr<NodeLife> life = node.life();
+  const std::shared_ptr<NodeLife> life = node.life();
   if (place_.quiet || &node == place_.avoided || repository == nullptr || repository->left_alone ||
       life == nullptr) {
     return;
   }
-  const Result<Handle> open = Reach(life, *repository);
-  if (open && prng_.OneIn(3)) {
-    static_cast<void>(Push(*life, **open, *repository));
-  } else if (open && prng_.OneIn(4)) {
-    static_cast<void>(ToggleLock(*life, **open, *repository));
-  } else if (open && prng_.OneIn(6)) {
-    static_cast<void>(Upload(*life, **open, *repository));
-  } else if (open) {
-    const std::size_t key = prng_.Below(repository->keys.size());
-    where_ = repository->name + " " + KeyName(key);
-    static_cast<void>(WriteKey(*life, **open, repository->keys[key], KeyName(key)));
+  ActThrough(*life, *repository);
+}
+
+void SimulatedClient::ActThrough(NodeLife& life, SimulatedRepository& repository) {
+  if (prng_.OneIn(3)) {
+    static_cast<void>(Push(life, repository));
+  } else if (prng_.OneIn(4)) {
+    static_cast<void>(Send(life, repository, Effect::kWrites, [&](const ServedRequest& at) {
+      return ToggleLock(at.life, *at.open, repository);
+    }));
+  } else if (prng_.OneIn(6)) {
+    static_cast<void>(Upload(life, repository));
+  } else {
+    static_cast<void>(WriteKey(life, repository, prng_.Below(repository.keys.size())));
   }
 }
 
-Status SimulatedClient::WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
-                                 const std::string& key) {
+Status SimulatedClient::WriteKey(NodeLife& life, SimulatedRepository& repository,
+                                 std::size_t index) {
+  const std::string key = KeyName(index);
+  where_ = repository.name + " " + key;
+  RegisterCheck& check = repository.keys[index];
   const std::uint64_t floor = check.floor();
-  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
-  const std::optional<std::string> before = QUORATE_TRY(current.FindKey(key));
-  if (life.dead()) {
-    return Error(Code::kUnavailable, "the node is dead");
-  }
+  std::optional<std::string> before;
+  QUORATE_TRY(Send(life, repository, Effect::kReads, [&](const ServedRequest& at) -> Status {
+    const txn::Snapshot current = QUORATE_TRY(ReadCurrent(at.life, *at.open));
+    before = QUORATE_TRY(current.FindKey(key));
+    return Ok();
+  }));
   ValidateRegister(life, where_, check.OnRead(floor, before));
   if (prng_.OneIn(3)) {
     return Ok();
   }
-  txn::Transaction transaction = QUORATE_TRY(open.transactions().Begin({}));
   const std::string value = check.Next(before);
-  QUORATE_TRY(transaction.StageKey(key, before, value));
-  return Commit(life, open, std::move(transaction), check, value);
+  const auto stage = [&](txn::Transaction& transaction) {
+    return transaction.StageKey(key, before, value);
+  };
+  return Commit(life, repository, Effect::kWrites, check, value,
+                [&](const ServedRequest& at) -> Result<Lsn> {
+                  return QUORATE_TRY(service::Transact(at.life.services(), at.context,
+                                                       service::Action::kConfigure, *at.open,
+                                                       service::Attempts::kOne, stage))
+                      .lsn;
+                });
 }
 
 // The value of the branch is the content of its commit.
-Status SimulatedClient::Push(NodeLife& life, cluster::Repository& open,
-                             SimulatedRepository& repository) {
-  const std::optional<git::LfsPointer> file = QUORATE_TRY(ChooseLfsFile(life, open, repository));
+Status SimulatedClient::Push(NodeLife& life, SimulatedRepository& repository) {
+  constexpr git::ObjectFormat kFormat = git::ObjectFormat::kSha1;
+  const std::optional<git::LfsPointer> file = QUORATE_TRY(ChooseLfsFile(life, repository));
   where_ = repository.name + " " + kBranch;
   RegisterCheck& check = repository.branch;
   const std::uint64_t floor = check.floor();
-  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
-  const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open.id(), kBranch));
+  const std::optional<git::ObjectId> tip = QUORATE_TRY(ReadTip(life, repository));
   std::optional<std::string> before;
   std::vector<git::ObjectId> parents;
   if (tip) {
     const std::lock_guard lock(repository.mutex);
-    before = repository.commits[tip->id];
-    parents.push_back(tip->id);
-  }
-  if (life.dead()) {
-    return Error(Code::kUnavailable, "the node is dead");
+    before = repository.commits[*tip];
+    parents.push_back(*tip);
   }
   ValidateRegister(life, where_, check.OnRead(floor, before));
 
-  QUORATE_TRY(life.node().CheckWritable(open));
   const std::string value = check.Next(before);
   const bool on_old = ForgetHistory(repository, parents);
-  const git::SmallPush push = MakeLfsPush(open.format(), value, parents, file);
+  const git::SmallPush push = MakeLfsPush(kFormat, value, parents, file);
   {
     const std::lock_guard lock(repository.mutex);
     repository.commits.emplace(push.commit, value);
   }
-  const Lsn newest_drop = open.objects().newest_drop();
-  const auto receiver = open.objects().NewReceiver();
-  QUORATE_TRY(receiver->Write(push.pack));
-  Result<std::unique_ptr<objects::QuarantinedPack>> pack = receiver->Finish();
-  if (!pack) {
-    if (pack.error().code() == Code::kInvalidArgument && !on_old) {
-      // It lacks the parent, which may go as soon as the branch has moved on.
-      const txn::Snapshot now = QUORATE_TRY(ReadCurrent(life, open));
-      if (QUORATE_TRY(now.FindRef(open.id(), kBranch)) == tip) {
-        Validate(life, where_, "a push is refused: " + pack.error().ToString());
-      }
-    }
-    return pack.error();
-  }
-  txn::TransactionOptions options;
-  options.isolation = txn::Isolation::kSerializable;
-  txn::Transaction transaction = QUORATE_TRY(open.transactions().Begin(std::move(options)));
-  if (open.objects().newest_drop() != newest_drop) {  // As the server does.
-    QUORATE_TRY(receiver->CheckAgain());
-  }
-  QUORATE_TRY(file ? RequireLfsFile(transaction, *receiver, open.format(), *file) : Ok());
-  QUORATE_TRY((*pack)->Persist());  // Unless the log will have it.
-  QUORATE_TRY(transaction.DeclareObjectsRead());
-  QUORATE_TRY(transaction.StagePack(open.id(), *std::move(pack)));
-  QUORATE_TRY(transaction.StageRef(
-      {.repository = open.id(),
-       .name = kBranch,
-       .expected = txn::RefUpdate::Expectation{.value = tip},
-       .value = txn::RefValue{.id = push.commit, .peeled = std::nullopt, .symref = {}}}));
+  std::optional<std::chrono::milliseconds> pause;
   if ((on_old || file) && prng_.OneIn(2)) {
-    std::this_thread::sleep_for(
-        std::chrono::milliseconds(prng_.Below(100)));  // What it needs may go.
+    pause.emplace(prng_.Below(100));  // What it needs may go.
   }
-  QUORATE_TRY(Commit(life, open, std::move(transaction), check, value));
-  return on_old || file ? CheckTip(life, open) : Ok();
+  Status pushed =
+      Commit(life, repository, Effect::kWritesOnce, check, value, [&](const ServedRequest& at) {
+        return ServePush(at, tip.value_or(git::ObjectId::Zero(kFormat)), push, pause);
+      });
+  // The parent may go as soon as the branch has moved on.
+  if (!pushed && pushed.error().code() == Code::kInvalidArgument && !on_old &&
+      QUORATE_TRY(ReadTip(life, repository)) == tip) {
+    Validate(life, where_, "a push is refused: " + pushed.error().ToString());
+  }
+  if (!pushed || !(on_old || file)) {
+    return pushed;
+  }
+  return Send(life, repository, Effect::kReads,
+              [this](const ServedRequest& at) { return CheckTip(at.life, *at.open); });
 }
 
 // A branch has everything that it needs, whatever is removed meanwhile.
@@ -289,19 +273,17 @@ bool SimulatedClient::ForgetHistory(SimulatedRepository& repository,
   return true;
 }
 
-Status SimulatedClient::Commit(NodeLife& life, cluster::Repository& open,
-                               txn::Transaction transaction, RegisterCheck& check,
-                               const std::string& value) {
+Status SimulatedClient::Commit(NodeLife& life, SimulatedRepository& repository, Effect effect,
+                               RegisterCheck& check, const std::string& value,
+                               const std::function<Result<Lsn>(const ServedRequest&)>& write) {
   const int disks = place_.disks_meant;
-  auto [done, answer] = World::Promise<Result<txn::CommitOutcome>>();
-  open.transactions().Commit(std::move(transaction), std::move(done));
-  const Result<txn::CommitOutcome> outcome = Await(std::move(answer), life, open.name());
-  if (life.dead()) {
-    return Error(Code::kOutcomeUnknown, "the node is dead");
-  }
+  const Status outcome = Send(life, repository, effect, [&](const ServedRequest& at) -> Status {
+    const Lsn lsn = QUORATE_TRY(write(at));
+    CheckDisks(at.life, at.open->partition(), lsn, disks);
+    return Ok();
+  });
   if (outcome) {
     ++place_.acknowledged;
-    CheckDisks(life, open.partition(), outcome->lsn, disks);
     ValidateRegister(life, where_, check.OnAcknowledged(value));
     return Ok();
   }
@@ -360,11 +342,14 @@ Result<std::string> SimulatedClient::ReadAll(NodeLife& life, SimulatedRepository
   return all + QUORATE_TRY(CheckLfs(life, *open, repository));
 }
 
-Result<std::optional<git::ObjectId>> SimulatedClient::ReadTip(std::shared_ptr<NodeLife> life,
+Result<std::optional<git::ObjectId>> SimulatedClient::ReadTip(NodeLife& life,
                                                               SimulatedRepository& repository) {
-  const Handle open = QUORATE_TRY(Reach(life, repository));
-  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(*life, *open));
-  const std::optional<txn::RefValue> tip = QUORATE_TRY(current.FindRef(open->id(), kBranch));
+  std::optional<txn::RefValue> tip;
+  QUORATE_TRY(Send(life, repository, Effect::kReads, [&](const ServedRequest& at) -> Status {
+    const txn::Snapshot current = QUORATE_TRY(ReadCurrent(at.life, *at.open));
+    tip = QUORATE_TRY(current.FindRef(at.open->id(), kBranch));
+    return Ok();
+  }));
   return tip ? std::optional(tip->id) : std::nullopt;
 }
 

@@ -12,7 +12,9 @@
 #include "git/object/lfs_pointer.h"
 #include "git/object/object_id.h"
 #include "git/testing/pack_builder.h"
+#include "sim/cluster/grey_check.h"
 #include "sim/cluster/place.h"
+#include "sim/cluster/requests.h"
 #include "txn/lfs_locks.h"
 
 namespace quorate::sim {
@@ -22,20 +24,22 @@ class SimulatedClient {
   // `place` outlives it.
   SimulatedClient(RunFolder& place, std::uint64_t seed) : place_(place), prng_(seed) {}
 
-  // One request through any node. Blocks.
+  // Reads or changes something through any node. Blocks.
   void Act();
+  void ActThrough(NodeLife& life, SimulatedRepository& repository);
+  // From now on `check`, which outlives this client, judges each answer.
+  void ReportTo(const GreyCheck& check) { grey_ = &check; }
   // Reads through this node, or through the one to which it passes the request on.
-  Status Read(std::shared_ptr<NodeLife> life, SimulatedRepository& repository);
+  Status Read(NodeLife& life, SimulatedRepository& repository);
   // Reads everything of a repository through one node, and returns it as text, or why not.
   Result<std::string> ReadAll(NodeLife& life, SimulatedRepository& repository);
   // Where the branch is.
-  Result<std::optional<git::ObjectId>> ReadTip(std::shared_ptr<NodeLife> life,
-                                               SimulatedRepository& repository);
+  Result<std::optional<git::ObjectId>> ReadTip(NodeLife& life, SimulatedRepository& repository);
   // The same of a node without others. An error, too, if an object is missing.
   static Result<std::optional<git::ObjectId>> ReadRestoredTip(NodeLife& life,
                                                               const std::string& name);
   // The LFS files and locks as text.
-  Result<std::string> ReadLfs(std::shared_ptr<NodeLife> life, SimulatedRepository& repository);
+  Result<std::string> ReadLfs(NodeLife& life, SimulatedRepository& repository);
   // The same of a node without others. An error, too, if the bytes of a file are missing.
   static Result<std::string> ReadRestoredLfs(NodeLife& life, const std::string& name);
 
@@ -44,33 +48,31 @@ class SimulatedClient {
 
   std::string ChooseName(SimulatedRepository& repository);
   Result<Handle> Find(NodeLife& life, SimulatedRepository& repository);
-  Result<Handle> Reach(std::shared_ptr<NodeLife>& life, SimulatedRepository& repository);
+  Status Send(NodeLife& life, SimulatedRepository& repository, service::Effect effect,
+              std::function<Status(const ServedRequest&)> serve);
   void CheckDisks(const NodeLife& life, PartitionId partition, Lsn lsn, int meant);
   Result<txn::Snapshot> ReadCurrent(NodeLife& life, cluster::Repository& open);
-  Status WriteKey(NodeLife& life, cluster::Repository& open, RegisterCheck& check,
-                  const std::string& key);
-  Status Push(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
+  Status WriteKey(NodeLife& life, SimulatedRepository& repository, std::size_t index);
+  Status Push(NodeLife& life, SimulatedRepository& repository);
   bool ForgetHistory(SimulatedRepository& repository, std::vector<git::ObjectId>& parents);
   Status CheckTip(NodeLife& life, cluster::Repository& open);
   static Result<std::optional<git::ObjectId>> FindLost(cluster::Repository& open,
                                                        const git::ObjectId& tip);
-  Status Commit(NodeLife& life, cluster::Repository& open, txn::Transaction transaction,
-                RegisterCheck& check, const std::string& value);
+  Status Commit(NodeLife& life, SimulatedRepository& repository, service::Effect effect,
+                RegisterCheck& check, const std::string& value,
+                const std::function<Result<Lsn>(const ServedRequest&)>& write);
   void Validate(const NodeLife& life, const std::string& where,
                 const RegisterCheck::Complaint& found);
   void ValidateRegister(const NodeLife& life, const std::string& where,
                         const RegisterCheck::Complaint& found);
 
   // client_lfs.cc
-  Result<git::LfsPointer> Upload(NodeLife& life, cluster::Repository& open,
-                                 SimulatedRepository& repository);
-  Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life, cluster::Repository& open,
+  Result<git::LfsPointer> Upload(NodeLife& life, SimulatedRepository& repository);
+  Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life,
                                                        SimulatedRepository& repository);
   static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
                                     const std::vector<git::ObjectId>& parents,
                                     const std::optional<git::LfsPointer>& file);
-  static Status RequireLfsFile(txn::Transaction& transaction, objects::PackReceiver& receiver,
-                               git::ObjectFormat format, const git::LfsPointer& file);
   static Result<bool> LacksLfsFile(cluster::Repository& open, const git::Object& object);
   Status ToggleLock(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
   Result<std::optional<txn::LfsLock>> ReadLock(NodeLife& life, cluster::Repository& open,
@@ -80,6 +82,7 @@ class SimulatedClient {
 
   RunFolder& place_;
   Prng prng_;
+  const GreyCheck* grey_ = nullptr;
   const SimulatedRepository* repository_ = nullptr;  // Of the present request.
   bool was_gone_ = false;                            // When the request began.
   std::string where_;                                // Its register, for complaints.

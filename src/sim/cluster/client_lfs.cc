@@ -26,7 +26,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr const char* kLockedPath = "large";
+constexpr const char* kLockedPath = "locked";
 
 std::string PointerText(const git::LfsPointer& file) {
   return fmt::format("version https://git-lfs.github.com/spec/v1\noid sha256:{}\nsize {}\n",
@@ -65,22 +65,23 @@ Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, 
 
 }  // namespace
 
-Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, cluster::Repository& open,
-                                                SimulatedRepository& repository) {
+Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, SimulatedRepository& repository) {
   constexpr std::size_t kBesideLogBytes = 129 << 10;
-  QUORATE_TRY(life.node().CheckWritable(open));
   std::string bytes = std::to_string(prng_.Next());
   bytes.resize(prng_.OneIn(8) ? kBesideLogBytes : 20 + prng_.Below(200), '.');
   const git::LfsPointer file{.id = Sha256(bytes), .size = bytes.size()};
-  const auto receiver = open.objects().lfs().NewReceiver(file.id, file.size);
-  QUORATE_TRY(receiver->Write(bytes));
-  std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
-  files.push_back(QUORATE_TRY(receiver->Finish()));
-  QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
-                                  env::PosixClock().WallUnix().count()));
-  if (life.dead()) {
-    return Error(Code::kOutcomeUnknown, "the node is dead");
-  }
+  QUORATE_TRY(
+      Send(life, repository, service::Effect::kWrites, [&](const ServedRequest& at) -> Status {
+        cluster::Repository& open = *at.open;
+        QUORATE_TRY(at.life.node().CheckWritable(open));
+        const auto receiver = open.objects().lfs().NewReceiver(file.id, file.size);
+        QUORATE_TRY(receiver->Write(bytes));
+        std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
+        files.push_back(QUORATE_TRY(receiver->Finish()));
+        QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
+                                        env::PosixClock().WallUnix().count()));
+        return Ok();
+      }));
   ++place_.acknowledged;
   const std::lock_guard lock(repository.mutex);
   repository.uploaded.push_back(file);
@@ -89,10 +90,10 @@ Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, cluster::Reposit
 
 // For a push: no file, a new one, or a recent one that is perhaps being pruned.
 Result<std::optional<git::LfsPointer>> SimulatedClient::ChooseLfsFile(
-    NodeLife& life, cluster::Repository& open, SimulatedRepository& repository) {
+    NodeLife& life, SimulatedRepository& repository) {
   constexpr std::size_t kRecent = 3;
   if (prng_.OneIn(6)) {
-    return std::optional(QUORATE_TRY(Upload(life, open, repository)));
+    return std::optional(QUORATE_TRY(Upload(life, repository)));
   }
   const std::lock_guard lock(repository.mutex);
   const std::vector<git::LfsPointer>& files = repository.uploaded;
@@ -112,22 +113,10 @@ git::SmallPush SimulatedClient::MakeLfsPush(git::ObjectFormat format, const std:
   git::SmallPush push;
   push.blob = builder.Blob(value);
   push.tree = builder.Tree(
-      {{"100644", "file", push.blob}, {"100644", kLockedPath, builder.Blob(PointerText(*file))}});
+      {{"100644", "file", push.blob}, {"100644", "large", builder.Blob(PointerText(*file))}});
   push.commit = builder.Commit({.tree = push.tree, .parents = parents});
   push.pack = builder.Finish();
   return push;
-}
-
-// As the server does. A pointer that the repository has keeps its file from being pruned.
-Status SimulatedClient::RequireLfsFile(txn::Transaction& transaction,
-                                       objects::PackReceiver& receiver, git::ObjectFormat format,
-                                       const git::LfsPointer& file) {
-  const git::ObjectId blob = git::PackBuilder(format).Blob(PointerText(file));
-  const bool is_new = QUORATE_TRY(receiver.SizeIfNew(blob)).has_value();
-  if (is_new && !QUORATE_TRY(transaction.FindKey(txn::LfsFileKey(file.id)))) {
-    return Error(Code::kNotFound, "the LFS file was pruned");
-  }
-  return Ok();
 }
 
 Result<bool> SimulatedClient::LacksLfsFile(cluster::Repository& open, const git::Object& object) {
@@ -203,10 +192,15 @@ Result<std::string> SimulatedClient::CheckLfs(NodeLife& life, cluster::Repositor
   return DescribeLfs(current);
 }
 
-Result<std::string> SimulatedClient::ReadLfs(std::shared_ptr<NodeLife> life,
-                                             SimulatedRepository& repository) {
-  const Handle open = QUORATE_TRY(Reach(life, repository));
-  return DescribeLfs(QUORATE_TRY(ReadCurrent(*life, *open)));
+Result<std::string> SimulatedClient::ReadLfs(NodeLife& life, SimulatedRepository& repository) {
+  std::string text;
+  QUORATE_TRY(
+      Send(life, repository, service::Effect::kReads, [&](const ServedRequest& at) -> Status {
+        const txn::Snapshot current = QUORATE_TRY(ReadCurrent(at.life, *at.open));
+        text = QUORATE_TRY(DescribeLfs(current));
+        return Ok();
+      }));
+  return text;
 }
 
 Result<std::string> SimulatedClient::ReadRestoredLfs(NodeLife& life, const std::string& name) {

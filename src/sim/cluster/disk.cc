@@ -79,7 +79,13 @@ void SimulatedDisk::CopyAsAfterPowerCut(const std::string& from, const std::stri
   }
 }
 
+const SimulatedVolume& SimulatedDisk::VolumeOf(const std::string& path) const {
+  return path.ends_with("/db") || path.find("/db/") != std::string::npos ? log_volume_
+                                                                         : object_volume_;
+}
+
 Status SimulatedDisk::CreateDirectories(const std::string& path) {
+  VolumeOf(path).Write();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const auto at = static_cast<std::ptrdiff_t>(unsynced_names_.size());
@@ -90,6 +96,7 @@ Status SimulatedDisk::CreateDirectories(const std::string& path) {
 }
 
 Status SimulatedDisk::RemoveAll(const std::string& path) {
+  VolumeOf(path).Write();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   std::erase_if(unsynced_names_, [&](const NewName& name) { return IsAtOrBelow(name.path, path); });
@@ -98,6 +105,7 @@ Status SimulatedDisk::RemoveAll(const std::string& path) {
 }
 
 Status SimulatedDisk::WriteFile(const std::string& path, std::string_view contents) {
+  VolumeOf(path).Write();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const bool is_new = !below().Exists(path);
@@ -111,6 +119,7 @@ Status SimulatedDisk::WriteFile(const std::string& path, std::string_view conten
 }
 
 Status SimulatedDisk::Rename(const std::string& from, const std::string& to) {
+  VolumeOf(from).Write();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   const bool is_new = !below().Exists(to);
@@ -127,6 +136,7 @@ Status SimulatedDisk::Rename(const std::string& from, const std::string& to) {
 }
 
 Status SimulatedDisk::Sync(const std::string& path) {
+  VolumeOf(path).Sync();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   unsynced_bytes_.erase(path);
@@ -136,7 +146,8 @@ Status SimulatedDisk::Sync(const std::string& path) {
   return Ok();
 }
 
-Status SimulatedDisk::SyncFileSystem(const std::string& /*path*/) {
+Status SimulatedDisk::SyncFileSystem(const std::string& path) {
+  VolumeOf(path).Sync();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);
   unsynced_names_.clear();

@@ -1,5 +1,6 @@
 // SimulatedDisk: the files of one process of a node. It notes what no sync has covered, so that a power cut can
-// lose it. Syncs cost nothing. What `git` writes, and second names of files, count as synced.
+// lose it. The folder `db` is on the volume of the log, and all else on that of the objects.
+// What `git` writes, and second names of files, count as synced.
 #pragma once
 
 #include <memory>
@@ -12,12 +13,16 @@
 
 #include "base/prng.h"
 #include "env/testing/file_system_wrapper.h"
+#include "sim/cluster/volume.h"
 
 namespace quorate::sim {
 
 class SimulatedDisk final : public env::FileSystemWrapper {
  public:
   using FileSystemWrapper::FileSystemWrapper;
+
+  SimulatedVolume& log_volume() { return log_volume_; }
+  SimulatedVolume& object_volume() { return object_volume_; }
 
   // Calls that change something wait until the result is destroyed.
   std::unique_lock<std::shared_mutex> Hold() { return std::unique_lock(changing_); }
@@ -42,6 +47,10 @@ class SimulatedDisk final : public env::FileSystemWrapper {
     std::string before;  // Empty: the file is new.
   };
 
+  const SimulatedVolume& VolumeOf(const std::string& path) const;
+
+  SimulatedVolume log_volume_;
+  SimulatedVolume object_volume_;
   std::shared_mutex changing_;
   mutable std::mutex mutex_;             // Guards what follows.
   std::vector<NewName> unsynced_names_;  // The oldest first.

@@ -38,6 +38,8 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
       {"mend", 8, 1, &SimulationRun::Repair},
       {"endure", 8, 3, &SimulationRun::Endure},
       {"stall", 4, 1, &SimulationRun::StallOne},
+      {"delay", 3, 2, &SimulationRun::DelayOne},
+      {"slow-syncs", 3, 1, &SimulationRun::SlowSyncsOfOne},
       {"fill", 4, 1, &SimulationRun::FillOne},
       {"wrong-clock", 2, 1, &SimulationRun::SetOneClock},
       {"move", 2, 2, &SimulationRun::MoveNodes},
@@ -71,13 +73,14 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
 }
 
 void SimulationRun::Happen() {
-  const auto often = std::ranges::find(Events(), options_.often, &Event::name);
-  if (often != Events().end() && prng_.OneIn(2)) {
+  const std::span<const Event> events = options_.grey ? GreyEvents() : Events();
+  const auto often = std::ranges::find(events, options_.often, &Event::name);
+  if (often != events.end() && (options_.grey || prng_.OneIn(2))) {
     (this->*(size() < often->nodes_min ? &SimulationRun::Join : often->happen))();
     return;
   }
   std::vector<const Event*> lots;
-  for (const Event& event : Events()) {
+  for (const Event& event : events) {
     lots.insert(lots.end(), size() < event.nodes_min ? 0 : event.weight, &event);
   }
   (this->*lots[prng_.Below(lots.size())]->happen)();

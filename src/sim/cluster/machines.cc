@@ -1,4 +1,4 @@
-// Faults of disks, clocks and addresses, amid whatever else is going on.
+// Faults of disks, distances, clocks and addresses, amid whatever else is going on.
 //
 // A group of three survives the loss of one disk at any moment. So from one rest of the cluster to the next, one
 // node may be harmed: it loses its disk, or its data is damaged.
@@ -19,6 +19,53 @@ void SetFreeBytes(NodeLife& life, std::uint64_t bytes) {
 }
 
 }  // namespace
+
+std::chrono::milliseconds SimulationRun::AnySlowness() {
+  return prng_.OneIn(4) ? kSlownessMax
+                        : kSlownessMax * static_cast<int>(10 + prng_.Below(90)) / 100;
+}
+
+void SimulationRun::Delay(const SimulatedNode& node, milliseconds round_trip) {
+  Tell(fmt::format("a round trip to {} takes {} ms", node.name(), round_trip.count()));
+  for (const auto& other : place_.nodes()) {
+    network_.SetDelay(node.address(), other->address(), round_trip / 2);
+  }
+}
+
+void SimulationRun::DelayOne() {
+  const SimulatedNode& node = AnyNode();
+  Delay(node, AnySlowness());
+}
+
+void SimulationRun::ChangeVolumes(const SimulatedNode& node, Volumes volumes,
+                                  const std::string& what,
+                                  const std::function<void(SimulatedVolume&)>& change) {
+  const std::shared_ptr<NodeLife> life = node.life();
+  if (life != nullptr && volumes != Volumes::kObjects) {
+    Tell(fmt::format("the log volume of {} {}", node.name(), what));
+    change(life->disk().log_volume());
+  }
+  if (life != nullptr && volumes != Volumes::kLog) {
+    Tell(fmt::format("the object volume of {} {}", node.name(), what));
+    change(life->disk().object_volume());
+  }
+}
+
+void SimulationRun::SlowSyncs(const SimulatedNode& node, Volumes volumes, milliseconds time) {
+  ChangeVolumes(node, volumes, fmt::format("syncs in {} ms", time.count()),
+                [time](SimulatedVolume& volume) { volume.SetSyncTime(time); });
+}
+
+void SimulationRun::SlowSyncsOfOne() {
+  const SimulatedNode& node = AnyNode();
+  const Volumes volumes = AnyVolumes();
+  SlowSyncs(node, volumes, AnySlowness());
+}
+
+void SimulationRun::Hang(const SimulatedNode& node, Volumes volumes, milliseconds time) {
+  ChangeVolumes(node, volumes, fmt::format("hangs for {} ms", time.count()),
+                [time](SimulatedVolume& volume) { volume.HangFor(time); });
+}
 
 void SimulationRun::Stall(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
@@ -61,6 +108,8 @@ void SimulationRun::RepairMachines() {
     if (const std::shared_ptr<NodeLife> life = node->life()) {
       SetFreeBytes(*life, std::uint64_t{1} << 40);
       life->world().clock.ahead = std::chrono::seconds(0);
+      life->disk().log_volume().SetSyncTime({});
+      life->disk().object_volume().SetSyncTime({});
     }
   }
 }

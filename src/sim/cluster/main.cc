@@ -27,12 +27,15 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--log] [--twice] [--kernel-threads]\n"
+    "                   [--grey] [--log] [--twice] [--kernel-threads]\n"
     "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
     "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
+constexpr std::string_view kGreyUsage =
+    "\n       --grey: short runs with one fault, during which requests must succeed. --often "
+    "chooses it:";
 constexpr unsigned kSecondsMax = 1200;  // A simulation run that takes as long hangs.
 
 struct Arguments {
@@ -43,6 +46,7 @@ struct Arguments {
   std::string often;
   const ClusterBug* bug = nullptr;
   bool all_bugs = false;
+  bool grey = false;
   bool log = false;
   bool twice = false;
   bool kernel_threads = false;
@@ -61,7 +65,7 @@ bool ParseOption(std::string_view name, std::string_view value, Arguments& argum
   }
   if (name == "--often") {
     arguments.often = value;
-    return std::ranges::count(SimulationRun::Events(), value, &SimulationRun::Event::name) > 0;
+    return true;
   }
   if (name == "--bug") {
     arguments.bug = FindClusterBug(value);
@@ -74,13 +78,17 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
   Arguments arguments;
   const bool good = ReadArguments(argc, argv,
                                   {{"--log", &arguments.log},
+                                   {"--grey", &arguments.grey},
                                    {"--bugs", &arguments.all_bugs},
                                    {"--twice", &arguments.twice},
                                    {"--kernel-threads", &arguments.kernel_threads}},
                                   [&arguments](std::string_view name, std::string_view value) {
                                     return ParseOption(name, value, arguments);
                                   });
-  return good ? std::optional(arguments) : std::nullopt;
+  const auto events = arguments.grey ? SimulationRun::GreyEvents() : SimulationRun::Events();
+  const bool known = arguments.often.empty() ||
+                     std::ranges::count(events, arguments.often, &SimulationRun::Event::name) > 0;
+  return good && known ? std::optional(arguments) : std::nullopt;
 }
 
 std::string LogOf(const env::TemporaryFolder& folder, std::uint64_t seed) {
@@ -102,7 +110,8 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                                               .folder = fmt::format("{}/{}", folder.path(), seed),
                                               .log = LogOf(folder, seed),
                                               .events = arguments.events,
-                                              .often = arguments.often};
+                                              .often = arguments.often,
+                                              .grey = arguments.grey};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {
                       arguments.bug->inject(options);
@@ -177,6 +186,10 @@ int main(int argc, char** argv) {
   if (!arguments) {
     fmt::print(stderr, "{}", quorate::sim::kUsage);
     for (const auto& event : quorate::sim::SimulationRun::Events()) {
+      fmt::print(stderr, " {}", event.name);
+    }
+    fmt::print(stderr, "{}", quorate::sim::kGreyUsage);
+    for (const auto& event : quorate::sim::SimulationRun::GreyEvents()) {
       fmt::print(stderr, " {}", event.name);
     }
     fmt::print(stderr, "\n");

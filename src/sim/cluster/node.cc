@@ -49,7 +49,7 @@ void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds timeou
     if (timeout == std::chrono::milliseconds(0)) {
       life->node().GiveUp();
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    std::this_thread::sleep_for(std::chrono::milliseconds(timeout.count() < 0 ? 20 : 1));
   }
   life->Close();
 }
@@ -68,6 +68,19 @@ NodeLife::~NodeLife() = default;
 Status NodeLife::Open(ClientTargets* targets) {
   world_.node =
       QUORATE_TRY(cluster::Node::Open(world_.options, world_.EnvWith(disk_, children_, logger_)));
+  service::ServiceOptions options;
+  options.views_directory = node().views_directory();
+  layer_ =
+      QUORATE_TRY(service::ServiceLayer::Open(std::move(options), {.node = node(),
+                                                                   .git = requests_,
+                                                                   .cache = requests_,
+                                                                   .commands = requests_,
+                                                                   .timers = world_.timers,
+                                                                   .children = children_,
+                                                                   .files = disk_,
+                                                                   .clock = world_.clock,
+                                                                   .logger = logger_,
+                                                                   .metrics = world_.metrics}));
   if (targets != nullptr) {
     followers_ = std::make_unique<SimulatedFollowers>(*this, *targets);
   }
@@ -78,6 +91,8 @@ void NodeLife::Close() {
   if (followers_ != nullptr) {
     followers_->Stop();
   }
+  layer_.reset();
+  requests_.Stop();
   world_.Close();
 }
 
@@ -137,7 +152,10 @@ Status SimulatedNode::Start(const std::vector<std::string>& join) {
   options.on_recovery = options.on_old_directory;
   if (store_ != nullptr) {
     SetStore(store_->CopyAsAfterCrash(store_->unsynced()));
-    store_->SetSyncHook([] { std::this_thread::sleep_for(kSyncTime); });
+    store_->SetSyncHook([&volume = life->disk().log_volume()] {
+      std::this_thread::sleep_for(kSyncTime);
+      volume.Sync();
+    });
     options.open_store = [store = store_] {
       return cluster::OpenedStore{.store = std::make_unique<LentStore>(store),
                                   .writes = store.get()};

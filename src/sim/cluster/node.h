@@ -16,6 +16,7 @@
 #include "env/posix/child.h"
 #include "kv/testing/memory_store.h"
 #include "peer/testing/memory_links.h"
+#include "service/layer.h"
 #include "sim/cluster/disk.h"
 #include "sim/cluster/log.h"
 
@@ -39,6 +40,7 @@ class NodeLife {
   const std::string& name() const { return name_; }
   cluster::World& world() { return world_; }
   cluster::Node& node() { return *world_.node; }
+  const service::Services& services() const { return layer_->services(); }
   SimulatedDisk& disk() { return disk_; }
   env::Logger& logger() { return logger_; }
   // REQUIRES: the simulation run has them.
@@ -57,6 +59,8 @@ class NodeLife {
   SimulatedDisk disk_{world_.disk};
   env::PosixChildLauncher children_;
   std::atomic<bool> dead_{false};
+  env::ThreadPool requests_{{.name = "git", .threads = 3}};
+  std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<SimulatedFollowers> followers_;
 };
 
@@ -76,6 +80,7 @@ class SimulatedNode {
 
   const std::string& name() const { return name_; }
   const std::string& address() const { return address_; }
+  const peer::MemoryNetwork& network() const { return network_; }
   // Of its last process. 0: its disk is empty.
   NodeId id() const { return id_; }
   // The process that runs; null if none does. Any thread. Whoever has it lets go of it soon.

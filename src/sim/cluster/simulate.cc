@@ -47,7 +47,8 @@ ClusterRunResult SimulationRun::Play() {
                   (slow_copies_ && ends_within(kTimeoutMax)));
   });
   Begin();
-  for (int event = 0; event < options_.events && !place_.failure(); ++event) {
+  const int events = options_.grey ? 1 : options_.events;
+  for (int event = 0; event < events && !place_.failure(); ++event) {
     place_.Rouse(kRoused);
     std::this_thread::sleep_for(std::chrono::microseconds(prng_.Below(3000)));
     Happen();
@@ -65,7 +66,9 @@ ClusterRunResult SimulationRun::Play() {
   StopClients();
   if (!place_.failure()) {
     Tell("the clients stop");
-    CutAllPower();
+    if (!options_.grey) {
+      CutAllPower();
+    }
     CheckEnd();
   }
   if (!place_.failure() && targets_ != nullptr) {
@@ -89,6 +92,10 @@ void SimulationRun::Work(milliseconds time) {
 }
 
 void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
+  if (options_.grey) {  // The promised times hold for a server's settings. Some groups sleep.
+    node.idle_close_after = options_.seed % 4 == 0 ? milliseconds(3000) : node.idle_close_after;
+    return;
+  }
   node.sync_interval = milliseconds(300);
   node.idle_close_after = milliseconds(1500);
   node.transactions.log_bytes_kept = long_log ? 8 << 20 : log_bytes_kept_;
@@ -97,13 +104,15 @@ void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.scrub_interval = kScrubInterval;
   node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
   node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
-  if (options_.inject) {
-    options_.inject(node);
-  }
 }
 
 // Most simulation runs are cheap. A busy one has RocksDB, and clients that hardly rest.
-void SimulationRun::Begin() {
+// Returns the number of nodes.
+std::size_t SimulationRun::ChooseCluster() {
+  if (options_.grey) {
+    rest_ = milliseconds(4000);
+    return std::array<std::size_t, 6>{3, 3, 3, 3, 4, 5}[prng_.Below(6)];
+  }
   const bool busy = options_.busy || options_.seed % kBusyOneIn == 0;
   const std::size_t nodes = std::array<std::size_t, 8>{1, 2, 3, 3, 3, 4, 5, 5}[prng_.Below(8)];
   log_bytes_kept_ = std::array<std::uint64_t, 3>{1, 2000, 8 << 20}[prng_.Below(3)];
@@ -123,12 +132,17 @@ void SimulationRun::Begin() {
                   options_.seed, nodes, log_bytes_kept_, inline_bytes_max_, busy ? "; busy" : "",
                   crowded_ ? "; crowded" : "", zones_ ? "; zones" : "",
                   targets_ != nullptr ? "; archive" : ""));
+  return nodes;
+}
+
+void SimulationRun::Begin() {
+  const std::size_t nodes = ChooseCluster();
   for (std::size_t i = 0; i < nodes; ++i) {
     Start(AddNode());
     if (i == 0 && targets_ != nullptr) {
       AddWebhook();
     }
-    if (i == 0 && options_.seed % kQuotasOneIn == 1) {
+    if (i == 0 && !options_.grey && options_.seed % kQuotasOneIn == 1) {
       AddQuota();
     }
     if (i == 0) {
@@ -147,8 +161,12 @@ void SimulationRun::Begin() {
       }
     });
   }
-  if (!prng_.OneIn(4)) {
+  if (options_.grey || !prng_.OneIn(4)) {
     Calm();
+  }
+  if (options_.grey) {
+    MoveLeaderships();
+    Work(milliseconds(1000 + prng_.Below(3000)));
   }
   if (options_.lossy) {
     network_.SetWeather({.lose_one_in = 5, .delay_max = milliseconds(10)});
@@ -176,6 +194,9 @@ SimulatedNode& SimulationRun::AddNode() {
        zone = zones_ ? fmt::format("zone-{}", prng_.Below(3)) : ""](cluster::NodeOptions& options) {
         options.zone = zone;
         Configure(options, long_log);
+        if (options_.inject) {
+          options_.inject(options);
+        }
       },
       targets_.get());
   place_.Add(node);
@@ -340,6 +361,9 @@ void SimulationRun::CheckEnd() {
 
 ClusterRunResult SimulateCluster(const ClusterRunOptions& options) {
   const DeterministicScheduler* const turns = BeginScheduling(options.seed);
+  if (options.grey && turns == nullptr) {
+    return {.failure = "a grey run needs simulated time, which a build with a sanitizer lacks"};
+  }
   ClusterRunResult result = SimulationRun(options, turns != nullptr).Play();
   result.digest = turns == nullptr ? 0 : turns->digest();
   return result;

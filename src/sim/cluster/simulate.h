@@ -16,10 +16,11 @@ namespace quorate::sim {
 
 struct ClusterRunOptions {
   std::uint64_t seed = 1;
-  std::string folder;     // Exists and is empty. The simulation run leaves its data there.
-  std::string log;        // The file that gets the simulation run and the logs of all nodes.
-  int events = 12;        // That befall the cluster.
-  std::string often{};    // The name of an event that is every other one.
+  std::string folder;   // Exists and is empty. The simulation run leaves its data there.
+  std::string log;      // The file that gets the simulation run and the logs of all nodes.
+  int events = 12;      // That befall the cluster.
+  std::string often{};  // The name of an event that is every other one.
+  bool grey = false;  // There is only one event, a grey fault (grey_check.h). Needs simulated time.
   bool lossy = false;     // Messages are lost from the beginning.
   bool busy = false;      // Whatever the seed: RocksDB, and clients that hardly rest.
   bool archives = false;  // Whatever the seed: an archive and a webhook.

@@ -46,10 +46,13 @@ class SimulationRun {
     void (SimulationRun::*happen)();
   };
   static std::span<const Event> Events();
+  static std::span<const Event> GreyEvents();
 
  private:
   using milliseconds = std::chrono::milliseconds;
   using State = SimulatedRepository::State;
+
+  enum class Volumes : std::uint8_t { kLog, kObjects, kBoth };
 
   void Tell(std::string_view what) { log_.Write("STORY", what); }
   static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
@@ -59,6 +62,7 @@ class SimulationRun {
   SimulatedNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
 
   void Configure(cluster::NodeOptions& node, bool long_log) const;
+  std::size_t ChooseCluster();
   void Begin();
   SimulatedNode& AddNode();
   void Start(SimulatedNode& node);
@@ -124,7 +128,27 @@ class SimulationRun {
   void LoseIdleLeader();
   void Endure();
 
+  // grey_faults.cc
+  void WatchFarNode();
+  void WatchSlowLinks();
+  void WatchSlowVolume();
+  void WatchSlowVolumes();
+  void WatchHungVolume();
+  void WatchFullNode();
+  void WatchCutLink();
+  void WatchCutNode();
+  void Watch(const GreyFault& fault);
+
   // machines.cc
+  milliseconds AnySlowness();
+  Volumes AnyVolumes() { return static_cast<Volumes>(prng_.Below(3)); }
+  void Delay(const SimulatedNode& node, milliseconds round_trip);
+  void DelayOne();
+  void ChangeVolumes(const SimulatedNode& node, Volumes volumes, const std::string& what,
+                     const std::function<void(SimulatedVolume&)>& change);
+  void SlowSyncs(const SimulatedNode& node, Volumes volumes, milliseconds time);
+  void SlowSyncsOfOne();
+  void Hang(const SimulatedNode& node, Volumes volumes, milliseconds time);
   void Stall(SimulatedNode& node);
   void StallOne();
   void Fill(SimulatedNode& node);

@@ -1,0 +1,81 @@
+#include "sim/cluster/grey_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cluster/cluster_admin.h"
+
+namespace quorate::sim {
+namespace {
+
+// A request on a sound cluster takes milliseconds, but its client may pause, and its group may have to wake.
+constexpr std::chrono::milliseconds kUnhinderedMax(500);
+
+// Clients race with each other, and some push what must be refused.
+bool IsServed(const Status& answer) {
+  return answer || answer.error().code() == Code::kConflict ||
+         answer.error().code() == Code::kInvalidArgument ||
+         answer.error().code() == Code::kAlreadyExists;
+}
+
+// What `cluster health` reports of a node.
+bool ShowsTrouble(const cluster::NodeDescription& node) {
+  return !node.alive || !node.joins || node.spare_bytes == 0U || !node.problems.empty() ||
+         (node.unreachable && !node.unreachable->empty());
+}
+
+}  // namespace
+
+bool GreyCheck::IsBad(NodeId node) const {
+  return std::ranges::count(fault_.bad, node) > 0;
+}
+
+GreyCheck::Complaint GreyCheck::OnAnswer(NodeLife& through, Time begun,
+                                         const Status& answer) const {
+  using Seconds = std::chrono::duration<double>;
+  const Time now = std::chrono::steady_clock::now();
+  const Time settled = begun_ + kGreyGrace;
+  const bool bad = IsBad(through.node().id());
+  const bool may_fail = fault_.kind != GreyFault::Kind::kSlow &&
+                        (begun < settled || (bad && fault_.kind == GreyFault::Kind::kUnserved));
+  const bool is_late = !bad && now > std::max(begun, settled) + kUnhinderedMax;
+  if ((IsServed(answer) || may_fail) && !is_late) {
+    return std::nullopt;
+  }
+  return fmt::format("it began {:.1f} s into the fault, and took {:.1f} s: {}",
+                     Seconds(begun - begun_).count(), Seconds(now - begun).count(),
+                     answer ? "too long" : answer.error().ToString());
+}
+
+GreyCheck::Complaint GreyCheck::CheckReadiness(NodeLife& life) const {
+  const Status ready = life.node().CheckContact();
+  const bool bad = IsBad(life.node().id());
+  if (bad && fault_.kind == GreyFault::Kind::kUnserved) {
+    return ready ? Complaint(life.name() + " cannot serve, and is ready") : std::nullopt;
+  }
+  if (ready || (bad && fault_.kind == GreyFault::Kind::kRelayed)) {
+    return std::nullopt;
+  }
+  return fmt::format("{} is unready: {}", life.name(), ready.error().message());
+}
+
+GreyCheck::Complaint GreyCheck::CheckStatus(NodeLife& life) const {
+  const Result<cluster::ClusterDescription> status = life.node().admin().DescribeCluster();
+  if (!status) {
+    return fmt::format("{} has no status: {}", life.name(), status.error().ToString());
+  }
+  const auto names_volume = [this](const std::string& problem) {
+    return problem.find(fault_.volume) != std::string::npos;
+  };
+  const auto names_fault = [&](const cluster::NodeDescription& node) {
+    return IsBad(node.id) && ShowsTrouble(node) &&
+           (fault_.volume.empty() || std::ranges::any_of(node.problems, names_volume));
+  };
+  if (fault_.kind == GreyFault::Kind::kSlow || std::ranges::any_of(status->nodes, names_fault)) {
+    return std::nullopt;
+  }
+  return fmt::format("the status of {} does not name the fault", life.name());
+}
+
+}  // namespace quorate::sim

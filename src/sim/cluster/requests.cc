@@ -1,0 +1,141 @@
+#include "sim/cluster/requests.h"
+
+#include <thread>
+#include <utility>
+
+#include "service/forwarder.h"
+#include "service/read_repository.h"
+#include "service/testing/memory_client.h"
+
+namespace quorate::sim {
+namespace {
+
+Status ServeAt(NodeLife& life, const SimulatedRequest& request,
+               const service::RequestContext& context) {
+  const Result<service::RepositoryHandle> open = request.find(life);
+  if (!open) {
+    const bool unknown =
+        context.may_be_committed && cluster::NoLocalReplicaOf(open.error()) == nullptr;
+    return unknown ? Error(Code::kOutcomeUnknown, open.error().message()) : open.error();
+  }
+  const Status served = request.serve({.life = life, .open = *open, .context = context});
+  return life.dead() ? Error(Code::kOutcomeUnknown, "the node is dead") : served;
+}
+
+// A forwarded request meets the cuts and delays of the links between the nodes.
+class MemoryForwarder final : public service::Forwarder {
+ public:
+  MemoryForwarder(const RunFolder& place, NodeLife& from, const cluster::NoLocalReplica& elsewhere,
+                  const SimulatedRequest& request, service::RequestContext context)
+      : Forwarder(elsewhere, {.actor = context.actor}, request.effect, from.logger()),
+        place_(place),
+        from_(from),
+        request_(request),
+        context_(std::move(context)) {
+    context_.forwarded_transaction = from.node().meta().NewTransactionId().bytes;
+  }
+
+  const Status& answer() const { return answer_; }
+
+ private:
+  Awaitable<Status> SendTo(cluster::Referral referral) override {
+    co_return Exchange(referral.http_address);
+  }
+  bool CanResend() const override { return true; }
+
+  static bool Travel(const peer::MemoryNetwork& network, NodeLife& from, NodeLife& to) {
+    const auto delay =
+        network.FindDelay(from.world().options.peer_address, to.world().options.peer_address);
+    std::this_thread::sleep_for(delay.value_or(std::chrono::milliseconds(0)));
+    return delay && !from.dead() && !to.dead();
+  }
+
+  Status Exchange(const std::string& name) {
+    const RunFolder::Nodes nodes = place_.nodes();
+    const auto node = std::ranges::find(nodes, name, &SimulatedNode::name);
+    const std::shared_ptr<NodeLife> to = node == nodes.end() ? nullptr : (*node)->life();
+    if (to == nullptr || !Travel((*node)->network(), from_, *to)) {
+      return Error(Code::kUnavailable, name + " cannot be reached");
+    }
+    NoteBegun();
+    context_.may_be_committed = policy().may_be_committed();
+    answer_ = ServeAt(*to, request_, context_);
+    if (!Travel((*node)->network(), *to, from_)) {
+      return Error(Code::kOutcomeUnknown, name + " has not answered");
+    }
+    if (!answer_ && cluster::NoLocalReplicaOf(answer_.error()) != nullptr) {
+      answer_ = Error(Code::kUnavailable, name + ": " + answer_.error().message());
+      return answer_;
+    }
+    return Ok();
+  }
+
+  const RunFolder& place_;
+  NodeLife& from_;
+  const SimulatedRequest& request_;
+  service::RequestContext context_;
+  Status answer_ = Ok();
+};
+
+class PausingGate final : public service::PushGate {
+ public:
+  explicit PausingGate(std::chrono::milliseconds pause) : pause_(pause) {}
+
+  void Allow(const git::PushRequest& /*request*/,
+             std::shared_ptr<objects::QuarantineReader> /*objects*/,
+             Callback<Answer> done) override {
+    Confirm(std::move(done));
+  }
+  void Confirm(Callback<Answer> done) override { std::move(done)(Answer{.allowed = true}); }
+  Status Stage(txn::Transaction& /*transaction*/) override {
+    std::this_thread::sleep_for(pause_);
+    return Ok();
+  }
+
+ private:
+  const std::chrono::milliseconds pause_;
+};
+
+}  // namespace
+
+Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedRequest& request) {
+  const service::RequestContext context{.caller = {.unrestricted = true}, .actor = "story"};
+  Status here = ServeAt(through, request, context);
+  const cluster::NoLocalReplica* const elsewhere =
+      here ? nullptr : cluster::NoLocalReplicaOf(here.error());
+  if (elsewhere == nullptr) {
+    return here;
+  }
+  MemoryForwarder forwarder(place, through, *elsewhere, request, context);
+  QUORATE_TRY(service::CoroutineRunner().Run(forwarder.Run()));
+  return forwarder.answer();
+}
+
+Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& name) {
+  return service::CoroutineRunner().Run(service::FindRepository(life.services(), name));
+}
+
+Result<Lsn> ServePush(const ServedRequest& request, const git::ObjectId& from,
+                      const git::SmallPush& push, std::optional<std::chrono::milliseconds> pause) {
+  git::PushRequest commands;
+  commands.commands.push_back({.old_id = from, .new_id = push.commit, .ref = kBranch});
+  PausingGate gate(pause.value_or(std::chrono::milliseconds(0)));
+  service::MemoryChannel client(push.pack, push.pack.size());
+  const service::PushOutcome outcome = service::CoroutineRunner().Run(service::RunPush(
+      request.life.services(), request.context,
+      {.name = request.open->name(), .repository = request.open, .gate = pause ? &gate : nullptr},
+      std::move(commands), client, client));
+  if (!outcome.report) {
+    return outcome.report.error();
+  }
+  if (outcome.failure) {
+    return *outcome.failure;
+  }
+  if (!outcome.report->unpack_error.empty()) {
+    return Error(Code::kInvalidArgument, outcome.report->unpack_error);
+  }
+  const std::string& refusal = outcome.report->commands.at(0).refusal;
+  return refusal.empty() ? Result<Lsn>(outcome.lsn) : Error(Code::kConflict, refusal);
+}
+
+}  // namespace quorate::sim

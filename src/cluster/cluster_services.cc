@@ -209,15 +209,15 @@ void ClusterServices::RegisterCalls() {
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
   rpc.HandleFields<internal::DescribeRequest>(
-      internal::kDescribe, Pool::kRemote,
+      internal::kDescribe, Pool::kWatch,
       [this](const auto& asked, NodeId) { return EncodeFields(local_.report(asked.partitions)); });
-  rpc.Handle({internal::kDescribeArchive}, Pool::kRemote, [this](const Call&) {
+  rpc.Handle({internal::kDescribeArchive}, Pool::kWatch, [this](const Call&) {
     const auto archive = local_.report({}).archive;
     return archive ? EncodeFields(*archive) : std::string();
   });
-  rpc.Handle({internal::kDescribeFaults}, Pool::kRemote,
+  rpc.Handle({internal::kDescribeFaults}, Pool::kWatch,
              [this](const Call&) { return EncodeFields(Faults()); });
-  rpc.Handle({internal::kDescribeFindings}, Pool::kRemote,
+  rpc.Handle({internal::kDescribeFindings}, Pool::kWatch,
              [this](const Call&) { return EncodeFindings(Findings()); });
   rpc.Handle({internal::kDescribeProcess}, Pool::kNone,
              [this](const Call&) { return EncodeProcess(base_.options.describe_process()); });

@@ -160,7 +160,7 @@ class ClusterServices {
   PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.
   PeriodicTasks polling_{base_.env.TasksOn(base_.env.storage)};
   // Each of these may wait for other nodes.
-  PeriodicTasks placing_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks placing_{base_.env.TasksOn(base_.env.watch)};
   PeriodicTasks evicting_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};

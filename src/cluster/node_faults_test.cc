@@ -77,6 +77,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
                                        .storage = world_.storage,
                                        .log = world_.log,
                                        .remote = world_.remote,
+                                       .watch = world_.watch,
                                        .files = files,
                                        .mounts = world_.mounts,
                                        .children = world_.children,

@@ -264,11 +264,10 @@ Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
 
 template <class T>
 Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(Request&)) {
-  const service::ServiceDeps& deps = request_.services.deps;
   const bool is_urgent = route.runs == Runs::kWithoutMajority;
   env::StrandPool& commands = commands_.emplace(
       request_.services.admission.Threads(service::ThreadsFor::kCommands, exchange_.client()));
-  return net::OnPool(is_urgent ? deps.git : commands, [this, handler] {
+  return net::OnPool(is_urgent ? request_.status_pool() : commands, [this, handler] {
     return CatchExceptions([this, handler]() -> Result<T> {
       if (snapshot_) {
         request_.view = QUORATE_TRY(

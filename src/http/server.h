@@ -68,6 +68,8 @@ struct HttpDeps {
   std::function<Status()> ready;      // For /readyz; null: ready while not stopping.
   std::function<void()> on_probe{};   // A client has asked for /readyz, and not through a socket.
   std::function<void()> on_scrape{};  // Before the metrics are rendered. May block.
+  // For metrics and Runs::kWithoutMajority. Null: the git pool, whose threads a hung disk can hold.
+  env::StrandPool* status = nullptr;
 };
 
 class HttpServer {

@@ -5,6 +5,7 @@
 
 #include "archive/restore/rehearser.h"
 #include "archive/write/archiver.h"
+#include "cluster/common/node_env.h"
 #include "gitlab/server.h"
 #include "hooks/webhooks.h"
 
@@ -16,11 +17,13 @@ Executor::Executor(int processors, env::Metrics& metrics) {
   const std::map<Tasks, env::ThreadPoolOptions> table = {
       {Tasks::kCore, {"core", p, kNeverBlocks}},  // sequencer and Raft
       {Tasks::kLog, {"log", 1}},                  // the log writer, for which every push waits
-      {Tasks::kStorage, {"storage", StorageThreads(p)}},  // apply, sync, repack, opening
-      {Tasks::kRemote, {"remote", 12}},                   // waits for other nodes
-      {Tasks::kGit, {"git", p + 14}},                     // mostly waits for children and disks
-      {Tasks::kCache, {"cache", 4}},                      // the pack cache, whose disk may be slow
+      {Tasks::kStorage, {"storage", StorageThreads(p)}},   // apply, sync, repack, opening
+      {Tasks::kRemote, {"remote", 12}},                    // waits for other nodes
+      {Tasks::kWatch, {"watch", cluster::kWatchThreads}},  // works while a disk hangs
+      {Tasks::kGit, {"git", p + 14}},                      // mostly waits for children and disks
+      {Tasks::kCache, {"cache", 4}},                       // the pack cache, whose disk may be slow
       {Tasks::kCommands, {"commands", 24}},       // commands of the API; wait for other nodes
+      {Tasks::kStatus, {"status", 16}},           // metrics, and commands that need no majority
       {Tasks::kQueries, {"queries", 2 * p + 2}},  // fibers
       {Tasks::kLfsBytes, {"lfs-bytes", p + 2}},   // hashes, writes and reads LFS files
       {Tasks::kLfsWaits, {"lfs-waits", 16}},      // what LFS needs of other nodes

@@ -60,6 +60,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
                                                   .storage = local->executor_[Tasks::kStorage],
                                                   .log = local->executor_[Tasks::kLog],
                                                   .remote = local->executor_[Tasks::kRemote],
+                                                  .watch = local->executor_[Tasks::kWatch],
                                                   .files = local->files_,
                                                   .mounts = local->mounts_,
                                                   .children = local->children_,

@@ -178,6 +178,7 @@ Status Server::StartNode(const Options& options) {
                                                     .storage = executor_[Tasks::kStorage],
                                                     .log = executor_[Tasks::kLog],
                                                     .remote = executor_[Tasks::kRemote],
+                                                    .watch = executor_[Tasks::kWatch],
                                                     .files = files_,
                                                     .mounts = mounts_,
                                                     .children = children_,
@@ -231,7 +232,7 @@ void Server::StartWorkers() {
                        .files = files_, .children = children_, .pool = executor_[Tasks::kScripts]});
   OnStop("workers", [this] {
     executor_.Stop({Tasks::kLfsWaits, Tasks::kLfsBytes, Tasks::kQueries, Tasks::kCommands,
-                    Tasks::kScripts, Tasks::kGit, Tasks::kCache});
+                    Tasks::kStatus, Tasks::kScripts, Tasks::kGit, Tasks::kCache});
   });
 }
 
@@ -288,7 +289,8 @@ Status Server::StartHttp() {
                           [this] {
                             executor_.UpdateMetrics();
                             scrape_metrics_.Update(*node_, CheckReady().has_value());
-                          }}));
+                          },
+                      .status = &executor_[Tasks::kStatus]}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
       http_->Stop(milliseconds(config_.drain_ms));

@@ -30,12 +30,17 @@ enum class LogMode : std::uint8_t {
   kLocal,  // log::LocalLog: without Raft, for comparison
 };
 
+// Four for probes, four for calls of other nodes, and the rest for background tasks.
+inline constexpr int kWatchThreads = 10;
+
 // All outlive the node, and every Repository it gave away.
 struct NodeEnv {
   env::StrandPool& core;     // Never blocks.
   env::StrandPool& storage;  // May block on the disk. Two threads or more.
   env::StrandPool& log;      // One thread, for the log's writer alone: every push waits for it.
   env::StrandPool& remote;   // Waits for other nodes, and does nothing that they wait for.
+  // Hand-overs, reports and probes, which must run while a hung disk holds all threads of the pools above.
+  env::StrandPool& watch;
   env::FileSystem& files;
   env::Mounts& mounts;
   env::ChildLauncher& children;

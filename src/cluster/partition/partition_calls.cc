@@ -159,7 +159,7 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
       "remote/lfs", kLfsCopiesMax, take);
   rpc.Handle({internal::kReadPack}, Pool::kStorage,
              [&registry](const Call& call) { return ReadPack(registry, call.request); });
-  rpc.Handle({internal::kTransferLeadership}, Pool::kRemote,
+  rpc.Handle({internal::kTransferLeadership}, Pool::kWatch,
              [&registry](const Call& call) { return PassLeadership(registry, call.request); });
 }
 

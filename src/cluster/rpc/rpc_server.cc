@@ -34,6 +34,7 @@ void RpcServer::HandleLater(Methods methods, Pool pool, const LateHandler& handl
   QUORATE_CHECK(!open_);
   LimitedPool* const queue = pool == Pool::kNone      ? nullptr
                              : pool == Pool::kStorage ? &storage_
+                             : pool == Pool::kWatch   ? &watch_
                                                       : &remote_;
   for (const std::string_view method : methods) {
     const bool is_new = entries_.emplace(method, Entry{.queue = queue, .handler = handler}).second;

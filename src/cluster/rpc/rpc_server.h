@@ -33,6 +33,7 @@ enum class Pool : std::uint8_t {
   kNone,     // On the thread of the connection. It must not block.
   kStorage,  // It may wait for the disk, but for no other node: that node may be waiting for this one.
   kRemote,  // It may wait for other nodes.
+  kWatch,   // It writes nothing and waits for no other node, so it answers while a disk hangs.
 };
 
 Error MalformedCall(std::string_view method);
@@ -96,6 +97,7 @@ class RpcServer {
   const NodeEnv env_;
   LimitedPool storage_{env_.storage, env_.clock, env_.metrics, "storage/calls"};
   LimitedPool remote_{env_.remote, env_.clock, env_.metrics, "remote/calls"};
+  LimitedPool watch_{env_.watch, env_.clock, env_.metrics, "watch/calls", /*running_max=*/4};
   std::list<LimitedPool> limited_;
   std::map<std::string_view, Entry> entries_;  // Constant once it is open.
   std::atomic<bool> open_{false};

@@ -166,6 +166,7 @@ class World {
             .storage = storage,
             .log = log,
             .remote = remote,
+            .watch = watch,
             .files = its_disk,
             .mounts = mounts,
             .children = its_children,
@@ -190,6 +191,7 @@ class World {
   env::ThreadPool storage;
   env::ThreadPool log{{.name = "log", .threads = 1}};
   env::ThreadPool remote{{.name = "remote", .threads = 4}};
+  env::ThreadPool watch{{.name = "watch", .threads = kWatchThreads}};
   env::PosixTimers timers;
   std::unique_ptr<Node> node;
 };

@@ -36,7 +36,7 @@ Awaitable<void> ShowMetrics(Request& request, Exchange& exchange) {
     }
     return deps.metrics.Render();
   };
-  const std::string text = co_await net::OnPool(deps.git, std::move(render));
+  const std::string text = co_await net::OnPool(request.status_pool(), std::move(render));
   ResponseHead head;
   head.content_type = "text/plain; version=0.0.4; charset=utf-8";
   co_await SendWhole(exchange, std::move(head), text);

@@ -43,6 +43,9 @@ struct Request {
   std::optional<service::RepositoryView> view{};  // With Runs::kAtCurrentReplica.
 
   cluster::Node& node() const { return services.deps.node; }
+  env::StrandPool& status_pool() const {
+    return frontend.deps.status != nullptr ? *frontend.deps.status : services.deps.git;
+  }
   // Whether the caller may do more than its route requires.
   bool Allows(service::Action action, std::string_view scope) const {
     return service::Authorize(node().access(), context, action, scope).has_value();

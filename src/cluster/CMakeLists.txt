@@ -27,13 +27,16 @@ quorate_module(cluster
     disk/data_directory.h
     disk/disk_fault.h
     disk/disk_guard.h
+    disk/disk_probes.h
     disk/disk_stall_detector.h
+    disk/disk_times.h
     disk/inventory_record.h
     disk/leftover_sweep.h
     disk/local_records.h
     disk/node_mark.h
     disk/pack_scanner.h
     disk/store_damage.h
+    disk/timed_disks.h
     disk/unsynced_partitions.h
     disk/volume_marks.h
     disk/volumes.h
@@ -139,12 +142,15 @@ quorate_module(cluster
     disk/data_directory.cc
     disk/disk_fault.cc
     disk/disk_guard.cc
+    disk/disk_probes.cc
     disk/disk_stall_detector.cc
+    disk/disk_times.cc
     disk/inventory_record.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
     disk/node_mark.cc
     disk/pack_scanner.cc
+    disk/timed_disks.cc
     disk/unsynced_partitions.cc
     disk/volume_marks.cc
     disk/volumes.cc

@@ -319,7 +319,8 @@ void ClusterServices::EndIfDiskHangs() {
     watching_.Cancel();
     base_.options.on_fatal(Error(
         Code::kUnavailable,
-        "the disk has not answered for 30 seconds; the other nodes continue without this one"));
+        "the disk has not answered for 30 seconds; the other nodes continue without this one: " +
+            network_.disk_stalls.Problem()));
   }
 }
 

@@ -36,7 +36,8 @@ Status Node::Impl::OpenStore() {
   OpenedStore opened = QUORATE_TRY(options_.open_store ? options_.open_store() : OpenRocksDb());
   writes_ = opened.writes;
   auto stores = std::make_shared<NodeStores>();
-  stores->store = std::move(opened.store);
+  stores->files = files_;
+  stores->store = TimeStore(std::move(opened.store), disk_times_);
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
                                                  log::LogStoreOptions{}, env_.logger, env_.metrics);

@@ -148,7 +148,7 @@ Status Node::Impl::OpenIdentity() {
                                                                  .version = version_,
                                                                  .recovery = *recovery_,
                                                                  .events = events_},
-                                           *writes_);
+                                           *writes_, *disk_times_, disk_probes_);
     QUORATE_TRY(others_->Open());
     if (others_->links() == nullptr) {
       others_.reset();

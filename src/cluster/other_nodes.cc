@@ -25,8 +25,11 @@ constexpr int kQuiescedTicksAtOnce = 30;
 
 }  // namespace
 
-OtherNodes::OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes)
+OtherNodes::OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes,
+                       DiskTimes& disk_times, DiskProbes& disk_probes)
     : base_(std::move(base)),
+      disk_stalls_(disk_times),
+      disk_probes_(disk_probes),
       nodes_([this](NodeId node, const NodeRecord& record) {
         if (joined_) {
           const bool removed = record.state == NodeRecord::State::kRemoved;
@@ -140,8 +143,12 @@ void OtherNodes::StartTasks() {
   });
   ticking_.Add("report_writes", tick, [this] { ReportWrites(); });
   ticking_.Add("find_addresses", {1s}, [this] { addresses_->Search(); });
-  watching_.Add("watch_disk", {.period = DiskStallDetector::kPeriod, .first = 0ms},
-                [this] { disk_stalls_.Tick(); });
+  watching_.Add("watch_disk", {.period = DiskStallDetector::kPeriod, .first = 0ms}, [this] {
+    disk_stalls_.Tick();
+    if (!links_->Peers().empty()) {  // The disks of a single node may rest.
+      disk_probes_.Poll();
+    }
+  });
   ticking_.Start();
   watching_.Start();
 }
@@ -380,6 +387,7 @@ void OtherNodes::Stop() {
     services_->Stop();
   }
   rpc_.tasks().Wait();
+  disk_probes_.Stop();
 }
 
 }  // namespace quorate::cluster

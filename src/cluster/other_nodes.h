@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cluster/cluster_services.h"
+#include "cluster/disk/disk_probes.h"
 #include "cluster/liveness/node_addresses.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/meta_copier.h"
@@ -24,7 +25,8 @@ namespace quorate::cluster {
 class OtherNodes {
  public:
   // `writes` are those of the store in `base`.
-  OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes);
+  OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes, DiskTimes& disk_times,
+             DiskProbes& disk_probes);
   ~OtherNodes();
 
   OtherNodes(const OtherNodes&) = delete;
@@ -34,6 +36,7 @@ class OtherNodes {
   // the cluster of one of the `join` addresses, and waits until it has; then it has one. Blocks.
   Status Open();
   peer::Links* links() { return links_.get(); }
+  const DiskStallDetector& disk_stalls() const { return disk_stalls_; }
   MetaCopier& meta_copier() { return *meta_copier_; }
   // After the meta partition was opened: connects to the nodes that it lists. Blocks for some seconds at most.
   Status FindOthers(Partition& meta);
@@ -88,7 +91,8 @@ class OtherNodes {
 
   const ClusterServices::Base base_;
   const NodeEnv& env_ = base_.env;
-  DiskStallDetector disk_stalls_{env_.log};
+  DiskStallDetector disk_stalls_;
+  DiskProbes& disk_probes_;
   NodeTable nodes_;
   Descriptors descriptors_;
   RollbackDetector rollback_;

@@ -50,6 +50,11 @@ struct NodeEnv {
   env::Logger& logger;
   env::Metrics& metrics;
 
+  NodeEnv WithFiles(env::FileSystem& other) const {
+    return {core,     storage, log,    remote, watch,  other,  mounts,
+            children, clock,   timers, random, logger, metrics};
+  }
+
   // For background work on one of the pools above.
   PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const {
     return {.pool = pool, .timers = timers, .clock = clock, .logger = logger, .metrics = metrics};
@@ -96,6 +101,7 @@ class PartitionCount {
 
 // What all partitions of a node share. Each holds it, so that it goes with the last of them.
 struct NodeStores {
+  std::shared_ptr<env::FileSystem> files;  // Keeps NodeEnv::files of the partitions alive.
   std::unique_ptr<kv::Store> store;
   std::unique_ptr<kv::GroupWriter> states;  // What partitions apply.
   std::unique_ptr<log::LogStore> logs;

@@ -1,51 +1,56 @@
-// DiskStallDetector measures how long a write of the log has to wait, and so notices a disk that is slow or does not answer.
+// DiskStallDetector judges each volume by the age of its oldest open write or sync (DiskTimes).
 //
-//   more than 1 s   the node should not lead (NodeHealth)
-//   more than 5 s   clients should use another node
-//   more than 30 s  the owner may end the process
+//   slow        a write of the store is 1 s old, or another one 2 s        the node should not lead (NodeHealth)
+//   no answer   one is 5 s old and no sync has ended since, or it is 15 s  clients should use another node
+//   hangs       the probe is 30 s old, no sync has ended since, and no     the owner may end the process
+//               operation with much data can explain that
 //
-// It posts an empty task to the log's thread, which waits as long as a push would. It counts its own ticks rather than
-// reading a clock, so that a process that was paused does not blame its disk.
-//
-// Safe from any thread. Nothing blocks.
+// docs/decisions/0043-disks-are-judged-by-single-operations.md. Safe from any thread. Nothing blocks.
 #pragma once
 
-#include <atomic>
 #include <chrono>
-#include <memory>
+#include <map>
 #include <string>
 
+#include "base/mutex.h"
 #include "base/result.h"
-#include "env/strand.h"
+#include "cluster/disk/disk_times.h"
 
 namespace quorate::cluster {
 
 class DiskStallDetector {
  public:
-  static constexpr std::chrono::milliseconds kPeriod{100};
+  static constexpr std::chrono::milliseconds kPeriod = DiskTimes::kPeriod;
 
-  // `log` is the pool of the log's writer, has one thread, and outlives it.
-  explicit DiskStallDetector(env::StrandPool& log) : log_(log) {}
+  // `times` outlives it.
+  explicit DiskStallDetector(DiskTimes& times) : times_(times) {}
 
   // Once in each period, on one strand that never waits for a disk.
   void Tick();
 
   // Now, or within the last ten seconds.
-  bool IsSlow() const { return slow_for_ > 0; }
-  // kUnavailable: clients should use another node.
+  bool IsSlow() const;
+  // kUnavailable: clients should use another node. The message names the volume.
   Status Check() const;
   bool Hangs() const;
   // The typical recent sync of the slowest volume, or 0 if it is not known.
   std::chrono::microseconds SyncTime() const;
-  // What is wrong, with the name of the volume. Empty if nothing is.
+  // Such as "its volume DIR/db (log) does not answer". Empty unless IsSlow().
   std::string Problem() const;
 
  private:
-  env::StrandPool& log_;
-  // Shared with the task, which may run after this object is gone.
-  const std::shared_ptr<std::atomic<bool>> waits_ = std::make_shared<std::atomic<bool>>(false);
-  std::atomic<int> waited_{0};    // Ticks since the task was posted.
-  std::atomic<int> slow_for_{0};  // Ticks until the node may lead again.
+  struct Verdict {
+    std::string problem;
+    std::string unanswered;  // The volumes that do not answer.
+    bool hangs = false;
+    std::chrono::microseconds sync_time{0};
+  };
+
+  DiskTimes& times_;
+  // By volume, the time until it counts as fast again. Only Tick() uses it.
+  std::map<std::string, std::chrono::milliseconds> slow_for_;
+  mutable Mutex mutex_;
+  Verdict verdict_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <utility>
+
+#include "cluster/disk/disk_times.h"
 
 namespace quorate::cluster {
 
@@ -11,6 +14,9 @@ Status Volumes::Use(const std::string& path) {
   const MutexLock lock(mutex_);
   if (IsMountPoint(path, volume->id())) {
     mount_points_[path] = volume->id();
+    if (times_ != nullptr) {
+      times_->NoteMount(path);
+    }
   }
   const bool known = std::ranges::any_of(
       used_, [&volume](const Used& used) { return used.volume->id() == volume->id(); });
@@ -42,18 +48,32 @@ std::vector<std::string> Volumes::MountPoints() const {
 
 Status Volumes::Sync() {
   for (const Used& used : List()) {
+    std::optional<DiskTimes::Operation> timed;
+    if (times_ != nullptr) {
+      timed.emplace(*times_, used.path, DiskWork::kSyncOfAll);
+    }
     QUORATE_TRY(used.volume->Sync());
   }
   return Ok();
 }
 
 std::vector<Volumes::Left> Volumes::GetFreeSpace() const {
+  {
+    const MutexLock lock(mutex_);
+    if (asking_ > 0 && !last_left_.empty()) {
+      return last_left_;
+    }
+    ++asking_;
+  }
   std::vector<Left> left;
   for (const Used& used : List()) {
     if (const Result<env::FreeSpace> space = used.volume->GetFreeSpace()) {
       left.push_back({.path = used.path, .space = *space});
     }
   }
+  const MutexLock lock(mutex_);
+  --asking_;
+  last_left_ = left;
   return left;
 }
 

@@ -19,10 +19,13 @@
 
 namespace quorate::cluster {
 
+class DiskTimes;
+
 class Volumes {
  public:
-  // `mounts` outlives it.
-  explicit Volumes(env::Mounts& mounts) : mounts_(mounts) {}
+  // Both outlive it. `times`, unless null, learns of the mount points and the syncs.
+  explicit Volumes(env::Mounts& mounts, DiskTimes* times = nullptr)
+      : mounts_(mounts), times_(times) {}
 
   Volumes(const Volumes&) = delete;
   Volumes& operator=(const Volumes&) = delete;
@@ -38,7 +41,8 @@ class Volumes {
     std::string path;  // The first path that was used on this volume.
     env::FreeSpace space;
   };
-  // Volumes that the system cannot describe are left out.
+  // Volumes that the system cannot describe are left out. While one thread asks the system, others get the
+  // last answer, so that a hung volume holds only one.
   std::vector<Left> GetFreeSpace() const;
   // The paths in use that lie on another file system than the nearest one above them.
   std::vector<std::string> MountPoints() const;
@@ -52,10 +56,13 @@ class Volumes {
   bool IsMountPoint(const std::string& path, std::uint64_t id) const QUORATE_REQUIRES(mutex_);
 
   env::Mounts& mounts_;
+  DiskTimes* const times_;
   mutable Mutex mutex_;
   std::map<std::string, std::uint64_t> mount_points_
       QUORATE_GUARDED_BY(mutex_);  // With the ids of their volumes.
   std::vector<Used> used_ QUORATE_GUARDED_BY(mutex_);
+  mutable int asking_ QUORATE_GUARDED_BY(mutex_) = 0;
+  mutable std::vector<Left> last_left_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -21,6 +21,7 @@
 #include "cluster/disk/leftover_sweep.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/store_damage.h"
+#include "cluster/disk/timed_disks.h"
 #include "cluster/disk/unsynced_partitions.h"
 #include "cluster/disk/volume_marks.h"
 #include "cluster/disk/volumes.h"
@@ -51,8 +52,11 @@ class Node::Impl {
  public:
   Impl(NodeOptions options, const NodeEnv& env)
       : options_(std::move(options)),
-        env_(env),
-        volumes_(env_.mounts),
+        disk_times_(std::make_shared<DiskTimes>(options_.data_directory, env.clock, env.metrics)),
+        disk_probes_(*disk_times_, env.files, env.watch),
+        files_(TimeFiles(env.files, disk_times_)),
+        env_(env.WithFiles(*files_)),
+        volumes_(env_.mounts, disk_times_.get()),
         guard_({.reserve = {.bytes = options_.free_bytes_min, .files = options_.free_files_min}},
                volumes_, env_.clock, env_.metrics),
         version_(options_.version, env_.clock, env_.logger,
@@ -153,6 +157,9 @@ class Node::Impl {
   NodeReport Report(const std::vector<PartitionId>& asked_for) const;
 
   const NodeOptions options_;
+  const std::shared_ptr<DiskTimes> disk_times_;
+  DiskProbes disk_probes_;
+  const std::shared_ptr<env::FileSystem> files_;
   const NodeEnv env_;
   Volumes volumes_;
   const DiskGuard guard_;

@@ -44,11 +44,13 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
       {.on_message = [](NodeId, const std::string&) {},
        .on_call = [](const peer::Identity&, std::string_view, const std::string&, auto) {},
        .on_change = [](NodeId, bool, bool) {}});
-  DiskStallDetector log(env);
+  DiskTimes times("/data", env, metrics);
+  DiskStallDetector log(times);
   const NodeHealth health({.clock = env, .log = log, .guard = guard, .links = *links});
   EXPECT_TRUE(health.Here().MayLead());
+  const DiskTimes::Operation write(times, "/data/db", DiskWork::kStoreSync);
   for (int tick = 0; tick < 20; ++tick) {
-    log.Tick();  // The log's thread is busy.
+    log.Tick();
   }
   EXPECT_TRUE(health.Here().slow_log);
   EXPECT_FALSE(health.Here().MayLead());

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "cluster/disk/disk_probes.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/recovery/recovery_file.h"
 #include "env/posix/hard_link.h"
@@ -75,7 +76,7 @@ std::vector<std::string> OthersWithEverything(const DataDirectory& data, kv::Sto
 Result<std::vector<std::string>> ListStoreFiles(const DataDirectory& data, env::FileSystem& files) {
   std::vector<std::string> names = QUORATE_TRY(files.List(data.database()));
   std::erase_if(names, [&data](const std::string& name) {
-    return name == "LOCK" || name == "lost+found" ||
+    return name == "LOCK" || name == "lost+found" || name == kDiskProbeName ||
            data.database() + "/" + name == data.replaced_stores();
   });
   return names;

@@ -73,6 +73,7 @@ quorate_module(cluster
     partition/lagging_replicas.h
     partition/lfs_prune.h
     partition/object_syncer.h
+    partition/pack_copies.h
     partition/partition.h
     partition/partition_calls.h
     partition/partition_registry.h
@@ -188,6 +189,7 @@ quorate_module(cluster
     partition/lagging_replicas.cc
     partition/lfs_prune.cc
     partition/object_syncer.cc
+    partition/pack_copies.cc
     partition/partition.cc
     partition/partition_calls.cc
     partition/partition_group.cc
@@ -284,6 +286,7 @@ quorate_module(cluster
     node_faults_test.cc
     node_test.cc
     partition/group_survey_test.cc
+    partition/pack_copies_test.cc
     placement/balance_plan_test.cc
     placement/member_plan_test.cc
     placement/move_plan_test.cc

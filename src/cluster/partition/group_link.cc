@@ -8,6 +8,7 @@
 
 #include "base/mutex.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/partition/pack_copies.h"
 #include "cluster/rpc/calls.h"
 #include "consensus/message.h"
 
@@ -21,51 +22,6 @@ bool CarriesEntries(const raft::Message& message) {
   const auto header = consensus::PeekMessage(message.bytes);
   return header && header->type == static_cast<std::uint32_t>(consensus::MessageType::kAppend);
 }
-
-// Counts the members that have taken the packs. The leader must be among them: it would copy them
-// while the transaction waits.
-class Copies {
- public:
-  Copies(std::size_t voters_needed, std::size_t voters_asked, bool with_leader,
-         Callback<Status> done)
-      : needed_(voters_needed),
-        left_(voters_asked),
-        awaits_leader_(with_leader),
-        done_(std::move(done)) {}
-
-  void Answered(const Status& taken, bool leader) {
-    std::optional<Callback<Status>> done;
-    Status result;
-    {
-      const MutexLock lock(mutex_);
-      --left_;
-      bool failed = false;
-      if (taken) {
-        needed_ -= needed_ > 0 ? 1 : 0;
-        awaits_leader_ = awaits_leader_ && !leader;
-      } else {
-        failure_ = taken;
-        failed = leader && awaits_leader_;
-      }
-      failed = failed || needed_ > left_;
-      if (done_ && (failed || (needed_ == 0 && !awaits_leader_))) {
-        result = failed ? failure_ : Ok();
-        done = std::exchange(done_, std::nullopt);
-      }
-    }
-    if (done) {
-      std::move (*done)(std::move(result));
-    }
-  }
-
- private:
-  Mutex mutex_;
-  std::size_t needed_;
-  std::size_t left_;
-  bool awaits_leader_;
-  Status failure_;
-  std::optional<Callback<Status>> done_;
-};
 
 }  // namespace
 
@@ -119,12 +75,11 @@ void GroupLink::AskMajority(std::string_view method, std::vector<std::string> di
   const std::size_t majority = voters.size() / 2 + 1;
   const bool votes = std::erase(voters, self_) > 0;
   const std::size_t needed = majority - (votes ? 1 : 0);
-  const bool with_leader = std::ranges::count(voters, leader) > 0;
-  if (needed == 0 && !with_leader) {
-    std::move(done)(Ok());
-    done = [](const Status&) {};
+  const auto copies = std::make_shared<PackCopies>(voters, needed, std::move(done));
+  if (!copies->Tick(leader)) {
+    const MutexLock lock(mutex_);
+    copies_.push_back(copies);
   }
-  const auto copies = std::make_shared<Copies>(needed, voters.size(), with_leader, std::move(done));
   const std::string request = EncodeFields(
       internal::TakePacksRequest{.partition = partition_, .digests = std::move(digests)});
   const auto ask = [&](ReplicaId member, Callback<Result<std::string>> answered) {
@@ -132,13 +87,27 @@ void GroupLink::AskMajority(std::string_view method, std::vector<std::string> di
                 std::move(answered));
   };
   for (const ReplicaId voter : voters) {
-    ask(voter, [copies, leads = voter == leader](Result<std::string> taken) {
-      copies->Answered(taken ? Ok() : Status(std::move(taken).error()), leads);
+    ask(voter, [copies, voter](Result<std::string> taken) {
+      copies->Answered(voter, taken ? Ok() : Status(std::move(taken).error()));
     });
   }
   for (const ReplicaId learner : learners) {
     if (learner != self_) {
       ask(learner, [](const Result<std::string>&) {});
+    }
+  }
+}
+
+void GroupLink::Tick() {
+  std::vector<std::weak_ptr<PackCopies>> waiting;
+  {
+    const MutexLock lock(mutex_);
+    waiting.swap(copies_);
+  }
+  for (const std::weak_ptr<PackCopies>& weak : waiting) {
+    if (const auto copies = weak.lock(); copies != nullptr && !copies->Tick(members_().leader)) {
+      const MutexLock lock(mutex_);
+      copies_.push_back(weak);
     }
   }
 }

@@ -5,18 +5,22 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
+#include "base/mutex.h"
 #include "objects/pack_installer.h"
 #include "peer/links.h"
 #include "raft/transport.h"
 #include "txn/peers.h"
 
 namespace quorate::cluster {
+
+class PackCopies;
 
 class GroupLink final : public raft::Transport, public txn::Peers {
  public:
@@ -46,6 +50,8 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void ShareArriving(const Sha256Digest& id);
   // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.
   void ShareRepaired(const Sha256Digest& id, Callback<Status> done);
+  // At each tick of the group, so that Share() stops waiting for a former leader.
+  void Tick();
 
  private:
   void AskMajority(std::string_view method, std::vector<std::string> digests,
@@ -57,6 +63,10 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   const std::function<Members()> members_;
   const std::function<std::uint64_t()> durable_;
   const std::function<void(std::string_view)> on_send_;
+
+  Mutex mutex_;
+  std::vector<std::weak_ptr<PackCopies>> copies_
+      QUORATE_GUARDED_BY(mutex_);  // Their calls own them.
 };
 
 }  // namespace quorate::cluster

@@ -178,6 +178,9 @@ void Partition::Tick() {
   if (raft_ == nullptr) {
     return;
   }
+  if (link_ != nullptr) {
+    link_->Tick();
+  }
   // Time means nothing to the only member, but a commit may be left that it has sent to a former one.
   if (raft_->CommitsAlone()) {
     transactions_->RetryCommits();

@@ -251,6 +251,7 @@ quorate_module(cluster
   TESTS
     cluster_damage_test.cc
     cluster_disk_test.cc
+    cluster_hung_disk_test.cc
     cluster_identity_test.cc
     cluster_lfs_test.cc
     cluster_members_test.cc

@@ -107,6 +107,7 @@ class ClusterServices {
   const ManualMoves& orders() const { return orders_; }
 
   std::vector<NodeDescription> ListNodes() const;
+  bool HasSlowDisk(NodeId other) const { return health_.Of(other).slow_log; }
   FaultReport Faults() const;
   ReplicaFindings Findings() const;
   // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -19,6 +20,12 @@ namespace {
 
 constexpr std::chrono::seconds kCurrentTimeout(10);
 constexpr std::chrono::minutes kTimeout(30);
+// A member that a fork leaves out must copy all its objects, so a short wait is cheaper.
+constexpr std::chrono::nanoseconds kLateMemberWait = std::chrono::seconds(6);
+
+std::size_t CountDispensable(const txn::TransactionManager::Members& group) {
+  return (std::max<std::size_t>(group.voters.size(), 1) - 1) / 2;
+}
 
 }  // namespace
 
@@ -26,12 +33,12 @@ Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
   const std::string request = EncodeFields(internal::ShareObjectsRequest{
       .origin = origin.partition(), .lsn = lsn, .fork = fork.partition()});
   const txn::TransactionManager::Members group = fork.transactions().members();
-  const std::size_t members = std::max<std::size_t>(group.voters.size(), 1);
   const std::vector<NodeId> failed =
       OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareObjects,
-            request, [&] { return ShareHere(origin.partition(), lsn, fork.partition()); });
+            request, CountDispensable(group),
+            [&] { return ShareHere(origin.partition(), lsn, fork.partition()); });
   const bool here = std::ranges::find(failed, deps_.self) == failed.end();
-  return here && failed.size() <= (members - 1) / 2
+  return here && failed.size() <= CountDispensable(group)
              ? Ok()
              : Status(Error(Code::kUnavailable,
                             "most nodes could not share the objects; their logs have the reasons"));
@@ -47,7 +54,7 @@ void ObjectTasks::ShareLfsFiles(Repository& origin, const std::vector<Sha256Dige
   }
   const txn::TransactionManager::Members group = fork.transactions().members();
   OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareLfsFiles,
-        EncodeFields(call), [&] { return LinkLfsFilesHere(call); });
+        EncodeFields(call), CountDispensable(group), [&] { return LinkLfsFilesHere(call); });
 }
 
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
@@ -60,14 +67,15 @@ std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
        deps_.links == nullptr ? std::vector<peer::PeerState>() : deps_.links->Peers()) {
     others.push_back(peer.node);
   }
-  return OnAll(repository, others, internal::kEraseObjects, request,
+  return OnAll(repository, others, internal::kEraseObjects, request, /*dispensable=*/0,
                [&] { return EraseHere(repository.partition(), entry); });
 }
 
 std::vector<NodeId> ObjectTasks::OnAll(const Repository& repository,
                                        const std::vector<NodeId>& others, std::string_view method,
-                                       const std::string& request,
+                                       const std::string& request, std::size_t dispensable,
                                        const std::function<Status()>& here) {
+  const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   internal::Answers answers;
   if (deps_.links != nullptr) {
     answers = internal::CallAll(*deps_.links, others, method, request, kTimeout);
@@ -83,9 +91,26 @@ std::vector<NodeId> ObjectTasks::OnAll(const Repository& repository,
     }
   };
   note(deps_.self, here());
-  for (auto& [node, answer] : answers) {
-    const Result<std::string> result = answer.get();
-    note(node, result ? Ok() : Status(result.error()));
+  // The others have the same work, so they get at least as much time again.
+  const std::chrono::nanoseconds took = deps_.env.clock.Monotonic() - begun;
+  const std::chrono::nanoseconds late_at = begun + took + std::max(took, kLateMemberWait);
+  const auto is_late = [&](const auto& one) {
+    return deps_.env.clock.Monotonic() > late_at || deps_.has_slow_disk(one.first);
+  };
+  while (!answers.empty()) {
+    for (auto one = answers.begin(); one != answers.end();) {
+      const auto result = one->second.get({.timeout = std::chrono::milliseconds(100)});
+      if (result) {
+        note(one->first, *result ? Ok() : Status(result->error()));
+      }
+      one = result ? answers.erase(one) : std::next(one);
+    }
+    if (failed.size() + answers.size() <= dispensable && std::ranges::all_of(answers, is_late)) {
+      break;
+    }
+  }
+  for (const auto& [node, answer] : answers) {
+    note(node, Error(Code::kDeadlineExceeded, "it is much slower than the others"));
   }
   return failed;
 }

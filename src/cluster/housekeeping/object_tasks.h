@@ -33,6 +33,7 @@ class ObjectTasks {
     Repositories& repositories;
     NodeId self;
     peer::Links* links;  // Null: there are no other nodes.
+    std::function<bool(NodeId)> has_slow_disk;
   };
   explicit ObjectTasks(const Deps& deps) : deps_(deps) {}
 
@@ -58,10 +59,11 @@ class ObjectTasks {
   Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
   Status EraseHere(PartitionId partition, Lsn entry);
   Status EraseWithoutReplica(PartitionId partition);
-  // Does `here`, and has `others` do the same. Returns those that failed.
+  // Does `here`, and has `others` do the same. Returns those that failed. As long as these are at most
+  // `dispensable`, nodes that are late count as failed.
   std::vector<NodeId> OnAll(const Repository& repository, const std::vector<NodeId>& others,
                             std::string_view method, const std::string& request,
-                            const std::function<Status()>& here);
+                            std::size_t dispensable, const std::function<Status()>& here);
 
   const Deps deps_;
   Mutex mutex_;  // Guards forget_, and its calls.

@@ -23,7 +23,8 @@ class ReadQueueTest : public testing::Test {
     }
   }
 
-  ReadQueue queue_{"origin", {.waiting_max = 3, .attempt_ticks_max = 2, .wait_ticks_max = 5}};
+  ReadQueue queue_{"origin",
+                   {.waiting_max = 3, .attempt_ticks_max = 2, .wait_ticks_max = 5, .open_max = 2}};
   std::vector<std::string> answers_;
 };
 
@@ -59,11 +60,47 @@ TEST_F(ReadQueueTest, EveryQuestionHasAContextOfItsOwn) {
   const std::string second = queue_.Ask();
   EXPECT_NE(first, second);
 
-  queue_.Answer(first, Lsn{3});
+  queue_.Answer("former/1", Lsn{3});
+  queue_.Answer("origin/3", Lsn{3});
+  queue_.Answer("origin/", Lsn{3});
   EXPECT_TRUE(answers_.empty());
-  queue_.Answer(second, Lsn{4});
+}
 
-  EXPECT_EQ(answers_, std::vector<std::string>{"a 4"});
+TEST_F(ReadQueueTest, ALateAnswerServesTheReadsBeforeItsQuestion) {
+  Add("a");
+  const std::string first = queue_.Ask();
+  Tick(2);
+  Add("b");
+  queue_.Ask();
+
+  queue_.Answer(first, Lsn{3});
+  queue_.Answer(first, Lsn{3});
+
+  EXPECT_EQ(answers_, std::vector<std::string>{"a 3"});
+}
+
+TEST_F(ReadQueueTest, BeyondTheOpenQuestionsItAsksOnceInATick) {
+  Add("a");
+  queue_.Ask();
+  Add("b");
+  queue_.Ask();
+  Add("c");
+  EXPECT_FALSE(queue_.WantsToAsk());
+  Tick(1);
+
+  queue_.Answer(queue_.Ask(), Lsn{4});
+
+  EXPECT_EQ(answers_, (std::vector<std::string>{"a 4", "b 4", "c 4"}));
+}
+
+TEST_F(ReadQueueTest, WaitsLongerOnlyWhileItIsToldTo) {
+  Add("a");
+  Tick(4);
+  queue_.Tick(/*extra_ticks=*/10);
+  EXPECT_TRUE(answers_.empty());
+  Tick(1);
+
+  EXPECT_EQ(answers_, std::vector<std::string>{"a unavailable"});
 }
 
 TEST_F(ReadQueueTest, AsksAgainAndGivesUpInTheEnd) {

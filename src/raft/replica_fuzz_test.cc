@@ -114,6 +114,10 @@ TEST(ReplicaFuzzTest, NoticesReadsNobodyConfirmed) {
   ExpectNoticed({.unsafe = {.answer_reads_locally = true}});
 }
 
+TEST(ReplicaFuzzTest, NoticesReadsServedByEarlierQuestions) {
+  ExpectNoticed({.unsafe = {.answer_later_reads = true}});
+}
+
 TEST(ReplicaFuzzTest, NoticesAnswersThatAreTakenForOnesOfOtherEntries) {
   ExpectNoticed(
       {.turns_per_campaign = 20, .turns_per_crash = 60, .unsafe = {.trust_any_answer = true}}, 300);

@@ -274,7 +274,7 @@ bool Replica::AskForReads() {
   if (asked) {
     return true;
   }
-  reads_.Unasked();
+  reads_.AskAgain();
   if (node_->poisoned()) {
     Fence(asked.error());
   }

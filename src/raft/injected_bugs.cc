@@ -30,6 +30,7 @@ void Replica::PersistWrongly(log::PersistRequest request, consensus::Ready& read
   const bool writes = !request.entries.empty() || request.hard_state.has_value();
   persists_.Push({.number = ready.number,
                   .writing = writes && !injected_bugs.report_before_persist,
+                  .since = ticks_,
                   .messages = std::exchange(ready.persisted_messages, {})});
   if (!writes) {
     persist_apart();

@@ -52,10 +52,11 @@
 namespace quorate::raft {
 
 struct ReplicaOptions {
-  // An election starts after [election_ticks, 2 * election_ticks) ticks without a leader. Must be
-  // well above the slowest sync: answers to heartbeats queue behind it.
+  // An election starts after [election_ticks, 2 * election_ticks) ticks without a leader.
   std::uint32_t election_ticks = 10;
   std::uint32_t heartbeat_ticks = 2;
+  // A follower stops answering heartbeats while a write takes longer, so that its leader does not count on it.
+  std::uint32_t write_ticks_max = 80;
 
   // For each peer, messages_max * bytes_max may be in transit.
   std::uint32_t inflight_messages_max = 64;
@@ -207,6 +208,9 @@ class Replica final : public log::LogManager {
   Status HandleReady() QUORATE_REQUIRES(strand_);
   void Send(std::vector<consensus::OutgoingMessage> messages) QUORATE_REQUIRES(strand_);
   void Persist(consensus::Ready& ready) QUORATE_REQUIRES(strand_);
+  void SendAheadOfSyncs(std::vector<consensus::OutgoingMessage>& messages)
+      QUORATE_REQUIRES(strand_);
+  bool MayPassSyncs(const consensus::OutgoingMessage& message) const QUORATE_REQUIRES(strand_);
   void Deliver(std::span<const consensus::EntryView> committed) QUORATE_REQUIRES(strand_);
   bool Gathers() const QUORATE_REQUIRES(strand_);
   Status DeliverHeldBack() QUORATE_REQUIRES(strand_);

@@ -100,6 +100,15 @@ TEST(ReplicaFuzzTest, NoticesPromisesSentBeforeTheyAreDurable) {
   ExpectNoticed({.unsafe = {.send_before_persist = true}});
 }
 
+TEST(ReplicaFuzzTest, NoticesAcknowledgementsThatPassTheSync) {
+  ExpectNoticed({.unsafe = {.acknowledge_before_sync = true}});
+}
+
+TEST(ReplicaFuzzTest, NoticesVotesThatPassTheSync) {
+  ExpectNoticed(
+      {.turns_per_campaign = 4, .turns_per_crash = 30, .unsafe = {.vote_before_sync = true}});
+}
+
 // A crash must come between the entries of a new term and the term itself.
 TEST(ReplicaFuzzTest, NoticesHardStateWrittenApart) {
   ExpectNoticed(

@@ -135,7 +135,12 @@ bool Replica::MustWriteHardState(const consensus::Ready& ready) const {
 // without the other.
 void Replica::Persist(consensus::Ready& ready) {
   log::PersistRequest request{.partition = partition_, .must_sync = ready.must_sync};
+  const consensus::HardState before = hard_state_;
   hard_state_ = ready.hard_state.value_or(hard_state_);
+  if (hard_state_.term != before.term || hard_state_.vote != before.vote) {
+    persists_.NoteVote(ready.number);
+  }
+  SendAheadOfSyncs(ready.persisted_messages);
   if (MustWriteHardState(ready)) {
     request.hard_state = hard_written_ = hard_state_;
   }
@@ -151,6 +156,7 @@ void Replica::Persist(consensus::Ready& ready) {
   const bool writes = !request.entries.empty() || request.hard_state.has_value();
   persists_.Push({.number = ready.number,
                   .writing = writes,
+                  .since = ticks_,
                   .messages = std::exchange(ready.persisted_messages, {})});
   if (writes) {
     QUORATE_FAULT("raft.before_persist");
@@ -161,6 +167,26 @@ void Replica::Persist(consensus::Ready& ready) {
       }
     });
   }
+}
+
+// Leaves in `messages` those that must wait.
+void Replica::SendAheadOfSyncs(std::vector<consensus::OutgoingMessage>& messages) {
+  std::vector<consensus::OutgoingMessage> ahead;
+  for (consensus::OutgoingMessage& message : std::exchange(messages, {})) {
+    (MayPassSyncs(message) ? ahead : messages).push_back(std::move(message));
+  }
+  Send(std::move(ahead));
+}
+
+// These two messages only state that this replica is still in its term. A crash that loses entries
+// does not make that false (docs/decisions/0041).
+bool Replica::MayPassSyncs(const consensus::OutgoingMessage& message) const {
+  using Type = consensus::MessageType;
+  if (message.Is(Type::kHeartbeatResponse) || message.Is(Type::kReadIndex)) {
+    return persists_.vote_is_durable() && persists_.Age(ticks_) < options_.write_ticks_max &&
+           !QUORATE_INJECTED(options_.testing, answer_behind_syncs);
+  }
+  return QUORATE_INJECTED(options_.testing, sends_early(message));
 }
 
 void Replica::OnPersisted() {

@@ -140,7 +140,7 @@ void TransactionManager::RefuseOverdueReaders() {
     RefuseReadersOfMissingEntries();
     return;
   }
-  if (readers_.empty() || stands < kReadTimeout + work) {
+  if (readers_.empty() || stands < pace().Extend(kReadTimeout) + work) {
     return;
   }
   const std::string why = apply_->stalled() ? "the disk is full" : "the disk does not answer";
@@ -157,8 +157,16 @@ void TransactionManager::RefuseOverdueReaders() {
 // Readers that need earlier entries have waited longer.
 void TransactionManager::RefuseReadersOfMissingEntries() {
   deps_.strand.AssertCurrent();
-  while (!readers_.empty() &&
-         deps_.clock.Monotonic() - readers_.begin()->second.since >= kMissingEntriesTimeout) {
+  const auto is_overdue = [this](Lsn needed, std::chrono::nanoseconds since) {
+    const std::chrono::nanoseconds waited = deps_.clock.Monotonic() - since;
+    if (waited < pace().Extend(kReadTimeout)) {
+      return false;
+    }
+    const log::LogStatus log = deps_.log.status();
+    const bool waits_for_disk = log.durable < needed && needed <= log.last;
+    return waits_for_disk || waited >= pace().Extend(kMissingEntriesTimeout);
+  };
+  while (!readers_.empty() && is_overdue(readers_.begin()->first, readers_.begin()->second.since)) {
     Reader reader = std::move(readers_.extract(readers_.begin()).mapped());
     std::move(reader.done)(
         Error(Code::kUnavailable, "the newest changes have not reached this node"));

@@ -19,6 +19,7 @@ namespace quorate::raft::internal {
 struct PersistTicket {
   std::uint64_t number = 0;  // Ready::number
   bool writing = false;
+  std::uint64_t since = 0;  // In ticks.
   std::vector<consensus::OutgoingMessage> messages;
 };
 
@@ -44,11 +45,23 @@ class PersistQueue {
     }
     PersistTicket ticket = std::move(tickets_.front());
     tickets_.pop_front();
+    popped_ = ticket.number;
     return ticket;
   }
 
+  // For how many ticks the oldest ticket has waited.
+  std::uint64_t Age(std::uint64_t now) const {
+    return tickets_.empty() ? 0 : now - tickets_.front().since;
+  }
+
+  // The Ready of this number changes the term or the vote.
+  void NoteVote(std::uint64_t number) { vote_ = number; }
+  bool vote_is_durable() const { return popped_ >= vote_; }
+
  private:
   std::deque<PersistTicket> tickets_;
+  std::uint64_t vote_ = 0;
+  std::uint64_t popped_ = 0;
 };
 
 }  // namespace quorate::raft::internal

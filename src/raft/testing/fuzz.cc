@@ -67,6 +67,7 @@ class Storm final : public MachineObserver {
   void Propose(ReplicaId id);
   void Read(ReplicaId id);
   void Learn(ReplicaId id);
+  void NoteMessage(const Message& message);
   void NoteLeader(ReplicaId id);
   void NoteLeaderOf(Term term, ReplicaId id);
   void Acknowledge(Lsn lsn, const std::string& data);
@@ -85,7 +86,8 @@ class Storm final : public MachineObserver {
   std::map<Lsn, std::string> acknowledged_;
   Position answer_;  // The entry of the last one.
   std::map<Term, ReplicaId> leaders_;
-  Lsn handed_out_;  // The highest in truth_.
+  std::map<ReplicaId, Term> stated_;  // The highest term in which each replica has answered.
+  Lsn handed_out_;                    // The highest in truth_.
   int proposals_ = 0;
   bool proposing_ = true;
   Cluster cluster_;  // Last, because its destruction still calls the members above.
@@ -133,8 +135,21 @@ void Storm::NoteLeaderOf(Term term, ReplicaId id) {
 
 void Storm::NoteLeader(ReplicaId id) {
   const log::LogStatus status = cluster_.replica(id)->status();
+  if (status.term < stated_[id]) {
+    Violate("replica " + std::to_string(id.value) + " has forgotten a term in which it answered");
+  }
   if (status.leader == id) {
     NoteLeaderOf(status.term, id);
+  }
+}
+
+// A replica must remember the term of each answer, also after a crash.
+void Storm::NoteMessage(const Message& message) {
+  const consensus::MessageHeader header = consensus::PeekMessage(message.bytes).value();
+  const auto type = static_cast<consensus::MessageType>(header.type);
+  if (type == consensus::MessageType::kRequestVoteResponse ||
+      type == consensus::MessageType::kHeartbeatResponse) {
+    stated_[message.from] = std::max(stated_[message.from], header.term);
   }
 }
 
@@ -351,6 +366,10 @@ FuzzResult Storm::Run() {
     Restart(id);
   }
   cluster_.network().set_weather(kStorm);
+  cluster_.network().SetGate([this](const Message& message) {
+    NoteMessage(message);
+    return true;
+  });
   for (int turn = 0; turn < options_.storm_turns && !result_.violation; ++turn) {
     Turn(/*storm=*/true);
   }

@@ -64,6 +64,7 @@ Replica::Replica(PartitionId partition, const Environment& environment,
                 .fences = environment.metrics.GetCounter("quorate_raft_fences_total",
                                                          "Replicas fenced since the start.", {})},
       on_behind_(environment.on_behind),
+      is_connected_(environment.is_connected),
       view_(partition, environment.logs),
       reads_(std::to_string(random_.Next()) + "-" + std::to_string(random_.Next()), options.reads,
              options.testing),
@@ -123,6 +124,7 @@ Status Replica::Open(const log::StoredLog& stored, Position applied) {
   window_.Reset(QUORATE_INJECTED(options_.testing, deliver_again) ? members_.known() : applied.lsn);
   window_.DeliverUpTo(hard_state.commit);
   leadership_.Open(stored.hard_state.term);
+  election_.Observe(stored.hard_state.term, /*has_leader=*/false);
   const consensus::RawNodeOptions options{
       .id = identity_.replica,
       .applied = std::min(applied.lsn, members_.known()),
@@ -472,6 +474,9 @@ void Replica::Step(const Message& message) {
   if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote) &&
       header->term > node_->status().term) {
     ForgetLeader(message.from);
+    if (header->lsn >= node_->status().last) {
+      election_.NoteRival();
+    }
   }
   const Status stepped = node_->Step(message.bytes);
   if (!stepped && stepped.error().code() == Code::kNotFound) {
@@ -485,21 +490,6 @@ void Replica::Step(const Message& message) {
     // An idle leader announces its last commits this way, and no entry follows to complete a batch.
     window_.DeliverUpTo(node_->status().commit);
   }
-  ScheduleDrain();
-}
-
-void Replica::Tick() {
-  strand_.AssertCurrent();
-  if (!running()) {
-    return;
-  }
-  if (!FenceOnError(FlushBurst()) || !FenceOnError(node_->Tick())) {
-    return;
-  }
-  ++ticks_;
-  reads_.Tick();
-  hand_over_.Tick();
-  RepeatOffers();
   ScheduleDrain();
 }
 

@@ -40,6 +40,7 @@
 #include "log/log_manager.h"
 #include "log/log_store.h"
 #include "raft/internal/delivery_window.h"
+#include "raft/internal/election_timer.h"
 #include "raft/internal/hand_over.h"
 #include "raft/internal/leadership.h"
 #include "raft/internal/log_view.h"
@@ -87,6 +88,12 @@ struct ReplicaOptions {
   internal::UnsafeOptions testing{};
 };
 
+// What the owner has measured. Both are 0 while links and disks are fast.
+struct Delays {
+  std::uint32_t round_ticks = 0;       // In so many a majority stores something and answers.
+  std::uint32_t extra_read_ticks = 0;  // Beyond ReadQueueOptions::wait_ticks_max.
+};
+
 class Replica final : public log::LogManager {
  public:
   // Everything here outlives the replica.
@@ -100,6 +107,8 @@ class Replica final : public log::LogManager {
     // On the strand: the leader at `offer.from` has dropped entries that this replica lacks, and
     // offers a checkpoint. May be empty.
     std::function<void(const Message& offer)> on_behind = {};
+    // On the strand: whether the link to the node of another member works. Empty: none is known to.
+    std::function<bool(ReplicaId member)> is_connected = {};
   };
 
   // The partition was bootstrapped in `logs`.
@@ -141,7 +150,7 @@ class Replica final : public log::LogManager {
   void Step(const Message& message);
 
   // One unit of time has passed. The owner need not call this while WantsTicks() is false.
-  void Tick();
+  void Tick(Delays delays = {});
   bool WantsTicks() const;
   // Whether time would bring nothing but heartbeats: the whole log is durable and committed, no read or change is under
   // way, and on the leader all members have everything and answer.
@@ -149,6 +158,8 @@ class Replica final : public log::LogManager {
 
   // Starts an election now. Has no effect on the leader.
   Status Campaign();
+  // Whether Campaign() would disturb an election that may still succeed, or the turn of another voter.
+  bool AwaitsElection() const;
   // If `leader` leads, its process is known to have ended: this replica votes for another one at
   // once.
   void ForgetLeader(ReplicaId leader);
@@ -222,6 +233,11 @@ class Replica final : public log::LogManager {
   bool Has(Position position) QUORATE_REQUIRES(strand_);
   bool CampaignIfAlone() QUORATE_REQUIRES(strand_);
 
+  // Time
+  Status TickEngine() QUORATE_REQUIRES(strand_);
+  bool LeaderWaits() QUORATE_REQUIRES(strand_);
+  bool Reaches(ReplicaId member) const { return is_connected_ && is_connected_(member); }
+
   // Roles
   Status NoteRole(const consensus::NodeStatus& now, std::span<const consensus::EntryView> appended)
       QUORATE_REQUIRES(strand_);
@@ -249,6 +265,7 @@ class Replica final : public log::LogManager {
   const Counters counters_;
 
   const std::function<void(const Message&)> on_behind_;
+  const std::function<bool(ReplicaId)> is_connected_;
 
   // Tasks on their way to the strand hold a weak one: they find out that the replica is gone.
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
@@ -287,6 +304,9 @@ class Replica final : public log::LogManager {
   };
   std::map<ReplicaId, Standstill> standstills_ QUORATE_GUARDED_BY(strand_);
   std::uint64_t ticks_ QUORATE_GUARDED_BY(strand_) = 0;
+  std::uint32_t round_ticks_ QUORATE_GUARDED_BY(strand_) = 0;     // As of the last tick.
+  std::uint32_t overtime_ticks_ QUORATE_GUARDED_BY(strand_) = 0;  // Since LeaderWaits() is true.
+  internal::ElectionTimer election_ QUORATE_GUARDED_BY(strand_){options_.election_ticks};
 
   internal::Leadership leadership_ QUORATE_GUARDED_BY(strand_);
   internal::HandOver hand_over_ QUORATE_GUARDED_BY(strand_);

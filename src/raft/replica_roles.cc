@@ -89,6 +89,7 @@ bool Replica::CampaignIfAlone() {
 
 Status Replica::NoteRole(const consensus::NodeStatus& now,
                          std::span<const consensus::EntryView> appended) {
+  election_.Observe(now.term, now.leader != ReplicaId{});
   // The machine hears of a loss before it hears of a gain.
   switch (leadership_.Observe(now)) {
     case internal::Leadership::Change::kNone:

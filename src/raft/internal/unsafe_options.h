@@ -24,6 +24,7 @@ struct UnsafeOptions {
   bool acknowledge_before_sync = false;  // Answers to appends pass the sync, too.
   bool vote_before_sync = false;         // So do votes.
   bool answer_behind_syncs = false;      // No message passes a sync.
+  bool fixed_timeouts = false;           // The engine gets every tick.
 
   bool mistakes_questions() const {
     return repeat_read_contexts || answer_later_reads;

@@ -83,13 +83,15 @@ Status Cluster::Start(ReplicaId id) {
   ReplicaOptions options = options_.replica;
   options.seed = options_.seed * 2 + 1;
   node.machine = std::make_unique<RecordingMachine>(id, node.process.disk, observer_);
+  const auto is_connected = [this](ReplicaId other) { return options_.knows_links && up(other); };
   node.replica = std::make_unique<Replica>(kPartition,
                                            Replica::Environment{.strand = node.process.strand(),
                                                                 .logs = node.process.logs(),
                                                                 .transport = network_.transport(),
                                                                 .random = env_,
                                                                 .logger = logger_,
-                                                                .metrics = metrics_},
+                                                                .metrics = metrics_,
+                                                                .is_connected = is_connected},
                                            options);
   node.machine->Attach(*node.replica, options_.lazy_machines);
   Status started = Error(Code::kInternal, "not run");

@@ -28,6 +28,7 @@ struct ClusterOptions {
   // 0: tasks run first come, first served, and every replica draws elections from seed 1.
   std::uint64_t seed = 0;
   bool lazy_machines = false;  // Entries are applied only by ApplySome().
+  bool knows_links = false;    // Replicas count as connected while they are up.
   ReplicaOptions replica;
 };
 

@@ -20,6 +20,7 @@ ClusterOptions ClusterFor(const FuzzOptions& options) {
   cluster.replicas = options.replicas;
   cluster.seed = options.seed;
   cluster.lazy_machines = true;
+  cluster.knows_links = options.seed % 2 == 0;
   // Small, so that every limit is met.
   cluster.replica.inflight_messages_max = 8;
   cluster.replica.message_bytes_max = 2048;
@@ -198,7 +199,8 @@ void Storm::Work(ReplicaId id, bool storm) {
     return;
   }
   if (prng_.OneIn(3)) {
-    cluster_.Post(id, [this, id] { cluster_.replica(id)->Tick(); });
+    const Delays delays{.round_ticks = storm && options_.seed % 4 == 0 ? 2U : 0U};
+    cluster_.Post(id, [this, id, delays] { cluster_.replica(id)->Tick(delays); });
   }
   cluster_.Post(id, [this, id] { Propose(id); });
   if (prng_.OneIn(8)) {

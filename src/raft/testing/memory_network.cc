@@ -23,7 +23,7 @@ void MemoryNetwork::Send(Message message) {
 }
 
 void MemoryNetwork::Enqueue(Message message) {
-  const std::uint64_t delay = prng_.Below(weather_.delay_turns_max + 1);
+  const std::uint64_t delay = weather_.delay_turns_min + prng_.Below(weather_.delay_turns_max + 1);
   under_way_.push_back({.due = now_ + delay, .message = std::move(message)});
 }
 

@@ -23,6 +23,7 @@ struct Weather {
   std::uint64_t drop_percent = 0;
   std::uint64_t duplicate_percent = 0;
   std::uint64_t delay_turns_max = 0;  // Each message takes 0..max turns; that reorders them too.
+  std::uint64_t delay_turns_min = 0;  // Is added to that.
 };
 
 class MemoryNetwork {

@@ -26,10 +26,13 @@ struct TcpOptions {
   // A node that listens at `address` has called this one as a member of its cluster, which it is not. Must not block.
   std::function<void(const std::string& address)> on_mistaken{};
 
-  std::chrono::milliseconds connect_max{2000};  // With the handshake and the introduction.
-  std::chrono::milliseconds retry_min{100};     // Between attempts; doubles up to retry_max.
+  // For the first attempt to connect, with the handshake and the introduction. Calls wait for it.
+  std::chrono::milliseconds connect_max{2000};
+  // Other attempts have so long for the handshake, and again for the introduction. Each may take two round trips.
+  std::chrono::milliseconds connect_step_max{5000};
+  std::chrono::milliseconds retry_min{100};  // Between attempts; doubles up to retry_max.
   std::chrono::milliseconds retry_max{1000};
-  std::chrono::milliseconds ping_period{500};
+  std::chrono::milliseconds ping_period{250};
   // Without a byte for so long, a node counts as lost.
   std::chrono::milliseconds silence_max{2000};
   // The same for the channels other than kControl, which a large message may delay.

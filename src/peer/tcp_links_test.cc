@@ -39,6 +39,7 @@ TcpOptions Plain() {
   TcpOptions options;
   options.listen = "127.0.0.1:0";
   options.connect_max = kTimeout;
+  options.connect_step_max = kTimeout;
   options.silence_max = kTimeout;
   options.silence_others_max = kTimeout;
   return options;
@@ -48,6 +49,7 @@ TcpOptions Plain() {
 TcpOptions Impatient() {
   TcpOptions options = Plain();
   options.connect_max = milliseconds(500);
+  options.connect_step_max = milliseconds(500);
   options.silence_max = milliseconds(500);
   options.ping_period = milliseconds(50);
   return options;

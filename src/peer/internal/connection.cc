@@ -160,7 +160,7 @@ void Connection::Tick() {
     heard_ = now;
   }
   const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_.load());
-  if (silent > limits_.silence_max) {
+  if (silent > limits_.silence_max + allowance_) {
     Close(fmt::format("nothing was heard for {} ms", silent.count()));
   } else if (!std::exchange(wrote_, false)) {
     Send(Frame{});
@@ -183,6 +183,7 @@ Awaitable<void> Connection::Read() {
       co_return;
     }
     heard_ = Clock::now();
+    allowance_ = {};
     metrics_.received_bytes.Add(static_cast<double>(size));
     if (direct) {
       reader.Filled(size);

@@ -1,7 +1,7 @@
 // Connection sends and receives frames on one socket, after the hellos.
 //
 // It can queue frames before it has its socket. The queue is bounded in bytes, but an empty one
-// takes a frame of any size. Both sides send something at least once per `ping_period`, and each
+// takes a frame of any size. Both sides send something in every second `ping_period`, and each
 // closes the connection after `silence_max` without a byte.
 #pragma once
 
@@ -45,6 +45,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // REQUIRES: the calls were sent in the order of their numbers.
   bool Withdraw(std::uint64_t call);
 
+  // Before Run(), on the side that wrote the last hello: the other side's first byte takes a round trip longer.
+  void AllowForFirstByte(std::chrono::milliseconds time) { allowance_ = time; }
+
   // Runs on the strand until the connection is closed. Passes each frame to `on_frame`, except for
   // pings. The socket must have been made with the same strand.
   Awaitable<void> Run(std::shared_ptr<Socket> socket, OnFrame on_frame);
@@ -77,8 +80,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   OnFrame on_frame_;
   asio::steady_timer ticker_;
   std::chrono::steady_clock::time_point ticked_;
-  bool wrote_ = false;  // Since the last tick.
-  std::string batch_;   // What is being written: small frames, then perhaps a large body.
+  std::chrono::milliseconds allowance_{0};  // Beyond silence_max.
+  bool wrote_ = false;                      // Since the last tick.
+  std::string batch_;  // What is being written: small frames, then perhaps a large body.
   std::string large_;
 
   std::atomic<std::chrono::steady_clock::time_point> heard_;

@@ -81,7 +81,7 @@ Awaitable<void> Listener::Accept() {
 
 Awaitable<void> Listener::Serve(Tcp::socket accepted, Strand strand) {
   const auto socket = std::make_shared<Socket>(std::move(accepted));
-  socket->SetDeadline(core_.options.connect_max);
+  socket->SetDeadline(core_.options.connect_step_max);
   Result<Hello> hello = co_await Receive(*socket);
   if (!hello) {
     core_.LogRefusal("connection refused", socket->remote(), hello.error().message());
@@ -122,6 +122,7 @@ Awaitable<void> Listener::Talk(std::shared_ptr<Socket> socket, Strand strand, He
     if (guest.hello.channel == Channel::kControl) {
       on_arrival_(guest.hello.identity.node);
     }
+    guest.connection->AllowForFirstByte(core_.options.connect_step_max);
     co_await guest.connection->Run(
         socket, [this, &guest](Frame frame) { Handle(guest, std::move(frame)); });
   }

@@ -4,6 +4,7 @@ quorate_module(txn
   HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h peers.h snapshot.h transaction.h transaction_manager.h usage.h
     transaction_records.h window_bounds.h
   SOURCES
+    blocking.cc
     changes.cc
     commit_lfs_files.cc
     conflict.cc

@@ -21,10 +21,11 @@ inline Result<Snapshot> AwaitSnapshot(TransactionManager& transactions,
   return env::Await<Result<Snapshot>>({.cancelled = env::OnStop(cancelled)}, read)
       .value_or(Error(Code::kCancelled, "the read was cancelled"));
 }
-inline Result<CommitOutcome> AwaitCommit(TransactionManager& transactions,
-                                         Transaction transaction) {
-  return env::Await<Result<CommitOutcome>>(
-      [&](auto done) { transactions.Commit(std::move(transaction), std::move(done)); });
-}
+// After a conflict it calls AwaitWinners().
+Result<CommitOutcome> AwaitCommit(TransactionManager& transactions, Transaction transaction);
+
+// Waits, with a timeout, until the entries that won a conflict are applied here. Before that every new attempt
+// loses again, and a slow commit would outlast any number of them. Returns at once for other errors.
+void AwaitWinners(TransactionManager& transactions, const Error& refusal);
 
 }  // namespace quorate::txn

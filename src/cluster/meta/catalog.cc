@@ -403,9 +403,9 @@ void Catalog::ReserveIds(int attempts) {
 }
 
 void Catalog::Reserved(const Status& committed, PartitionId first, int attempts) {
-  // Another node was faster; its block shows in the next snapshot, perhaps not in the first one.
+  // Another node was faster, and its entry may not be committed yet.
   if (!committed && committed.error().code() == Code::kConflict && attempts < kAttemptsMax) {
-    meta_->ReadSnapshot([this, attempts](const Result<txn::Snapshot>& current) {
+    AwaitProposals([this, attempts](const Status& current) {
       // After a read that has waited in vain, one attempt is enough.
       strand_.Post([this, next = current ? attempts + 1 : kAttemptsMax] { ReserveIds(next); });
     });
@@ -523,8 +523,8 @@ void Catalog::Update(PartitionId partition, Wanted wanted, int attempt, ChangeDo
                std::move(done)(std::move(changed));
                return;
              }
-             meta_->ReadSnapshot([this, partition, wanted, attempt, done = std::move(done)](
-                                     const Result<txn::Snapshot>& current) mutable {
+             AwaitProposals([this, partition, wanted, attempt,
+                             done = std::move(done)](const Status& current) mutable {
                Update(partition, wanted, current ? attempt + 1 : kAttemptsMax, std::move(done));
              });
            });

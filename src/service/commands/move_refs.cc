@@ -18,6 +18,7 @@
 #include "service/authorize.h"
 #include "service/push/push_validator.h"
 #include "service/read/repository_reader.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -178,7 +179,8 @@ bool WasOnlyARace(const Error& error, const RefPlan& plan) {
 
 Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
                 const std::function<Result<RefPlan>(query::Repo&)>& plan, NewObjects* objects) {
-  constexpr int kAttempts = 1000;  // Each lost race is another write's success.
+  constexpr int kAttempts = 1000;       // Each lost race is another write's success.
+  constexpr int kAttemptsAtOnce = 100;  // Waiting keeps a thread.
   cluster::Node& node = worker.services().deps.node;
   txn::TransactionManager& transactions = repository->transactions();
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
@@ -210,6 +212,9 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
     }
     if (!WasOnlyARace(outcome.error(), planned) || attempt == kAttempts) {
       return outcome.error();
+    }
+    if (attempt > kAttemptsAtOnce) {
+      txn::AwaitWinners(transactions, outcome.error());
     }
   }
 }

@@ -68,6 +68,7 @@ class ClusterServices {
     OwnIdentity& identity;
     Joiner& joiner;
     RollbackDetector& rollback;
+    txn::Pace& pace;
     const DiskStallDetector& disk_stalls;
   };
   struct Local {

@@ -19,7 +19,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::chrono::seconds kJoinTimeout(10);
+constexpr std::chrono::seconds kJoinTimeout(
+    30);  // A connection and some commits, which may all be slow.
 constexpr std::chrono::seconds kRejoinTimeout(60);
 constexpr std::chrono::seconds kRemovalPauseMax(30);
 // Seconds. Others hold the connections of a process whose machine has failed for two of them.

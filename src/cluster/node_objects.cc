@@ -26,9 +26,14 @@ using Found = Result<std::shared_ptr<Repository>>;
 constexpr int kAttempts = 50;
 constexpr std::chrono::milliseconds kPause(200);
 
-env::Retry RetryWhileOpen(const Repository& repository) {
-  return env::Retry(
-      {.pause = kPause, .attempts = kAttempts, .cancelled = env::OnStop(repository.closing())});
+int CountAttempts(const txn::TransactionManager& group) {
+  return static_cast<int>(group.pace().Extend(kAttempts * kPause) / kPause);
+}
+
+env::Retry RetryWhileOpen(Repository& repository) {
+  return env::Retry({.pause = kPause,
+                     .attempts = CountAttempts(repository.transactions()),
+                     .cancelled = env::OnStop(repository.closing())});
 }
 
 // The voters of the origin have its objects. The node that forks must lead, but has no vote while a replica moves to it
@@ -200,7 +205,7 @@ Status Node::Impl::FinishHidden(std::shared_ptr<Repository> repository, const St
 // If its node still works on it, that creation fails.
 Status Node::Impl::RemoveUnfinished(const std::string& name) {
   QUORATE_TRY(txn::AwaitSnapshot(meta_->transactions()));
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < CountAttempts(meta_->transactions()); ++attempt) {
     const std::optional<CatalogRecord> record = catalog_->Find(name);
     const bool deleting = record && record->state == CatalogRecord::State::kDeleting;
     if (!deleting && !(record && record->is_unfinished_fork())) {

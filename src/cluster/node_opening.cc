@@ -218,7 +218,8 @@ Status Node::Impl::StartMeta() {
        .stored_as = records_->StoredAs(kMetaPartition),
        .log_mode = options_.log_mode,
        .transactions = {.log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept,
-                        .links_entries = [this] { return LinksEntries(); }},
+                        .links_entries = [this] { return LinksEntries(); },
+                        .pace = TransactionOptionsOfRepositories().pace},
        .links = others_ == nullptr ? nullptr : others_->links(),
        .durable = [this] { return others_->durable(); },
        .on_behind = [this](PartitionId,
@@ -253,6 +254,9 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
   txn::TransactionManagerOptions options = options_.transactions;
   options.stores_options_once = [this] { return version_.in_use() >= kVersionOfServiceLayer; };
   options.links_entries = [this] { return LinksEntries(); };
+  if (others_ != nullptr) {
+    options.pace = others_->pace();
+  }
   return options;
 }
 

@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kReportTimeout(2000);
+constexpr milliseconds kReportTimeout(10000);  // No message passes before its answer.
 constexpr milliseconds kObjectionTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 constexpr int kAsksPerWarning = 20;
@@ -121,7 +121,7 @@ Status OtherNodes::Connect(peer::Identity& self) {
   if (made == nullptr) {
     return Ok();
   }
-  links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), rollback_);
+  links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), rollback_, *pace_);
   links_->SetIdentity(self);  // Its port may have been chosen just now.
   identity_.SetPeerAddress(self.peer_address);
   base_.stores->logs->JoinSyncs([this](kv::WriteBatch& batch) { rollback_.SaveWith(batch); });
@@ -130,7 +130,7 @@ Status OtherNodes::Connect(peer::Identity& self) {
 
 void OtherNodes::StartTasks() {
   using namespace std::chrono_literals;
-  const PeriodicTasks::Schedule tick{.period = 100ms, .first = 0ms};
+  const PeriodicTasks::Schedule tick{.period = txn::Pace::kPeriod, .first = 0ms};
   ticking_.Add("tick", tick, [this] {
     for (const std::shared_ptr<Partition>& partition : base_.registry.ListTicking()) {
       partition->Tick();
@@ -238,6 +238,7 @@ void OtherNodes::Serve(ClusterServices::Local local) {
                                          .identity = identity_,
                                          .joiner = *joiner_,
                                          .rollback = rollback_,
+                                         .pace = *pace_,
                                          .disk_stalls = disk_stalls_};
   services_.emplace(base_, network, std::move(local)).Start();
 }
@@ -365,7 +366,7 @@ void OtherNodes::HandOver() {
   const auto leads = [](const std::shared_ptr<Partition>& partition) {
     return partition->transactions().status().leading;
   };
-  env::RetryUntil({.pause = milliseconds(10), .timeout = kHandOverMax},
+  env::RetryUntil({.pause = milliseconds(10), .timeout = kHandOverMax + 2 * pace_->round()},
                   [&] { return std::ranges::none_of(handed, leads); });
 }
 

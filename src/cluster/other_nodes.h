@@ -54,6 +54,7 @@ class OtherNodes {
     nodes_.OnKey(key, value);
     descriptors_.OnKey(key, value);
   }
+  std::shared_ptr<const txn::Pace> pace() const { return pace_; }
   // RollbackDetector::durable()
   std::uint64_t durable() const { return rollback_.durable(); }
   // RepositoriesOptions::on_behind
@@ -70,7 +71,7 @@ class OtherNodes {
     identity_.SetCertificate(std::move(fingerprint));
   }
 
-  // Leaderships go to other nodes, as far as these take them. Blocks for two seconds at most.
+  // Leaderships go to other nodes, as far as these take them. Blocks, among fast nodes for two seconds at most.
   void HandOver();
   // Refuses calls, and ends copies. Before the partitions stop; time continues for them. Blocks.
   void StopServing();
@@ -93,6 +94,8 @@ class OtherNodes {
   const NodeEnv& env_ = base_.env;
   DiskStallDetector disk_stalls_;
   DiskProbes& disk_probes_;
+  const std::shared_ptr<txn::Pace> pace_ =
+      std::make_shared<txn::Pace>(base_.options.election_timeout);
   NodeTable nodes_;
   Descriptors descriptors_;
   RollbackDetector rollback_;

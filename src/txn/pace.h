@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <vector>
 
 namespace quorate::txn {
@@ -17,7 +18,9 @@ class Pace {
   using Duration = std::chrono::milliseconds;
 
   static constexpr Duration kElectionTimeout{1000};
-  static constexpr Duration kPeriod{100};
+  static constexpr Duration kPeriod{100};  // One tick of a group.
+
+  static std::uint32_t ToTicks(Duration time) { return static_cast<std::uint32_t>(time / kPeriod); }
 
   struct OtherNode {
     bool alive = false;

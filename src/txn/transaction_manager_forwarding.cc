@@ -44,7 +44,8 @@ std::unique_ptr<internal::CommitRouter> TransactionManager::MakeRouter() {
       internal::CommitRouter::Environment{.partition = deps_.partition,
                                           .strand = deps_.strand,
                                           .clock = deps_.clock,
-                                          .peers = *deps_.peers},
+                                          .peers = *deps_.peers,
+                                          .pace = pace()},
       internal::CommitRouter::Ways{
           .submit_here =
               [this](std::unique_ptr<Transaction::State> transaction,

@@ -28,22 +28,23 @@ constexpr std::chrono::milliseconds kPoll(10);
 
 // Waits for a callback of the node, which may have no majority.
 template <class T, class Begin>
-Result<T> AwaitBriefly(std::chrono::seconds timeout, const std::stop_token& cancelled,
+Result<T> AwaitBriefly(const txn::Pace& pace, const std::stop_token& cancelled,
                        const Begin& begin) {
+  const auto timeout = pace.Extend(std::chrono::seconds(5));
   return env::Await<Result<T>>({.timeout = timeout, .cancelled = env::OnStop(cancelled)}, begin)
       .value_or(Error(Code::kUnavailable, "the repository does not answer"));
 }
 
 Result<Handle> Open(cluster::Node& node, const std::string& name,
                     const std::stop_token& cancelled) {
-  return AwaitBriefly<Handle>(std::chrono::seconds(5), cancelled,
+  return AwaitBriefly<Handle>(node.meta().pace(), cancelled,
                               [&](auto done) { node.FindRepository(name, std::move(done)); });
 }
 
 // With all that the group had committed before the call.
 Result<txn::Snapshot> ReadCurrent(cluster::Repository& repository,
                                   const std::stop_token& cancelled) {
-  return AwaitBriefly<txn::Snapshot>(std::chrono::seconds(5), cancelled, [&](auto done) {
+  return AwaitBriefly<txn::Snapshot>(repository.transactions().pace(), cancelled, [&](auto done) {
     repository.transactions().ReadSnapshot(std::move(done));
   });
 }
@@ -362,7 +363,8 @@ Status Archiver::BeginHousekeeping(const Handle& repository,
 // Pushes may come while it waits, so it looks again.
 Status Archiver::CatchUp(const std::string& name) {
   constexpr int kPolls = 3;
-  const std::chrono::nanoseconds deadline = deps_.clock.Monotonic() + kCatchUpTimeout;
+  const std::chrono::nanoseconds deadline =
+      deps_.clock.Monotonic() + deps_.node.meta().pace().Extend(kCatchUpTimeout);
   const Result<Handle> repository = Open(deps_.node, name, cancelled_.get_token());
   if (!repository) {
     return repository.error().code() == Code::kNotFound ? Ok() : Status(repository.error());

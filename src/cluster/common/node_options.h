@@ -76,6 +76,8 @@ struct NodeOptions {
   std::uint64_t free_bytes_min = 64 << 20;
   std::uint64_t free_files_min = 10'000;
 
+  // A follower begins an election after one to two times this without its leader.
+  std::chrono::milliseconds election_timeout = txn::Pace::kElectionTimeout;
   // Other nodes get the replicas of a node that is away, or has a full disk, for so long.
   std::chrono::milliseconds replace_after = std::chrono::minutes(10);
   // Of all copies of partitions to this node together. 0: no limit.

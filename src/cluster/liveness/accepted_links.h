@@ -1,5 +1,6 @@
 // AcceptedLinks sends messages only to nodes that have accepted this process (RollbackDetector). It drops
-// the others, as any link may.
+// the others, as any link may. It also extends the timeouts of calls while nodes are slow, except on the
+// control channel, whose callers need an answer in time or none.
 #pragma once
 
 #include <memory>
@@ -9,14 +10,16 @@
 
 #include "cluster/liveness/rollback_detector.h"
 #include "peer/links.h"
+#include "txn/pace.h"
 
 namespace quorate::cluster::internal {
 
 class AcceptedLinks final : public peer::Links {
  public:
-  // `check` outlives it.
-  AcceptedLinks(std::unique_ptr<peer::Links> links, const RollbackDetector& check)
-      : links_(std::move(links)), check_(check) {}
+  // `check` and `pace` outlive it.
+  AcceptedLinks(std::unique_ptr<peer::Links> links, const RollbackDetector& check,
+                const txn::Pace& pace)
+      : links_(std::move(links)), check_(check), pace_(pace) {}
 
   void Send(NodeId to, peer::Channel channel, std::string message) override {
     if (check_.IsAcceptedBy(to)) {
@@ -32,7 +35,9 @@ class AcceptedLinks final : public peer::Links {
   bool IsAlive(NodeId node) const override { return links_->IsAlive(node); }
   void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
             std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override {
-    links_->Call(to, channel, std::move(method), std::move(request), timeout, std::move(done));
+    links_->Call(to, channel, std::move(method), std::move(request),
+                 channel == peer::Channel::kControl ? timeout : pace_.ExtendCall(timeout),
+                 std::move(done));
   }
   void CallAddress(std::string address, std::string method, std::string request,
                    std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override {
@@ -44,6 +49,7 @@ class AcceptedLinks final : public peer::Links {
  private:
   const std::unique_ptr<peer::Links> links_;
   const RollbackDetector& check_;
+  const txn::Pace& pace_;
 };
 
 }  // namespace quorate::cluster::internal

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/check.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/disk/inventory_record.h"
 #include "consensus/conf_state.h"
 #include "env/device_error.h"
@@ -240,6 +242,12 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
   raft::ReplicaOptions options;
   options.offers_checkpoints = options_.links != nullptr;
   options.reads.wait_ticks_max = kReadTimeoutTicks;
+  options.election_ticks = txn::Pace::ToTicks(options_.transactions.pace->election_timeout());
+#ifndef QUORATE_NO_INJECTED_BUGS
+  options.testing.drop_late_read_answers = injected_bugs.drop_late_read_answers;
+  options.testing.answer_behind_syncs = injected_bugs.answer_behind_syncs;
+  options.testing.fixed_timeouts = injected_bugs.fixed_timeouts;
+#endif
   if (options_.links != nullptr) {
     const auto members = [this] {
       txn::TransactionManager::Members now = transactions_->members();
@@ -253,6 +261,9 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
   }
   raft::Transport& transport =
       link_ != nullptr ? static_cast<raft::Transport&>(*link_) : *transport_;
+  const auto is_connected = [this](ReplicaId member) {
+    return options_.links != nullptr && options_.links->IsAlive(NodeOf(member));
+  };
   return std::make_unique<raft::Replica>(
       stored_as(),
       raft::Replica::Environment{.strand = *strand_,
@@ -266,7 +277,8 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
                                        if (options_.on_behind) {
                                          options_.on_behind(options_.id, offer.from);
                                        }
-                                     }},
+                                     },
+                                 .is_connected = is_connected},
       options);
 }
 

@@ -39,6 +39,11 @@ int CountTurns(const consensus::ConfState& members, ReplicaId self, ReplicaId lo
   return 1 + static_cast<int>(std::ranges::count_if(members.voters, is_earlier));
 }
 
+raft::Delays DelaysAt(const txn::Pace& pace) {
+  return {.round_ticks = txn::Pace::ToTicks(pace.round()),
+          .extra_read_ticks = txn::Pace::ToTicks(pace.Extend({}))};
+}
+
 // What entries need and do not contain.
 struct Needs {
   std::vector<objects::NamedPack> packs;
@@ -193,7 +198,7 @@ void Partition::Tick() {
           return;
         }
         if (raft_->WantsTicks()) {
-          raft_->Tick();
+          raft_->Tick(DelaysAt(transactions_->pace()));
         }
         // The leader may have given its vote away. The only voter need not wait for it.
         if (const ReplicaId leader = raft_->status().leader;
@@ -206,7 +211,7 @@ void Partition::Tick() {
         if (std::exchange(had_leader_, has_leader) && !has_leader && campaign_in_ == 0) {
           TakeTurns();  // The election that begins may end without a winner.
         }
-        if (campaign_in_ > 0 && --campaign_in_ == 0 && !has_leader) {
+        if (campaign_in_ > 0 && !raft_->AwaitsElection() && --campaign_in_ == 0 && !has_leader) {
           static_cast<void>(raft_->Campaign());
           if (campaigns_left_ > 0) {
             --campaigns_left_;

@@ -10,11 +10,13 @@
 
 namespace quorate::cluster::internal {
 
+// `timeout` is the one for fast nodes.
 inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
                                std::chrono::milliseconds timeout) {
   const auto read = [&](auto done) { transactions.ReadSnapshot(std::move(done)); };
-  QUORATE_TRY(env::Await<Result<txn::Snapshot>>({.timeout = timeout}, read)
-                  .value_or(Error(Code::kUnavailable, "the group has no leader now")));
+  QUORATE_TRY(
+      env::Await<Result<txn::Snapshot>>({.timeout = transactions.pace().Extend(timeout)}, read)
+          .value_or(Error(Code::kUnavailable, "the group has no leader now")));
   return Ok();
 }
 
@@ -22,7 +24,7 @@ inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
 
 namespace quorate::cluster {
 
-// Waits a second at most for an election. 0: it has not ended.
+// Waits for an election, among fast nodes for a second at most. 0: it has not ended.
 inline NodeId AwaitLeader(const txn::TransactionManager& transactions, NodeId self) {
   NodeId leader;
   const auto is_elected = [&] {
@@ -30,7 +32,9 @@ inline NodeId AwaitLeader(const txn::TransactionManager& transactions, NodeId se
     leader = leads ? self : NodeOf(transactions.members().leader);
     return leads || (leader != NodeId{} && leader != self);
   };
-  return env::RetryUntil({.pause = std::chrono::milliseconds(5), .attempts = 200}, is_elected)
+  return env::RetryUntil({.pause = std::chrono::milliseconds(5),
+                          .timeout = transactions.pace().Extend(std::chrono::seconds(1))},
+                         is_elected)
              ? leader
              : NodeId{};
 }

@@ -89,7 +89,8 @@ Status StartNewTargets(const access::AccessTable& table, cluster::Repository& re
 
 // A creation is acknowledged shortly before its record says so.
 Status AwaitCreation(cluster::Node& node, const std::string& name) {
-  env::Retry retry({.pause = std::chrono::milliseconds(20), .attempts = 100});
+  env::Retry retry({.pause = std::chrono::milliseconds(20),
+                    .timeout = node.meta().pace().Extend(std::chrono::seconds(3))});
   do {
     const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
     const std::optional<cluster::CatalogRecord> record =

@@ -124,7 +124,7 @@ void CommitRouter::Shared(std::uint64_t number, const Status& shared) {
   commit.under_way = commit.sharing = false;
   if (!shared && !std::exchange(commit.not_shared, true)) {
     commit.since = env_.clock.Monotonic();  // Copying alone may take longer than the timeout.
-  } else if (!shared && env_.clock.Monotonic() - commit.since > kTimeout) {
+  } else if (!shared && env_.clock.Monotonic() - commit.since > env_.pace.Extend(kTimeout)) {
     Answer(number, Error(Code::kUnavailable,
                          "too few nodes have taken the pack: " + shared.error().message()));
     return;
@@ -282,7 +282,7 @@ void CommitRouter::Tick() {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   std::vector<std::uint64_t> overdue;
   for (const auto& [number, commit] : commits_) {
-    if (!commit.under_way && now - commit.since > kTimeout) {
+    if (!commit.under_way && now - commit.since > env_.pace.Extend(kTimeout)) {
       overdue.push_back(number);
     }
   }

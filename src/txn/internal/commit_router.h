@@ -60,6 +60,7 @@ class CommitRouter {
     env::Strand& strand;
     const env::Clock& clock;
     Peers& peers;
+    const Pace& pace;
   };
   CommitRouter(const Environment& environment, Ways ways);
   ~CommitRouter();

@@ -46,8 +46,11 @@ class CommitRouterTest : public ::testing::Test {
  protected:
   CommitRouterTest() {
     router_ = std::make_unique<CommitRouter>(
-        CommitRouter::Environment{
-            .partition = kPartition, .strand = *strand_, .clock = env_, .peers = peers_},
+        CommitRouter::Environment{.partition = kPartition,
+                                  .strand = *strand_,
+                                  .clock = env_,
+                                  .peers = peers_,
+                                  .pace = pace_},
         CommitRouter::Ways{.submit_here =
                                [this](auto state, auto, auto done) {
                                  here_.emplace_back(state->id.bytes, std::move(done));
@@ -94,6 +97,7 @@ class CommitRouterTest : public ::testing::Test {
   env::ManualEnv env_;
   const std::unique_ptr<env::Strand> strand_ = env_.NewStrand();
   HeldPeers peers_;
+  Pace pace_;
   std::unique_ptr<CommitRouter> router_;
   std::deque<std::pair<std::string, CommitRouter::CommitDone>> here_;
   std::vector<std::string> answers_;
@@ -273,6 +277,17 @@ TEST_F(CommitRouterTest, AStopWaitsForNoOutcome) {
   EXPECT_TRUE(router_->idle());
   std::move(held_lookup_)(CommitOutcome{.lsn = Lsn{42}, .refs = {}});
   EXPECT_EQ(answers_.size(), 1U);
+}
+
+TEST_F(CommitRouterTest, WaitsLongerWhileASlowMajorityAnswers) {
+  Add();
+  pace_.Follow({}, {{.alive = true, .round_trip = std::chrono::seconds(2)}});
+  env_.Advance(std::chrono::seconds(30));
+  router_->Tick();
+  EXPECT_TRUE(answers_.empty());
+  pace_.Follow({}, {{.alive = false}});
+  router_->Tick();
+  EXPECT_EQ(answers_, Answers{"unavailable"});
 }
 
 TEST_F(CommitRouterTest, NobodyWaitsForEver) {

@@ -368,6 +368,15 @@ TEST(TcpLinksTest, ANodeThatDoesNotAnswerIsReportedAsSilent) {
   EXPECT_EQ(a.Call(kB, Channel::kCalls, "greet"), "unavailable");
 }
 
+TEST(TcpLinksTest, LaterAttemptsToConnectHaveMoreTime) {
+  TcpOptions hasty = Plain();
+  hasty.connect_max = milliseconds(0);
+  Host a(kA, kCluster, hasty);
+  Host b(kB, kCluster, hasty);
+  a.links().SetAddress(kB, b.address());
+  a.Await("alive 2");
+}
+
 TEST(TcpLinksTest, ANodeThatStandsStillIsSilentAndComesBack) {
   Host a(kA, kCluster, Impatient());
   Host b(kB, kCluster, Impatient());

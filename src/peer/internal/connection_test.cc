@@ -16,8 +16,8 @@ constexpr ConnectionLimits kLimits{.body_bytes_max = 100,
 
 class ConnectionTest : public testing::Test {
  protected:
-  std::shared_ptr<Connection> Make() {
-    return std::make_shared<Connection>(asio::make_strand(context_), kLimits,
+  std::shared_ptr<Connection> Make(ConnectionLimits limits = kLimits) {
+    return std::make_shared<Connection>(asio::make_strand(context_), limits,
                                         metrics_.of(Channel::kCalls));
   }
 
@@ -73,6 +73,20 @@ TEST_F(ConnectionTest, HandlesNothingMoreOnceExpelled) {
   });
   newer.join();
   EXPECT_EQ(handled, std::vector<std::uint64_t>{1});
+}
+
+TEST_F(ConnectionTest, OnlyTheFirstByteMayTakeLonger) {
+  ConnectionLimits impatient = kLimits;
+  impatient.ping_period = impatient.silence_max = std::chrono::milliseconds(20);
+  const auto sender = Make();
+  const auto receiver = Make(impatient);
+  receiver->AllowForFirstByte(std::chrono::hours(1));
+  asio::steady_timer later(context_, std::chrono::milliseconds(200));
+  later.async_wait([&](const error_code&) { sender->Send(Call(1)); });
+  int handled = 0;
+  Run(sender, receiver, [&](const Frame&) { ++handled; });
+  EXPECT_EQ(handled, 1);
+  EXPECT_TRUE(receiver->reason().starts_with("nothing was heard")) << receiver->reason();
 }
 
 TEST_F(ConnectionTest, AnEmptyQueueTakesAFrameOfAnySize) {

@@ -28,16 +28,19 @@ quorate_module(txn
     internal/formats/state_codec.cc
     internal/formats/state_keys.cc
     internal/formats/transaction_codec.cc
+    internal/large_work.cc
     internal/older_ids.cc
     internal/proposals.cc
     internal/sequencer.cc
     internal/verification/conflict_window.cc
+    internal/verification/prepared_entry.cc
     internal/verification/read_set.cc
     internal/verification/recent_aborts.cc
     internal/verification/unchanged_commits.cc
     internal/verification/unknown_proposals.cc
     internal/verification/verifier.cc
     internal/verification/window_keys.cc
+    internal/window_queue.cc
     lfs_locks.cc
     lfs_records.cc
     life_cycle.cc
@@ -71,6 +74,7 @@ quorate_module(txn
     internal/verification/unknown_proposals_test.cc
     internal/verification/window_determinism_test.cc
     pace_test.cc
+    large_transactions_test.cc
     push_options_test.cc
     snapshot_test.cc
     testing/audit_test.cc

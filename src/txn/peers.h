@@ -3,6 +3,8 @@
 // Calls return at once, from the partition's strand. `done` runs once, on any thread.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -12,6 +14,12 @@
 #include "objects/pack_installer.h"
 
 namespace quorate::txn {
+
+// What a timeout adds for a transaction or an entry of this size. A slow node or link handles 256 KiB in a second, which
+// are some 3000 references.
+constexpr std::chrono::seconds TimeForBytes(std::size_t bytes) {
+  return std::chrono::seconds(bytes / (256 << 10));
+}
 
 class Peers {
  public:

@@ -15,6 +15,7 @@
 #include "txn/internal/apply/recovery.h"
 #include "txn/internal/apply/shared_status.h"
 #include "txn/internal/commit_router.h"
+#include "txn/internal/large_work.h"
 #include "txn/internal/older_ids.h"
 #include "txn/internal/sequencer.h"
 #include "txn/internal/verification/commit_interest.h"
@@ -44,6 +45,11 @@ TransactionManager::TransactionManager(TransactionManagerDeps deps,
       consumers_(std::make_unique<internal::ConsumerGauges>(deps_.partition, deps_.metrics)),
       log_tail_(std::make_unique<internal::LogTail>(deps_.partition, deps_.log_store,
                                                     options_.log_bytes_kept)),
+      large_(std::make_unique<internal::LargeWork>(
+          deps_.strand, deps_.storage, options_.small_bytes_max,
+          [this]() -> env::Task {
+            return [self = shared_from_this()] { self->OnLargeWorkEnded(); };
+          })),
       older_ids_(std::make_unique<internal::OlderIds>()) {
 }
 
@@ -68,7 +74,8 @@ Status TransactionManager::Open() {
   applied_->Reset(applied);
   status_->SetObjectsDurable(recovered->objects_durable);
   sequencer_ = std::make_unique<internal::Sequencer>(
-      deps_, options_, *status_, *applied_, std::move(recovered->window), recovered->history_hash);
+      deps_, options_, *status_, *applied_, std::move(recovered->window), recovered->history_hash,
+      *large_, std::bind_front(&TransactionManager::Deliver, this));
   apply_ = std::make_shared<internal::ApplyQueue>(
       deps_.strand, deps_.storage,
       std::make_shared<internal::Applier>(deps_.partition, deps_.store, deps_.states, deps_.packs,
@@ -241,21 +248,34 @@ void TransactionManager::NoteAbort(TransactionId id, Error reason) {
 void TransactionManager::OnCommitted(std::vector<consensus::Entry> entries) {
   deps_.strand.AssertCurrent();
   const auto self = shared_from_this();  // A callback may drop the manager.
-  if (apply_->idle()) {
-    apply_moved_at_ = deps_.clock.Monotonic();
-  }
   for (consensus::Entry& entry : entries) {
     if (status_->fenced()) {
       return;
     }
-    Result<internal::ApplyItem> item = sequencer_->Committed(std::move(entry));
-    if (!item) {
-      Fence(item.error());
-      return;
-    }
-    apply_->Push(*std::move(item));
+    sequencer_->Committed(std::move(entry));
   }
   StopLogWhenDrained();
+}
+
+void TransactionManager::Deliver(Result<internal::ApplyItem> item) {
+  deps_.strand.AssertCurrent();
+  if (!item) {
+    Fence(item.error());
+    return;
+  }
+  if (apply_->idle()) {
+    apply_moved_at_ = deps_.clock.Monotonic();
+  }
+  apply_->Push(*std::move(item));
+}
+
+void TransactionManager::OnLargeWorkEnded() {
+  deps_.strand.AssertCurrent();
+  if (!apply_->stalled()) {
+    apply_moved_at_ = deps_.clock.Monotonic();  // Apply has waited for the storage strand.
+  }
+  StopLogWhenDrained();
+  FinishStop();
 }
 
 void TransactionManager::OnLeading(Term term, Lsn no_op) {
@@ -440,7 +460,7 @@ void TransactionManager::StopLogWhenDrained() {
 void TransactionManager::FinishStop() {
   deps_.strand.AssertCurrent();
   if (stop_done_.empty() || !log_stopped_ || (apply_ != nullptr && apply_->busy()) ||
-      (router_ != nullptr && !router_->idle())) {
+      (router_ != nullptr && !router_->idle()) || large_->bytes() > 0) {
     return;
   }
   if (apply_ != nullptr) {

@@ -9,6 +9,8 @@
 //     apply    storage    installs the objects, then writes references, history and the applied
 //                         LSN in one unsynced batch; repeated from the log after a crash
 //
+// A large transaction is verified on the storage strand (docs/decisions/0042).
+//
 // A read after an acknowledgement waits for apply (ReadSnapshot), so it sees the acknowledged
 // changes. Objects are installed before a transaction that builds on them can see them.
 //
@@ -65,8 +67,10 @@ struct TransactionManagerOptions {
   std::size_t in_flight_max = 4096;
   std::size_t in_flight_bytes_max = 256 << 20;
   std::size_t entry_bytes_max = 128 << 20;  // A transaction that encodes to more is refused.
-  std::size_t reads_waiting_max = 65536;    // ReadSnapshot() calls that wait for apply.
-  std::size_t aborts_kept_max = 1024;       // Reasons that FindOutcome() remembers.
+  // Larger transactions and entries are decoded, verified and encoded on the storage strand.
+  std::size_t small_bytes_max = 512 << 10;
+  std::size_t reads_waiting_max = 65536;  // ReadSnapshot() calls that wait for apply.
+  std::size_t aborts_kept_max = 1024;     // Reasons that FindOutcome() remembers.
   // What the log keeps for lagging replicas, although this one does not need it. A sole replica
   // keeps nothing.
   std::uint64_t log_bytes_kept = 8 << 20;
@@ -83,7 +87,7 @@ struct TransactionManagerOptions {
 struct TransactionManagerDeps {
   PartitionId partition;
   env::Strand& strand;   // The partition's; never blocks.
-  env::Strand& storage;  // Apply runs here; may block.
+  env::Strand& storage;  // Apply and large transactions run here; may block.
   log::LogManager& log;
   kv::Store& store;
   kv::GroupWriter& states;                  // Of `store`; shared with the other partitions.
@@ -123,11 +127,13 @@ class AppliedPosition;
 class ApplyQueue;
 class CommitRouter;
 class ConsumerGauges;
+class LargeWork;
 class LogTail;
 class OlderIds;
 class Sequencer;
 class SharedStatus;
 struct ApplyBatch;
+struct ApplyItem;
 struct CommitInterest;
 struct Recovered;
 }  // namespace internal
@@ -205,11 +211,10 @@ class TransactionManager final : private log::StateMachine,
   PendingCommit Commit(Transaction&& transaction, CommitDone done);
 
   // Any thread. A replica that does not lead sent `transaction` through Peers::Commit(). `done` gets
-  // the answer for it, on the partition's strand. The packs beside the log that SidePacksOf() names
-  // must be in place before.
-  void CommitForwarded(std::string transaction, Callback<std::string> done);
-  // kInvalidArgument: the bytes are not a transaction.
-  static Result<std::vector<objects::PackRecord>> SidePacksOf(std::string_view transaction);
+  // the answer for it, on the partition's strand. If it names packs beside the log, `fetch` first runs
+  // there. It puts them in place, and reports that on any thread.
+  using FetchPacks = Callback<std::vector<objects::NamedPack>, Callback<Status>>;
+  void CommitForwarded(std::string transaction, FetchPacks fetch, Callback<std::string> done);
   // Any thread. Gives transactions that wait for a leader another try. To be called some times a
   // second while the group has other members.
   void RetryCommits();
@@ -331,7 +336,12 @@ class TransactionManager final : private log::StateMachine,
   void SubmitHere(std::unique_ptr<Transaction::State> transaction,
                   std::shared_ptr<internal::CommitInterest> interest, CommitDone done);
   std::unique_ptr<internal::CommitRouter> MakeRouter();
-  void FindForwarded(const std::string& transaction, CommitDone done);
+  void FetchAndSubmit(std::unique_ptr<Transaction::State> transaction, FetchPacks fetch,
+                      CommitDone done);
+  void FindForwarded(std::unique_ptr<Transaction::State> state, CommitDone done);
+  void FindSettled(std::string id, Callback<Result<TransactionOutcome>> done);
+  void Deliver(Result<internal::ApplyItem> item);
+  void OnLargeWorkEnded();
   void Withdraw(std::shared_ptr<internal::CommitInterest> interest, bool give_up);
   void StartLog(const log::StoredLog& stored, Position applied);
   void PublishMembers();
@@ -364,6 +374,8 @@ class TransactionManager final : private log::StateMachine,
   Mutex objects_durable_mutex_;
   const std::unique_ptr<internal::ConsumerGauges> consumers_;
   const std::unique_ptr<internal::LogTail> log_tail_;
+
+  const std::unique_ptr<internal::LargeWork> large_;
 
   // Set by Open(), before the first task on the strand uses them.
   std::unique_ptr<internal::Sequencer> sequencer_;

@@ -5,6 +5,7 @@
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/commit_router.h"
 #include "txn/internal/formats/transaction_codec.h"
+#include "txn/internal/large_work.h"
 #include "txn/internal/sequencer.h"
 #include "txn/transaction_manager.h"
 
@@ -45,15 +46,15 @@ std::unique_ptr<internal::CommitRouter> TransactionManager::MakeRouter() {
                                           .strand = deps_.strand,
                                           .clock = deps_.clock,
                                           .peers = *deps_.peers,
-                                          .pace = pace()},
+                                          .pace = pace(),
+                                          .large = *large_},
       internal::CommitRouter::Ways{
           .submit_here =
               [this](std::unique_ptr<Transaction::State> transaction,
                      std::shared_ptr<internal::CommitInterest> interest, CommitDone done) {
                 SubmitHere(std::move(transaction), std::move(interest), std::move(done));
               },
-          .find_outcome = [this](const std::string& transaction,
-                                 CommitDone done) { FindForwarded(transaction, std::move(done)); },
+          .find_outcome = std::bind_front(&TransactionManager::FindForwarded, this),
           .discard = [this](internal::LocalPacks packs) { sequencer_->Discard(std::move(packs)); },
           .release =
               [this](internal::LocalPacks packs) {
@@ -61,34 +62,65 @@ std::unique_ptr<internal::CommitRouter> TransactionManager::MakeRouter() {
               }});
 }
 
-void TransactionManager::CommitForwarded(std::string transaction, Callback<std::string> done) {
-  deps_.strand.Post([self = shared_from_this(), bytes = std::move(transaction),
-                     done = std::move(done)]() mutable {
-    auto staged = internal::DecodeTransaction(self->deps_.partition, bytes);
-    if (staged && self->sequencer_ == nullptr) {
-      staged = Error(Code::kUnavailable, "not open yet");
-    }
-    if (!staged) {
-      std::move(done)(internal::EncodeAnswer(std::move(staged).error()));
+void TransactionManager::CommitForwarded(std::string transaction, FetchPacks fetch,
+                                         Callback<std::string> done) {
+  deps_.strand.Post([this, self = shared_from_this(), bytes = std::move(transaction),
+                     fetch = std::move(fetch), done = std::move(done)]() mutable {
+    if (sequencer_ == nullptr) {
+      std::move(done)(internal::EncodeAnswer(Error(Code::kUnavailable, "not open yet")));
       return;
     }
-    self->SubmitHere(*std::move(staged), std::make_shared<internal::CommitInterest>(),
-                     [done = std::move(done)](const Result<CommitOutcome>& outcome) mutable {
-                       std::move(done)(internal::EncodeAnswer(outcome));
-                     });
+    const std::size_t size = bytes.size();
+    CommitDone answer = [this, size,
+                         done = std::move(done)](Result<CommitOutcome> outcome) mutable {
+      large_->Run(
+          size, [outcome = std::move(outcome)] { return internal::EncodeAnswer(outcome); },
+          [done = std::move(done)](std::string encoded) mutable {
+            std::move(done)(std::move(encoded));
+          });
+    };
+    large_->Run(
+        size,
+        [this, bytes = std::move(bytes)] {
+          return internal::DecodeTransaction(deps_.partition, bytes);
+        },
+        [this, fetch = std::move(fetch),
+         answer = std::move(answer)](Result<std::unique_ptr<Transaction::State>> staged) mutable {
+          if (staged) {
+            FetchAndSubmit(*std::move(staged), std::move(fetch), std::move(answer));
+          } else {
+            std::move(answer)(std::move(staged).error());
+          }
+        });
   });
 }
 
-Result<std::vector<objects::PackRecord>> TransactionManager::SidePacksOf(
-    std::string_view transaction) {
-  const auto state = QUORATE_TRY(internal::DecodeTransaction(PartitionId{}, transaction));
-  std::vector<objects::PackRecord> packs;
-  for (const internal::StagedPack& staged : state->packs) {
-    if (staged.pack.record().inline_bytes.empty()) {
-      packs.push_back(staged.pack.record());
+void TransactionManager::FetchAndSubmit(std::unique_ptr<Transaction::State> transaction,
+                                        FetchPacks fetch, CommitDone done) {
+  std::vector<objects::NamedPack> packs;
+  for (const internal::StagedPack& staged : transaction->packs) {
+    if (const objects::PackRecord& pack = staged.pack.record(); pack.inline_bytes.empty()) {
+      packs.push_back({.digest = pack.digest, .kind = pack.kind});
     }
   }
-  return packs;
+  auto submit = [self = shared_from_this(), transaction = std::move(transaction),
+                 done = std::move(done)](const Status& fetched) mutable {
+    if (fetched) {
+      self->SubmitHere(std::move(transaction), std::make_shared<internal::CommitInterest>(),
+                       std::move(done));
+    } else {
+      self->large_->Destroy(std::move(transaction));
+      std::move(done)(fetched.error());
+    }
+  };
+  if (packs.empty()) {
+    submit(Ok());
+    return;
+  }
+  std::move(fetch)(std::move(packs), [this, submit = std::move(submit)](Status fetched) mutable {
+    deps_.strand.Post(
+        [submit = std::move(submit), fetched = std::move(fetched)]() mutable { submit(fetched); });
+  });
 }
 
 void TransactionManager::RetryCommits() {
@@ -107,14 +139,9 @@ void TransactionManager::RetryCommits() {
 }
 
 // Everything that was committed before this call is applied when FindOutcome() answers.
-void TransactionManager::FindForwarded(const std::string& transaction, CommitDone done) {
-  auto state = internal::DecodeTransaction(deps_.partition, transaction);
-  if (!state) {
-    std::move(done)(std::move(state).error());
-    return;
-  }
-  std::string id = (*state)->id.bytes;
-  FindOutcome(std::move(id), [self = shared_from_this(), state = *std::move(state),
+void TransactionManager::FindForwarded(std::unique_ptr<Transaction::State> state, CommitDone done) {
+  std::string id = state->id.bytes;
+  FindOutcome(std::move(id), [self = shared_from_this(), state = std::move(state),
                               done = std::move(done)](Result<TransactionOutcome> found) mutable {
     const auto outcome = [&]() -> Result<CommitOutcome> {
       if (!found) {

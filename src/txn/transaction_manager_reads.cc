@@ -10,6 +10,7 @@
 #include "txn/internal/apply/apply_queue.h"
 #include "txn/internal/apply/shared_status.h"
 #include "txn/internal/commit_router.h"
+#include "txn/internal/large_work.h"
 #include "txn/internal/older_ids.h"
 #include "txn/internal/sequencer.h"
 #include "txn/transaction_manager.h"
@@ -20,8 +21,6 @@ namespace {
 constexpr std::chrono::seconds kReadTimeout(10);
 // An entry arrives after its pack, which may be large.
 constexpr std::chrono::seconds kMissingEntriesTimeout(60);
-// A push of 500,000 references is one entry of 30 MB. A slow node applies at least so much of it.
-constexpr std::size_t kApplyBytesPerSecondMin = 256 << 10;
 
 // What the state says of an id; failing that, what is known besides.
 Result<TransactionOutcome> OutcomeIn(const TransactionManager& manager, const Snapshot& snapshot,
@@ -49,8 +48,6 @@ Result<std::optional<CommittedTransaction>> TransactionManager::FindNamed(
   return !recent || *recent ? recent : older_ids_->Find(snapshot, id);
 }
 
-// What is applied and whether some attempt at it may still be committed is found out in one task:
-// with one in between, it could be missed by both. The strand does not wait for the disk.
 void TransactionManager::FindOutcome(std::string id, Callback<Result<TransactionOutcome>> done) {
   deps_.strand.Post(
       [self = shared_from_this(), id = std::move(id), done = std::move(done)]() mutable {
@@ -58,25 +55,38 @@ void TransactionManager::FindOutcome(std::string id, Callback<Result<Transaction
           std::move(done)(WrongIdSize());
           return;
         }
-        self->ReadSnapshot([self, id = std::move(id),
-                            done = std::move(done)](Result<Snapshot> snapshot) mutable {
-          if (!snapshot) {
-            std::move(done)(std::move(snapshot).error());
-            return;
-          }
-          const bool in_flight = self->sequencer_->MayStillCommit(id) ||
-                                 (self->router_ != nullptr && self->router_->Has(id));
-          std::optional<AbortedTransaction> aborted;
-          if (const auto* found = self->sequencer_->FindAbort(id); found != nullptr && !in_flight) {
-            aborted = *found;
-          }
-          self->deps_.storage.Post([self, id = std::move(id), in_flight,
-                                    snapshot = *std::move(snapshot), aborted = std::move(aborted),
-                                    done = std::move(done)]() mutable {
-            std::move(done)(OutcomeIn(*self, snapshot, id, in_flight, std::move(aborted)));
-          });
-        });
+        self->ReadSnapshot(
+            [self, id = std::move(id), done = std::move(done)](Result<Snapshot> snapshot) mutable {
+              if (!snapshot) {
+                std::move(done)(std::move(snapshot).error());
+                return;
+              }
+              self->sequencer_->WhenSettled(
+                  [manager = self.get(), id = std::move(id), done = std::move(done)]() mutable {
+                    manager->FindSettled(std::move(id), std::move(done));
+                  });
+            });
       });
+}
+
+// What is applied and whether some attempt at it may still be committed is found out in one task:
+// with one in between, it could be missed by both. The strand does not wait for the disk.
+void TransactionManager::FindSettled(std::string id, Callback<Result<TransactionOutcome>> done) {
+  Result<Snapshot> snapshot = LocalSnapshot();
+  if (!snapshot) {
+    std::move(done)(std::move(snapshot).error());
+    return;
+  }
+  const bool in_flight = sequencer_->MayStillCommit(id) || (router_ != nullptr && router_->Has(id));
+  std::optional<AbortedTransaction> aborted;
+  if (const auto* found = sequencer_->FindAbort(id); found != nullptr && !in_flight) {
+    aborted = *found;
+  }
+  deps_.storage.Post([self = shared_from_this(), id = std::move(id), in_flight,
+                      snapshot = *std::move(snapshot), aborted = std::move(aborted),
+                      done = std::move(done)]() mutable {
+    std::move(done)(OutcomeIn(*self, snapshot, id, in_flight, std::move(aborted)));
+  });
 }
 
 void TransactionManager::ReadSnapshot(ReadDone done) {
@@ -135,7 +145,7 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
 void TransactionManager::RefuseOverdueReaders() {
   deps_.strand.AssertCurrent();
   const std::chrono::nanoseconds stands = deps_.clock.Monotonic() - apply_moved_at_;
-  const std::chrono::seconds work(apply_->applying_bytes() / kApplyBytesPerSecondMin);
+  const std::chrono::seconds work = TimeForBytes(apply_->applying_bytes() + large_->bytes());
   if (apply_->idle()) {
     RefuseReadersOfMissingEntries();
     return;
@@ -158,7 +168,8 @@ void TransactionManager::RefuseOverdueReaders() {
 void TransactionManager::RefuseReadersOfMissingEntries() {
   deps_.strand.AssertCurrent();
   const auto is_overdue = [this](Lsn needed, std::chrono::nanoseconds since) {
-    const std::chrono::nanoseconds waited = deps_.clock.Monotonic() - since;
+    const std::chrono::nanoseconds waited =
+        deps_.clock.Monotonic() - since - TimeForBytes(large_->bytes());
     if (waited < pace().Extend(kReadTimeout)) {
       return false;
     }

@@ -107,36 +107,28 @@ void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::Stra
     std::move(answer)(call ? NotOpen() : MalformedCall(internal::kCommit));
     return;
   }
-  const auto packs = txn::TransactionManager::SidePacksOf(call->transaction);
-  std::vector<objects::NamedPack> named;
-  std::vector<objects::LfsStore::Hold> holds;  // Until the entry keeps the files.
-  for (const objects::PackRecord& pack : packs ? *packs : std::vector<objects::PackRecord>()) {
-    named.push_back({.digest = pack.digest, .kind = pack.kind});
-    if (pack.kind == objects::PackKind::kLfsFile && partition->has_objects()) {
-      holds.push_back(partition->objects().lfs().HoldOne(pack.digest));
-    }
-  }
-  // The holds end before the partition.
-  auto held = std::make_shared<std::pair<std::shared_ptr<Partition>, decltype(holds)>>(
-      partition, std::move(holds));
-  auto commit = [held, transaction = std::move(call->transaction),
-                 answer = std::move(answer)](const Status& ready) mutable {
-    if (!ready) {
-      std::move(answer)(ready.error());
-      return;
-    }
-    held->first->transactions().CommitForwarded(
-        std::move(transaction), [held, answer = std::move(answer)](std::string done) mutable {
-          std::move(answer)(std::move(done));
-        });
+  // The holds keep LFS files until the entry does. They end before the partition.
+  struct Held {
+    std::shared_ptr<Partition> partition;
+    std::vector<objects::LfsStore::Hold> files{};
   };
-  if (!packs || packs->empty()) {
-    commit(packs ? Ok() : Status(packs.error()));
-    return;
-  }
-  tasks.Post(remote,
-             [from = forwarded.from, partition, named = std::move(named),
-              commit = std::move(commit)]() mutable { commit(partition->TakePacks(from, named)); });
+  const auto held = std::make_shared<Held>(Held{.partition = partition});
+  auto fetch = [ticket = tasks.Enter(), &tasks, &remote, from = forwarded.from, held](
+                   std::vector<objects::NamedPack> packs, Callback<Status> done) {
+    for (const objects::NamedPack& pack : packs) {
+      if (pack.kind == objects::PackKind::kLfsFile && held->partition->has_objects()) {
+        held->files.push_back(held->partition->objects().lfs().HoldOne(pack.digest));
+      }
+    }
+    tasks.Post(remote, [from, held, packs = std::move(packs), done = std::move(done)]() mutable {
+      std::move(done)(held->partition->TakePacks(from, packs));
+    });
+  };
+  partition->transactions().CommitForwarded(
+      std::move(call->transaction), std::move(fetch),
+      [held, answer = std::move(answer)](std::string done) mutable {
+        std::move(answer)(std::move(done));
+      });
 }
 
 }  // namespace

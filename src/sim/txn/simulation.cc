@@ -39,6 +39,9 @@ GroupOptions GroupFor(const SimulationOptions& options, LogObserver& observer) {
   group.transactions.window.bytes_max = 10'000;
   group.transactions.window.tail_entries = 0;  // So that what is left over is seen.
   group.transactions.in_flight_max = 8;
+  if (options.seed % 3 == 0) {
+    group.transactions.small_bytes_max = options.seed % 400;  // Some or all count as large.
+  }
   group.transactions.log_bytes_kept = 2000;
   // The cluster version rises during the run, so the log has entries of both formats.
   group.transactions.stores_options_once = [asked = std::make_shared<std::uint64_t>(0),

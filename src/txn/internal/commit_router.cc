@@ -15,8 +15,9 @@ namespace {
 // A group elects a leader within seconds. A caller that waits for longer than this has none to wait
 // for: most members are gone.
 constexpr std::chrono::seconds kTimeout(20);
-// Larger transactions are not kept for a repeat, so the loss of the leader is reported.
-constexpr std::size_t kKeptBytesMax = 1 << 20;
+// The same while the leader stays but has not answered: the transaction may wait there for a large one.
+constexpr std::chrono::minutes kBusyLeaderTimeout(2);
+constexpr int kLargeAttemptsMax = 50;  // Within the time that a transaction gets for its size.
 
 std::vector<objects::PackRecord> RecordsOf(const LocalPacks& packs) {
   std::vector<objects::PackRecord> records;
@@ -90,11 +91,44 @@ void CommitRouter::Add(StatePtr transaction, std::shared_ptr<CommitInterest> int
                 .interest = std::move(interest),
                 .since = env_.clock.Monotonic(),
                 .first = nullptr};
-  commit.bytes = EncodeTransaction(*transaction);
-  commit.first = std::move(transaction);
+  commit.under_way = commit.preparing = true;
   commits_.emplace(number, std::move(commit));
+  const Transaction::State& staged = *transaction;
+  env_.large.Run(
+      EstimateBytes(staged), [&staged] { return EncodeTransaction(staged); },
+      [this, number, transaction = std::move(transaction)](std::string bytes) mutable {
+        Encoded(number, std::move(transaction), std::move(bytes));
+      });
+}
+
+void CommitRouter::Encoded(std::uint64_t number, StatePtr transaction, std::string bytes) {
+  const auto found = commits_.find(number);
+  if (found == commits_.end()) {
+    env_.large.Destroy(std::move(transaction));  // Its caller gave up.
+    return;
+  }
+  Commit& commit = found->second;
+  commit.bytes = std::make_shared<const std::string>(std::move(bytes));
+  commit.first = std::move(transaction);
+  commit.under_way = commit.preparing = false;
   waiting_ = true;
   Start(number);
+}
+
+// `then` runs unless the commit has been answered.
+void CommitRouter::Decode(std::uint64_t number, Callback<StatePtr> then) {
+  const std::shared_ptr<const std::string> bytes = commits_.at(number).bytes;
+  env_.large.Run(
+      bytes->size(), [this, bytes] { return DecodeTransaction(env_.partition, *bytes); },
+      [this, number, then = std::move(then)](Result<StatePtr> transaction) mutable {
+        if (!transaction) {
+          Answer(number, std::move(transaction).error());
+        } else if (commits_.contains(number)) {
+          std::move(then)(*std::move(transaction));
+        } else {
+          env_.large.Destroy(*std::move(transaction));
+        }
+      });
 }
 
 void CommitRouter::Start(std::uint64_t number) {
@@ -109,7 +143,7 @@ void CommitRouter::Start(std::uint64_t number) {
 }
 
 void CommitRouter::SharePacks(std::uint64_t number, Commit& commit) {
-  commit.under_way = commit.sharing = true;
+  commit.under_way = commit.preparing = true;
   env_.peers.Share(RecordsOf(commit.packs), [this, number, mailbox = mailbox_](Status shared) {
     mailbox->Post([this, number, shared = std::move(shared)]() mutable { Shared(number, shared); });
   });
@@ -121,7 +155,7 @@ void CommitRouter::Shared(std::uint64_t number, const Status& shared) {
     return;  // Its caller gave up.
   }
   Commit& commit = found->second;
-  commit.under_way = commit.sharing = false;
+  commit.under_way = commit.preparing = false;
   if (!shared && !std::exchange(commit.not_shared, true)) {
     commit.since = env_.clock.Monotonic();  // Copying alone may take longer than the timeout.
   } else if (!shared && env_.clock.Monotonic() - commit.since > env_.pace.Extend(kTimeout)) {
@@ -138,39 +172,45 @@ void CommitRouter::Shared(std::uint64_t number, const Status& shared) {
 }
 
 void CommitRouter::StartHere(std::uint64_t number, Commit& commit) {
-  StatePtr transaction = std::move(commit.first);
-  if (transaction == nullptr) {
-    Result<StatePtr> again = DecodeTransaction(env_.partition, commit.bytes);
-    if (!again) {
-      Answer(number, std::move(again).error());
-      return;
-    }
-    transaction = *std::move(again);
-  }
-  if (commit.bytes.size() > kKeptBytesMax) {
-    commit.bytes.clear();
+  if (commit.first == nullptr) {
+    commit.under_way = commit.preparing = true;
+    Decode(number, [this, number, &commit](StatePtr transaction) {
+      commit.first = std::move(transaction);
+      commit.under_way = commit.preparing = false;
+      Start(number);  // Another replica may lead by now.
+    });
+    return;
   }
   commit.under_way = commit.here = true;
   commit.leader = {};
   ways_.submit_here(
-      std::move(transaction), commit.interest,
+      std::move(commit.first), commit.interest,
       [this, number](Result<CommitOutcome> result) { Ended(number, std::move(result)); });
 }
 
 void CommitRouter::StartThere(std::uint64_t number, Commit& commit) {
-  commit.first.reset();
+  env_.large.Destroy(std::move(commit.first));
   commit.under_way = true;
   commit.here = false;
   commit.leader = leader_;
-  std::string bytes =
-      commit.bytes.size() > kKeptBytesMax ? std::exchange(commit.bytes, {}) : commit.bytes;
   env_.peers.Commit(
-      leader_, std::move(bytes), [this, number, mailbox = mailbox_](Result<std::string> answer) {
-        mailbox->Post([this, number, answer = std::move(answer)]() mutable {
-          Ended(number,
-                answer ? DecodeAnswer(*answer) : Result<CommitOutcome>(std::move(answer).error()));
+      leader_, *commit.bytes,
+      [this, number, sent = commit.bytes->size(), mailbox = mailbox_](Result<std::string> answer) {
+        mailbox->Post([this, number, sent, answer = std::move(answer)]() mutable {
+          Received(number, sent, std::move(answer));
         });
       });
+}
+
+// The decoded answer grows with the transaction, although it has only a byte for each accepted reference.
+void CommitRouter::Received(std::uint64_t number, std::size_t sent, Result<std::string> answer) {
+  if (!answer) {
+    Ended(number, std::move(answer).error());
+    return;
+  }
+  env_.large.Run(
+      sent, [bytes = *std::move(answer)] { return DecodeAnswer(bytes); },
+      [this, number](Result<CommitOutcome> result) { Ended(number, std::move(result)); });
 }
 
 void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
@@ -195,9 +235,14 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
   const bool lost = code == Code::kOutcomeUnknown;
   const bool may_help = lost || code == Code::kNotLeader || code == Code::kUnavailable ||
                         (commit.unknown && code == Code::kResourceExhausted);
-  const bool ends = closed_ || LifeCycleErrorOf(result.error()) != nullptr || commit.bytes.empty();
+  const bool ends = closed_ || LifeCycleErrorOf(result.error()) != nullptr;
   if (may_help && !ends) {
     commit.unknown = commit.unknown || lost;
+    commit.unanswered = lost;
+    // Each attempt copies the transaction on the strand, which may have an election to run.
+    commit.again_at =
+        env_.clock.Monotonic() +
+        std::chrono::milliseconds(TimeForBytes(commit.bytes->size())) / kLargeAttemptsMax;
     if (LeaderChangedSince(commit)) {
       Start(number);  // The next leader was known before this answer came.
     }
@@ -220,10 +265,10 @@ bool CommitRouter::Has(const std::string& id) const {
 
 void CommitRouter::FindOutcome(std::uint64_t number, Commit& commit) {
   commit.under_way = commit.looks = true;
-  ways_.find_outcome(commit.bytes, [this, number](Result<CommitOutcome> result) {
-    if (commits_.contains(number)) {
+  Decode(number, [this, number](StatePtr transaction) {
+    ways_.find_outcome(std::move(transaction), [this, number](Result<CommitOutcome> result) {
       Answer(number, std::move(result));
-    }
+    });
   });
 }
 
@@ -234,6 +279,7 @@ void CommitRouter::Answer(std::uint64_t number, Result<CommitOutcome> result) {
   }
   Commit commit = std::move(found->second);
   commits_.erase(found);
+  env_.large.Destroy(std::move(commit.first));
   if (result && commit.leader.value != 0 && result->lsn > newest_.lsn) {
     newest_ = {.lsn = result->lsn, .term = result->term};
   }
@@ -253,7 +299,7 @@ void CommitRouter::Withdraw(const CommitInterest& interest, bool give_up) {
     if (commit.interest.get() != &interest || commit.here) {
       continue;  // The sequencer answers what it has.
     }
-    if ((!commit.under_way || commit.sharing) && !commit.unknown) {
+    if ((!commit.under_way || commit.preparing) && !commit.unknown) {
       Answer(number,
              MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kCancelled));
     } else if (give_up && commit.done != nullptr) {
@@ -282,7 +328,7 @@ void CommitRouter::Tick() {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   std::vector<std::uint64_t> overdue;
   for (const auto& [number, commit] : commits_) {
-    if (!commit.under_way && now - commit.since > env_.pace.Extend(kTimeout)) {
+    if (!commit.under_way && now - commit.since > env_.pace.Extend(TimeoutOf(commit))) {
       overdue.push_back(number);
     }
   }
@@ -290,6 +336,12 @@ void CommitRouter::Tick() {
     Answer(number, Overdue(commits_.at(number)));
   }
   StartWaiting();
+}
+
+std::chrono::seconds CommitRouter::TimeoutOf(const Commit& commit) const {
+  const bool leader_is_busy = commit.unanswered && leader_.value != 0 && leader_ == commit.leader;
+  return TimeForBytes(commit.bytes->size()) +
+         (leader_is_busy ? std::chrono::seconds(kBusyLeaderTimeout) : kTimeout);
 }
 
 Error CommitRouter::Overdue(const Commit& commit) const {
@@ -304,7 +356,8 @@ void CommitRouter::StartWaiting() {
   }
   std::vector<std::uint64_t> waiting;
   for (const auto& [number, commit] : commits_) {
-    if (!commit.under_way) {
+    if (!commit.under_way &&
+        (LeaderChangedSince(commit) || env_.clock.Monotonic() >= commit.again_at)) {
       waiting.push_back(number);
     }
   }
@@ -320,7 +373,7 @@ void CommitRouter::Close(const Error& reason) {
   std::vector<std::uint64_t> waiting;
   for (const auto& [number, commit] : commits_) {
     // The search for an outcome waits for a read, which would wait for the end of the partition.
-    if (!commit.under_way || commit.sharing || commit.looks) {
+    if (!commit.under_way || commit.preparing || commit.looks) {
       waiting.push_back(number);
     }
   }

@@ -30,6 +30,7 @@
 #include "env/clock.h"
 #include "env/strand.h"
 #include "txn/internal/apply/applier.h"
+#include "txn/internal/large_work.h"
 #include "txn/internal/transaction_state.h"
 #include "txn/internal/verification/commit_interest.h"
 #include "txn/peers.h"
@@ -45,9 +46,9 @@ class CommitRouter {
   struct Ways {
     // Gives a transaction to the sequencer of this replica, which may refuse it as a follower.
     std::function<void(StatePtr, std::shared_ptr<CommitInterest>, CommitDone)> submit_here;
-    // Finds the outcome of the transaction in `bytes`, an earlier attempt of which was committed or
+    // Finds the outcome of a transaction, an earlier attempt of which was committed or
     // may have been. `done` runs on the strand.
-    std::function<void(std::string bytes, CommitDone done)> find_outcome;
+    std::function<void(StatePtr, CommitDone done)> find_outcome;
     // Removes packs that no entry will name.
     std::function<void(LocalPacks)> discard;
     // Destroys packs, which may delete files, off the strand.
@@ -61,6 +62,7 @@ class CommitRouter {
     const env::Clock& clock;
     Peers& peers;
     const Pace& pace;
+    LargeWork& large;
   };
   CommitRouter(const Environment& environment, Ways ways);
   ~CommitRouter();
@@ -92,9 +94,9 @@ class CommitRouter {
 
  private:
   struct Commit {
-    std::string id;     // Of the transaction.
-    std::string bytes;  // Empty: it is too large to be kept, and is not repeated.
-    LocalPacks packs;   // Stored beside the log. The sequencers get only their names.
+    std::string id;                            // Of the transaction.
+    std::shared_ptr<const std::string> bytes;  // Null while it is being encoded.
+    LocalPacks packs;  // Stored beside the log. The sequencers get only their names.
     CommitDone done;
     std::shared_ptr<CommitInterest> interest;
     std::chrono::nanoseconds since{0};  // When it, or its packs, had arrived, or first failed to.
@@ -102,16 +104,22 @@ class CommitRouter {
     bool shared = false;                // The other members have the packs.
     bool not_shared = false;            // An attempt to copy them has failed.
     bool under_way = false;
-    bool looks = false;    // Under way: for the outcome of an earlier attempt.
-    bool sharing = false;  // Under way, but only its packs: no replica has the transaction.
-    bool here = false;     // And at this replica's sequencer.
-    ReplicaId leader{};    // That has the last attempt, or had it; 0 if it was here.
-    bool unknown = false;  // An earlier attempt may have been committed.
+    bool looks = false;  // Under way: for the outcome of an earlier attempt.
+    // Under way, but no replica has this attempt: it is being encoded or decoded, or its packs are being copied.
+    bool preparing = false;
+    bool here = false;        // And at this replica's sequencer.
+    ReplicaId leader{};       // That has the last attempt, or had it; 0 if it was here.
+    bool unknown = false;     // An earlier attempt may have been committed.
+    bool unanswered = false;  // So may the last one.
+    std::chrono::nanoseconds again_at{0};  // For the same leader.
   };
   using Commits = std::map<std::uint64_t, Commit>;
 
+  void Encoded(std::uint64_t number, StatePtr transaction, std::string bytes);
+  void Decode(std::uint64_t number, Callback<StatePtr> then);
   void Start(std::uint64_t number);
   void StartHere(std::uint64_t number, Commit& commit);
+  void Received(std::uint64_t number, std::size_t sent, Result<std::string> answer);
   void StartThere(std::uint64_t number, Commit& commit);
   void SharePacks(std::uint64_t number, Commit& commit);
   void Shared(std::uint64_t number, const Status& shared);
@@ -120,6 +128,7 @@ class CommitRouter {
   void Ended(std::uint64_t number, Result<CommitOutcome> result);
   void FindOutcome(std::uint64_t number, Commit& commit);
   void Answer(std::uint64_t number, Result<CommitOutcome> result);
+  std::chrono::seconds TimeoutOf(const Commit& commit) const;
   Error Overdue(const Commit& commit) const;
 
   // Answers of other nodes come on any thread, and may come when the partition is gone.

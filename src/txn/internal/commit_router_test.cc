@@ -50,13 +50,14 @@ class CommitRouterTest : public ::testing::Test {
                                   .strand = *strand_,
                                   .clock = env_,
                                   .peers = peers_,
-                                  .pace = pace_},
+                                  .pace = pace_,
+                                  .large = large_},
         CommitRouter::Ways{.submit_here =
                                [this](auto state, auto, auto done) {
                                  here_.emplace_back(state->id.bytes, std::move(done));
                                },
                            .find_outcome =
-                               [this](const std::string&, auto done) {
+                               [this](auto, auto done) {
                                  ++lookups_;
                                  // Otherwise it would wait for itself.
                                  EXPECT_FALSE(router_->Has(std::string(kTransactionIdBytes, 'x')));
@@ -70,11 +71,12 @@ class CommitRouterTest : public ::testing::Test {
                            .release = [](LocalPacks) {}});
   }
 
-  std::shared_ptr<CommitInterest> Add(bool with_pack = false) {
+  std::shared_ptr<CommitInterest> Add(bool with_pack = false, std::size_t bytes = 0) {
     auto state = std::make_unique<Transaction::State>(
         TransactionOptions{}, TransactionId{.bytes = std::string(kTransactionIdBytes, 'x')},
         Snapshot::WithoutView(kPartition, Lsn{9}), SharedStatus::Pin());
     state->repositories[kRepository].changed = true;
+    state->options.push_options.emplace_back(bytes, 'o');
     if (with_pack) {
       state->packs.push_back(
           {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(objects::PackRecord()))});
@@ -96,6 +98,8 @@ class CommitRouterTest : public ::testing::Test {
 
   env::ManualEnv env_;
   const std::unique_ptr<env::Strand> strand_ = env_.NewStrand();
+  const std::unique_ptr<env::Strand> worker_ = env_.NewStrand();
+  LargeWork large_{*strand_, *worker_, 1000, []() -> env::Task { return [] {}; }};
   HeldPeers peers_;
   Pace pace_;
   std::unique_ptr<CommitRouter> router_;
@@ -288,6 +292,59 @@ TEST_F(CommitRouterTest, WaitsLongerWhileASlowMajorityAnswers) {
   pace_.Follow({}, {{.alive = false}});
   router_->Tick();
   EXPECT_EQ(answers_, Answers{"unavailable"});
+}
+
+TEST_F(CommitRouterTest, ALargeTransactionHasMoreTimeAndIsRepeated) {
+  router_->Following(ReplicaId{2});
+  Add(/*with_pack=*/false, 8 << 20);
+  EXPECT_TRUE(peers_.sent.empty()) << "it was encoded on the strand";
+  env_.Advance(std::chrono::seconds(40));
+  ASSERT_EQ(peers_.sent.size(), 1U);
+  router_->Following(ReplicaId{});
+  Reply(Error(Code::kOutcomeUnknown, "lost"));
+  router_->Tick();
+
+  router_->Leading();
+  router_->Following(ReplicaId{3});  // While it is decoded.
+  env_.RunUntilIdle();
+
+  EXPECT_TRUE(here_.empty());
+  ASSERT_EQ(peers_.sent.size(), 1U);
+  AnswerOldest(Error(Code::kAlreadyExists, "done"));
+  EXPECT_EQ(answers_, Answers{"committed 42"});
+}
+
+TEST_F(CommitRouterTest, ALargeTransactionPausesBetweenAttempts) {
+  router_->Following(ReplicaId{2});
+  Add(/*with_pack=*/false, 8 << 20);
+  env_.RunUntilIdle();
+  Reply(Error(Code::kUnavailable, "not sent"));
+  router_->Tick();
+  EXPECT_TRUE(peers_.sent.empty());
+  env_.Advance(std::chrono::seconds(1));
+  router_->Tick();
+  EXPECT_EQ(peers_.sent.size(), 1U);
+}
+
+TEST_F(CommitRouterTest, ALargeTransactionIsCancelledWhileItIsEncoded) {
+  router_->Following(ReplicaId{2});
+  router_->Withdraw(*Add(/*with_pack=*/true, 2000), /*give_up=*/false);
+  env_.RunUntilIdle();
+  EXPECT_EQ(answers_, Answers{"cancelled"});
+  EXPECT_TRUE(peers_.sent.empty());
+  EXPECT_EQ(discarded_, 1U);
+}
+
+TEST_F(CommitRouterTest, WaitsLongerForALeaderThatStays) {
+  router_->Following(ReplicaId{2});
+  Add();
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    env_.Advance(std::chrono::seconds(90));
+    ASSERT_EQ(peers_.sent.size(), 1U);
+    Reply(Error(Code::kOutcomeUnknown, "no answer in time"));
+    router_->Tick();
+  }
+  EXPECT_EQ(answers_, Answers{"outcome_unknown"});
 }
 
 TEST_F(CommitRouterTest, NobodyWaitsForEver) {

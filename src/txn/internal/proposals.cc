@@ -46,6 +46,12 @@ Proposals::Proposal& Proposals::At(Lsn lsn) {
   return *at;
 }
 
+Proposals::Proposal* Proposals::Find(std::string_view id) {
+  const auto at = std::ranges::find_if(
+      pending_, [id](const Proposal& proposal) { return proposal.id.bytes == id; });
+  return at == pending_.end() ? nullptr : &*at;
+}
+
 std::optional<Lsn> Proposals::last_pending() const {
   return pending_.empty() ? std::nullopt : std::optional(pending_.back().position.lsn);
 }

@@ -63,6 +63,8 @@ class Proposals {
 
   // The pending proposal at `lsn`. REQUIRES: there is one.
   Proposal& At(Lsn lsn);
+  // The pending proposal of this transaction, or null. Searches all of them.
+  Proposal* Find(std::string_view id);
   // The newest pending proposal; nullopt if none is pending.
   std::optional<Lsn> last_pending() const;
   bool any_pending() const { return !pending_.empty(); }

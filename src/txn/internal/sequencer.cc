@@ -12,7 +12,6 @@
 #include "base/injected_bug.h"
 #include "txn/entry_packs.h"
 #include "txn/internal/formats/entry_codec.h"
-#include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/window_keys.h"
 
 namespace quorate::txn::internal {
@@ -22,34 +21,12 @@ double Seconds(std::chrono::nanoseconds duration) {
   return std::chrono::duration<double>(duration).count();
 }
 
-Error ConflictErrorOf(Verdict verdict) {
-  Conflicts conflicts;
-  conflicts.all = std::move(verdict.others);
-  for (const std::optional<Conflict>& conflict : verdict.refs) {
-    if (conflict) {
-      conflicts.all.push_back(*conflict);
-    }
-  }
-  conflicts.refs = std::move(verdict.refs);
-  return ConflictError(std::move(conflicts));
-}
-
 Error Cancelled() {
   return MakeLifeCycleError(LifeCycleError::Call::kCommit, LifeCycleError::Reason::kCancelled);
 }
 
-// An entry of format 1 leaves a copy of its push options in each event, and every replica holds all copies while it
-// applies the entry.
-Status CheckCopiesOfOptions(const LogRecord& record, std::size_t bytes_max) {
-  const std::size_t bytes = SizeInEvent(record.push_options);
-  if (record.options_once || bytes * record.changes.size() <= bytes_max) {
-    return Ok();
-  }
-  return Error(
-      Code::kInvalidArgument,
-      fmt::format("{} bytes of push options are too many for {} changes: their product may "
-                  "be {} at most, until an administrator runs `quorate cluster finalize`",
-                  bytes, record.changes.size(), bytes_max));
+bool HoldsTransaction(const consensus::Entry& entry) {
+  return entry.type == consensus::EntryType::kNormal && !entry.data.empty();
 }
 
 }  // namespace
@@ -86,14 +63,17 @@ struct Sequencer::Instruments {
 
 Sequencer::Sequencer(const TransactionManagerDeps& deps, const TransactionManagerOptions& options,
                      SharedStatus& status, const AppliedPosition& applied,
-                     std::unique_ptr<ConflictWindow> window, std::uint64_t history_hash)
+                     std::unique_ptr<ConflictWindow> window, std::uint64_t history_hash,
+                     LargeWork& large, Deliver deliver)
     : deps_(deps),
       options_(options),
       strand_(deps.strand),
       status_(status),
       applied_(applied),
       instruments_(std::make_unique<Instruments>(deps.metrics)),
-      window_(std::move(window)),
+      large_(large),
+      deliver_(std::move(deliver)),
+      window_(std::move(window), large, [this] { OnWindowIdle(); }),
       committed_(applied.lsn()),
       committed_hash_(history_hash),
       answers_(deps, options.aborts_kept_max),
@@ -131,7 +111,8 @@ void Sequencer::Submit(StatePtr transaction, std::shared_ptr<CommitInterest> int
 
 // It takes no entry: it only reads, or learns what becomes of an earlier attempt of the same id.
 bool Sequencer::NeedsNoSpace(const Transaction::State& transaction) {
-  return writable() && (transaction.only_reads() || FindPending(transaction.id.bytes) != nullptr);
+  return writable() && ((transaction.only_reads() && window_.idle()) ||
+                        FindPending(transaction.id.bytes) != nullptr);
 }
 
 // Whether it may be looked at, now or behind the term fence.
@@ -167,9 +148,14 @@ void Sequencer::Refuse(StatePtr transaction, CommitDone done, Error reason) {
   if (transaction->named_by_client() && !IsOutdated(reason)) {  // Its caller may begin again.
     answers_.NoteAbort(transaction->id, reason);
   }
-  transaction.reset();  // And with it the pin: its snapshot may have been the oldest in use.
+  Destroy(std::move(transaction));
   TrimWindow();
   answers_.Answer(std::move(done), std::move(reason));
+}
+
+// And with it the pin: its snapshot may have been the oldest in use.
+void Sequencer::Destroy(StatePtr transaction) {
+  large_.Destroy(std::move(transaction), [this] { TrimWindow(); });
 }
 
 void Sequencer::Withdraw(const CommitInterest& interest, bool give_up) {
@@ -211,6 +197,25 @@ const AbortedTransaction* Sequencer::FindAbort(std::string_view id) const {
   return answers_.FindAbort(id);
 }
 
+void Sequencer::WhenSettled(Callback<> done) {
+  strand_.AssertCurrent();
+  if (window_.idle()) {
+    std::move(done)();
+  } else {
+    settle_waiters_.push_back(std::move(done));
+  }
+}
+
+void Sequencer::OnWindowIdle() {
+  strand_.AssertCurrent();
+  for (Callback<>& done : std::exchange(settle_waiters_, {})) {
+    WhenSettled(std::move(done));
+  }
+  Trim();  // First, or a series of large transactions would leave no turn for it.
+  ProcessWaiting();
+  TrimWindow();
+}
+
 // The window has whatever is not applied, also what was committed by now.
 bool Sequencer::MayStillCommit(std::string_view id) const {
   strand_.AssertCurrent();
@@ -227,6 +232,9 @@ std::optional<Lsn> Sequencer::FindUse(std::string_view id) const {
 }
 
 Proposals::Proposal* Sequencer::FindPending(std::string_view id) {
+  if (!window_.idle()) {
+    return proposals_.Find(id);
+  }
   const std::optional<Lsn> used = FindUse(id);
   if (!used || *used <= committed_) {
     return nullptr;
@@ -244,7 +252,22 @@ void Sequencer::Join(Proposals::Proposal& first, Waiting repeat) {
     return;
   }
   DiscardPacksOf(*repeat.transaction);
+  Destroy(std::move(repeat.transaction));
   first.repeats.push_back({.done = std::move(repeat.done), .interest = std::move(repeat.interest)});
+}
+
+// They came while the first attempt was verified. If they stayed, a loss of leadership would tell them that nothing was done.
+void Sequencer::JoinWaitingRepeats(const TransactionId& id) {
+  const auto repeats = [&id](const Waiting& commit) { return commit.transaction->id == id; };
+  while (Proposals::Proposal* first = proposals_.Find(id.bytes)) {
+    const auto at = std::ranges::find_if(waiting_, repeats);
+    if (at == waiting_.end()) {
+      return;
+    }
+    Waiting repeat = std::move(*at);
+    waiting_.erase(at);
+    Join(*first, std::move(repeat));
+  }
 }
 
 bool Sequencer::writable() const {
@@ -265,56 +288,84 @@ Status Sequencer::CheckAdmission(const Transaction::State& transaction) const {
   return Ok();
 }
 
-bool Sequencer::Process(Waiting commit) {
-  if (QUORATE_INJECTED(options_.testing, forgets_checks())) {
-    ForgetChecks(*commit.transaction);
-  }
+void Sequencer::Process(Waiting commit) {
   const Transaction::State& transaction = *commit.transaction;
   // A retry must not be compared with its own first attempt, which would look like a conflict.
   if (Proposals::Proposal* first = FindPending(transaction.id.bytes); first != nullptr) {
     Join(*first, std::move(commit));
-    return true;
+    return;
+  }
+  if (QUORATE_INJECTED(options_.testing, forgets_checks())) {
+    ForgetChecks(*commit.transaction);
   }
   if (Status admitted = CheckAdmission(transaction); !admitted) {
     Refuse(std::move(commit.transaction), std::move(commit.done), std::move(admitted).error());
-    return true;
+    return;
+  }
+  if (transaction.only_reads()) {
+    FinishUnchanged(std::move(commit), {});
+    return;
   }
   // The window has every write after the snapshot, also of entries that are still in flight.
-  Verdict verdict = Verify(transaction, *window_);
-  if (!verdict.Accepted(transaction.options.all_or_nothing)) {
+  verifying_ = Ok();
+  window_.Run(
+      EstimateBytes(transaction),
+      [&transaction, record = BeginRecord(transaction),
+       bytes_max = options_.entry_bytes_max](const ConflictWindow& window) mutable {
+        return PrepareEntry(transaction, window, std::move(record), bytes_max);
+      },
+      [this, commit = std::move(commit)](Result<PreparedEntry> entry) mutable {
+        OnPrepared(std::move(commit), std::move(entry));
+      });
+}
+
+void Sequencer::OnPrepared(Waiting commit, Result<PreparedEntry> entry) {
+  strand_.AssertCurrent();
+  const bool took_long = !window_.idle();
+  Status valid = *std::exchange(verifying_, std::nullopt);
+  if (valid && took_long) {
+    valid = CheckTaken(commit);
+  }
+  if (!valid || !entry) {
     Refuse(std::move(commit.transaction), std::move(commit.done),
-           ConflictErrorOf(std::move(verdict)));
-    return true;
+           valid ? entry.error() : valid.error());
+  } else if (entry->data.empty()) {
+    FinishUnchanged(std::move(commit), *std::move(entry));
+  } else if (took_long) {
+    const TransactionId id = commit.transaction->id;
+    Append(std::move(commit), *std::move(entry));
+    JoinWaitingRepeats(id);
+  } else {
+    Append(std::move(commit), *std::move(entry));
   }
-  if (!verdict.fits) {
-    Refuse(std::move(commit.transaction), std::move(commit.done), verdict.fits.error());
-    return true;
+}
+
+// The verdict is void, even if this replica leads again by then: the log may have other entries.
+void Sequencer::RefuseVerifying(const Error& reason) {
+  if (verifying_) {
+    verifying_ = Status(reason);
   }
-  if (!verdict.ChangesNothing()) {
-    return Append(std::move(commit), std::move(verdict));
-  }
-  FinishUnchanged(std::move(commit), std::move(verdict));
-  return true;
 }
 
 // The transaction takes no entry, but its answer promises the same as that of others: what it was
 // verified against must be committed, and this replica must still lead then.
-void Sequencer::FinishUnchanged(Waiting commit, Verdict verdict) {
+void Sequencer::FinishUnchanged(Waiting commit, PreparedEntry entry) {
   DiscardPacksOf(*commit.transaction);
+  Destroy(std::move(commit.transaction));
   const Lsn after = proposals_.last_pending().value_or(committed_);
   if (QUORATE_INJECTED(options_.testing, answer_unchanged) && after == committed_) {
     answers_.Answer(std::move(commit.done),
-                    CommitOutcome{.lsn = Lsn{0}, .refs = std::move(verdict.refs)});
+                    CommitOutcome{.lsn = Lsn{0}, .refs = std::move(entry.refs)});
     return;
   }
   unchanged_.Add({.after = after,
-                  .outcome = {.lsn = Lsn{0}, .refs = std::move(verdict.refs)},
+                  .outcome = {.lsn = Lsn{0}, .refs = std::move(entry.refs)},
                   .done = std::move(commit.done),
                   .interest = std::move(commit.interest)});
   unchanged_.Advance(committed_);
 }
 
-LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdict) const {
+LogRecord Sequencer::BeginRecord(const Transaction::State& transaction) const {
   LogRecord record;
   record.transaction_id = transaction.id.bytes;
   record.actor = transaction.options.actor;
@@ -325,18 +376,9 @@ LogRecord Sequencer::MakeRecord(Transaction::State& transaction, Verdict& verdic
   record.time_unix_micros = transaction.options.time_unix_micros != 0
                                 ? transaction.options.time_unix_micros
                                 : std::max(deps_.clock.WallUnix(), earliest).count();
-  record.push_options = transaction.options.push_options;
-  record.options_once = !record.push_options.empty() && options_.stores_options_once &&
+  record.options_once = !transaction.options.push_options.empty() && options_.stores_options_once &&
                         options_.stores_options_once();
   record.link = LinkOf(record);
-  record.changes = std::move(verdict.changes);
-  for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
-    if (verdict.packs[i]) {
-      const StagedPack& staged = transaction.packs[i];
-      record.changes.emplace_back(
-          PackAdd{.repository = staged.repository, .pack = staged.pack.record()});
-    }
-  }
   return record;
 }
 
@@ -352,37 +394,21 @@ HistoryLink Sequencer::LinkOf(const LogRecord& record) const {
   return {.before = before, .after = ReadBigEndian64(Sha256(bytes).view()) | 1};
 }
 
-bool Sequencer::Append(Waiting commit, Verdict verdict) {
+void Sequencer::Append(Waiting commit, PreparedEntry entry) {
   Transaction::State& transaction = *commit.transaction;
-  LogRecord record = MakeRecord(transaction, verdict);
-  if (Status fits = CheckCopiesOfOptions(record, options_.entry_bytes_max); !fits) {
-    Refuse(std::move(commit.transaction), std::move(commit.done), std::move(fits).error());
-    return true;
-  }
-  std::vector<ConflictWindow::Write> writes = WindowWrites(record);
-  ConflictWindow::EntryInfo info = InfoOf(record, Lsn{0}, 0);
-  const std::uint64_t hash = record.link.after;
-  std::string data = EncodeRecord(std::move(record));
-  const std::size_t bytes = data.size();
-  info.log_bytes = bytes;
-  if (bytes > options_.entry_bytes_max) {
-    Refuse(std::move(commit.transaction), std::move(commit.done),
-           Error(Code::kInvalidArgument, fmt::format("the transaction has {} bytes, at most {} fit",
-                                                     bytes, options_.entry_bytes_max)));
-    return true;
-  }
+  const std::size_t bytes = entry.data.size();
   QUORATE_FAULT("txn.before_append");
-  Result<Position> appended = deps_.log.Append(std::move(data));
+  Result<Position> appended = deps_.log.Append(std::move(entry.data));
   if (!appended && appended.error().code() == Code::kResourceExhausted &&
       proposals_.any_pending()) {
     waiting_.push_front(
         std::move(commit));  // There is space again once those before are committed.
     log_is_full_ = true;
-    return false;
+    return;
   }
   if (!appended) {
     Refuse(std::move(commit.transaction), std::move(commit.done), std::move(appended).error());
-    return true;
+    return;
   }
   if (deps_.on_appended) {
     deps_.on_appended(bytes);
@@ -391,12 +417,13 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   instruments_->verify_seconds.Observe(Seconds(now - commit.since));
   // From here on the next transaction is verified against this one, although it may still be lost.
-  info.lsn = appended->lsn;
-  appended_hash_ = hash;
-  window_->Add(info, writes);
+  entry.info.lsn = appended->lsn;
+  appended_hash_ = entry.history_hash;
+  window_.Run(bytes, [info = std::move(entry.info), writes = std::move(entry.writes)](
+                         ConflictWindow& window) { window.Add(info, writes); });
   LocalPacks packs;  // As the entry has them.
-  for (std::size_t i = 0; i < verdict.packs.size(); ++i) {
-    if (verdict.packs[i]) {
+  for (std::size_t i = 0; i < entry.packs.size(); ++i) {
+    if (entry.packs[i]) {
       if (const objects::PackRecord& pack = transaction.packs[i].pack.record();
           pack.inline_bytes.empty()) {
         deps_.packs->KeepFor({.digest = pack.digest, .entry = appended->lsn, .kind = pack.kind});
@@ -407,7 +434,7 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
   proposals_.Add({.position = *appended,
                   .id = transaction.id,
                   .named_by_client = transaction.named_by_client(),
-                  .outcome = {.lsn = appended->lsn, .refs = std::move(verdict.refs)},
+                  .outcome = {.lsn = appended->lsn, .refs = std::move(entry.refs)},
                   .done = std::move(commit.done),
                   .interest = std::move(commit.interest),
                   .repeats = {},
@@ -415,10 +442,10 @@ bool Sequencer::Append(Waiting commit, Verdict verdict) {
                   .appended_at = now},
                  bytes);
   DiscardPacksOf(transaction);  // Those that were left out.
-  return true;
+  Destroy(std::move(commit.transaction));
 }
 
-Result<ApplyItem> Sequencer::Committed(consensus::Entry entry) {
+void Sequencer::Committed(consensus::Entry entry) {
   strand_.AssertCurrent();
   QUORATE_CHECK(entry.lsn == committed_.Next());
   committed_ = entry.lsn;
@@ -436,7 +463,8 @@ Result<ApplyItem> Sequencer::Committed(consensus::Entry entry) {
   if (std::optional<LocalPacks> packs = proposals_.Acknowledge(item.entry.position())) {
     item.locals = *std::move(packs);
     unchanged_.Advance(committed_);
-    return item;
+    PassOn(std::move(item), /*is_new=*/false);
+    return;
   }
   // An entry of another leader. If it took the place of ours, none of ours after it exists.
   if (proposals_.IsDisplacedBy(item.entry.position())) {
@@ -445,16 +473,29 @@ Result<ApplyItem> Sequencer::Committed(consensus::Entry entry) {
     FailUnchanged(LeadershipLost());
   }
   item.locals = proposals_.DecideUnknown(item.entry.position());
-  if (item.entry.type == consensus::EntryType::kNormal && !item.entry.data.empty()) {
-    item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
-    if (!QUORATE_INJECTED(options_.testing, forget_others_writes)) {
-      window_->Add(InfoOf(*item.record, item.entry.lsn, item.entry.data.size()),
-                   WindowWrites(*item.record));
-    }
+  const bool is_new = HoldsTransaction(item.entry);
+  if (is_new && verifying_) {
+    RefuseVerifying(LeadershipLost());
   }
+  PassOn(std::move(item), is_new && !QUORATE_INJECTED(options_.testing, forget_others_writes));
   unchanged_.Advance(committed_);
   Publish();
-  return item;
+}
+
+// Every entry passes the queue of the window, so that none overtakes a large one that is being decoded.
+void Sequencer::PassOn(ApplyItem item, bool is_new) {
+  const std::size_t bytes = is_new ? item.entry.data.size() : 0;
+  window_.Run(
+      bytes,
+      [is_new, item = std::move(item)](ConflictWindow& window) mutable -> Result<ApplyItem> {
+        if (is_new) {
+          item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
+          window.Add(InfoOf(*item.record, item.entry.lsn, item.entry.data.size()),
+                     WindowWrites(*item.record));
+        }
+        return std::move(item);
+      },
+      std::cref(deliver_));
 }
 
 void Sequencer::FailUnchanged(const Error& reason) {
@@ -465,6 +506,7 @@ void Sequencer::FailUnchanged(const Error& reason) {
 
 void Sequencer::RefuseWaiting(const Error& reason) {
   strand_.AssertCurrent();
+  RefuseVerifying(reason);
   for (Waiting& waiting : std::exchange(waiting_, {})) {
     Refuse(std::move(waiting.transaction), std::move(waiting.done), reason);
   }
@@ -472,8 +514,10 @@ void Sequencer::RefuseWaiting(const Error& reason) {
 
 // Later transactions must not conflict with entries that may never be committed.
 void Sequencer::DropFromWindow(Lsn lsn) {
+  RefuseVerifying(closed_.value_or(LeadershipLost()));
   if (!QUORATE_INJECTED(options_.testing, keep_lost_proposals)) {
-    window_->DropFrom(lsn);
+    window_.Run(proposals_.any_pending() ? proposals_.in_flight_bytes() : 0,
+                [lsn](ConflictWindow& window) { window.DropFrom(lsn); });
   }
 }
 
@@ -509,14 +553,12 @@ void Sequencer::PassFence() {
 // While too much is in flight, transactions wait until some of it is applied. To refuse them would
 // only make clients retry.
 void Sequencer::ProcessWaiting() {
-  while (!waiting_.empty() && !log_is_full_ && writable() &&
+  while (!waiting_.empty() && !log_is_full_ && writable() && window_.idle() &&
          proposals_.in_flight() < options_.in_flight_max &&
          proposals_.in_flight_bytes() < options_.in_flight_bytes_max) {
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
-    if (!Process(std::move(next))) {
-      return;
-    }
+    Process(std::move(next));
   }
 }
 
@@ -564,7 +606,7 @@ void Sequencer::Abandon() {
 
 bool Sequencer::drained() const {
   strand_.AssertCurrent();
-  return !proposals_.any_pending() && unchanged_.empty() && waiting_.empty();
+  return !proposals_.any_pending() && unchanged_.empty() && waiting_.empty() && !verifying_;
 }
 
 void Sequencer::TrimWindow() {
@@ -576,20 +618,33 @@ void Sequencer::TrimWindow() {
 // Memory goes before old snapshots do: what is applied may be forgotten, and whoever began before
 // is refused with "too old".
 void Sequencer::Trim() {
-  window_->Trim(options_.window, applied_.lsn(), status_.Evictable(), deps_.clock.WallUnix());
+  if (!window_.idle()) {
+    return;  // OnWindowIdle() will.
+  }
+  const auto trim = [&bounds = options_.window, applied = applied_.lsn(),
+                     needed = status_.Evictable(), now = deps_.clock.WallUnix()](
+                        ConflictWindow& window, std::size_t log_bytes_max = SIZE_MAX) {
+    return window.Trim(bounds, applied, needed, now, log_bytes_max);
+  };
+  if (const std::size_t left = trim(*window_, options_.small_bytes_max); left > 0) {
+    if (!closed_) {  // After a stop the worker may be gone.
+      window_.Run(left, trim);
+    }
+    return;
+  }
   if (QUORATE_INJECTED(options_.testing, evict_behind_floor)) {
     window_->Forget(applied_.lsn());
   }
 }
 
 void Sequencer::Publish() {
-  const std::size_t keys = window_->size();
-  const std::size_t bytes = window_->bytes();
-  instruments_->SetWindow(keys, bytes);
+  if (window_.idle()) {
+    instruments_->SetWindow(window_->size(), window_->bytes());
+  }
   status_.SetCounts({.leading = writable() && !closed_,
                      .in_flight = proposals_.in_flight(),
-                     .window_keys = keys,
-                     .window_bytes = bytes});
+                     .window_keys = instruments_->keys_before,
+                     .window_bytes = instruments_->bytes_before});
 }
 
 }  // namespace quorate::txn::internal

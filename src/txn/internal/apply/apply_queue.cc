@@ -83,6 +83,9 @@ void ApplyQueue::Start() {
       ApplyBatch batch{.applied = self->applied_->written(),
                        .status = std::move(status),
                        .committed_at = done.front().committed_at};
+      if (batch.status) {
+        done.clear();  // Here, because freeing a large entry takes long.
+      }
       env::Strand& strand = self->strand_;
       strand.Post([self = std::move(self), done = std::move(done),
                    batch = std::move(batch)]() mutable { self->Finish(std::move(done), batch); });

@@ -203,17 +203,26 @@ Lsn ConflictWindow::TailFloor(const WindowBounds& bounds, Lsn applied) const {
   return std::max(by_count, by_bytes->lsn);
 }
 
-void ConflictWindow::Trim(const WindowBounds& bounds, Lsn applied, Lsn needed,
-                          std::chrono::microseconds now) {
-  const Lsn for_others{applied.value - std::min(bounds.entries_for_others, applied.value)};
-  Evict(std::min({needed, TailFloor(bounds, applied), for_others}));
-  if (applied.value - std::min(applied, floor_).value > bounds.entries_max) {
-    Evict(Lsn{applied.value - bounds.entries_max});
-  }
+std::size_t ConflictWindow::Trim(const WindowBounds& bounds, Lsn applied, Lsn needed,
+                                 std::chrono::microseconds now, std::size_t log_bytes_max) {
+  const auto back = [applied](std::uint64_t entries) {
+    return Lsn{applied.value - std::min(entries, applied.value)};
+  };
+  const Lsn unneeded =
+      std::max(std::min({needed, TailFloor(bounds, applied), back(bounds.entries_for_others)}),
+               back(bounds.entries_max));
+  const std::uint64_t evicted_before = log_bytes_evicted_;
   while (!entries_.empty() && entries_.front().lsn <= applied &&
-         (bytes() > bounds.bytes_max || entries_.front().time + bounds.age_max < now)) {
+         (entries_.front().lsn <= unneeded || bytes() > bounds.bytes_max ||
+          entries_.front().time + bounds.age_max < now)) {
+    const std::size_t log_bytes = entries_.front().log_bytes_up_to - evicted_before;
+    if (log_bytes > log_bytes_max) {
+      return log_bytes;
+    }
     Evict(entries_.front().lsn);
   }
+  Evict(unneeded);
+  return 0;
 }
 
 std::size_t ConflictWindow::bytes() const {

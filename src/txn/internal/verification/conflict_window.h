@@ -76,8 +76,10 @@ class ConflictWindow {
   void Forget(Lsn lsn);
 
   // Forgets entries that are neither in the tail nor after `needed`, the oldest snapshot in use.
-  // Also forgets applied entries beyond the bounds.
-  void Trim(const WindowBounds& bounds, Lsn applied, Lsn needed, std::chrono::microseconds now);
+  // Also forgets applied entries beyond the bounds. Returns 0, unless the entries to forget have more than
+  // `log_bytes_max`: then it stops early, and returns the size that it has found.
+  std::size_t Trim(const WindowBounds& bounds, Lsn applied, Lsn needed,
+                   std::chrono::microseconds now, std::size_t log_bytes_max = SIZE_MAX);
 
   // The highest time of all entries that were ever added, and of those before them (NoteTime()).
   std::chrono::microseconds newest_time() const { return newest_time_; }

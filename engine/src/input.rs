@@ -11,6 +11,7 @@ use crate::abi::{Sink, Slice};
 use crate::error::*;
 use crate::guards;
 use crate::node::Node;
+use crate::probes;
 use crate::reads;
 
 #[no_mangle]
@@ -19,6 +20,7 @@ pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
         if node.raw.raft.state != StateRole::Leader && guards::election_must_wait(node) {
             return OK;
         }
+        probes::tick(node);
         node.raw.tick();
         OK
     })
@@ -39,7 +41,7 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
             return OK;
         }
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
-        let status = status_of_result(node.raw.step(message));
+        let status = status_of_result(probes::step(node, message));
         if may_restore {
             node.note_conf();
         }

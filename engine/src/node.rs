@@ -12,6 +12,7 @@ use crate::determinism::SeededTimeouts;
 use crate::error::{record_panic, status_of, with, BAD_ARG, OK, POISONED};
 use crate::guards;
 use crate::log::logger;
+use crate::probes::LargeProbe;
 use crate::storage::Store;
 
 pub struct Node {
@@ -25,6 +26,7 @@ pub struct Node {
     pub trust_any_follower: bool,
     /// The members whose answers completed the majority for the last read.
     pub confirmers: Vec<u64>,
+    pub large_probes: Vec<LargeProbe>,
     pub timeouts: SeededTimeouts,
     /// The configuration is a joint one. Kept, because the engine copies all members to tell.
     pub joint: bool,
@@ -77,6 +79,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         allow_remove_leader: config.allow_remove_leader != 0,
         trust_any_follower: config.trust_any_follower != 0,
         confirmers: Vec::new(),
+        large_probes: Vec::new(),
         timeouts,
         joint,
     }))

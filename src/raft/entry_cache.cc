@@ -7,6 +7,8 @@ namespace {
 
 // Memory of an entry besides its data.
 constexpr std::size_t kOverheadBytes = sizeof(consensus::Entry);
+// Reading a larger entry back from the store would hold up the strand.
+constexpr std::size_t kReadBackBytesMax = 4 << 20;
 
 std::size_t Cost(const consensus::Entry& entry) {
   return kOverheadBytes + entry.data.size();
@@ -46,6 +48,10 @@ void EntryCache::DropUpTo(Lsn upto) {
 
 void EntryCache::Shrink(std::size_t bytes_max, Lsn durable) {
   while (bytes_ > bytes_max && !entries_.empty() && entries_.front().lsn <= durable) {
+    const std::size_t oldest = Cost(entries_.front());
+    if (oldest > kReadBackBytesMax && bytes_ - oldest <= bytes_max) {
+      return;
+    }
     DropFront();
   }
 }

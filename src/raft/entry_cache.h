@@ -33,7 +33,8 @@ class EntryCache {
   // Drops the entries up to `upto`.
   void DropUpTo(Lsn upto);
 
-  // Drops the oldest entries not above `durable` while more than `bytes_max` are held.
+  // Drops the oldest entries not above `durable` while more than `bytes_max` are held. If the oldest has several
+  // MiB, it does not count.
   void Shrink(std::size_t bytes_max, Lsn durable);
 
   // Null if it is not here.

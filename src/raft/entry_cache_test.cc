@@ -72,6 +72,19 @@ TEST(EntryCacheTest, ShrinksOnlyWhatIsDurable) {
   EXPECT_EQ(Print(cache), "(6/2) 7/2b 8/3c");
 }
 
+TEST(EntryCacheTest, KeepsOneLargeEntryBeyondItsBound) {
+  EntryCache cache = Filled();
+  const std::string large(5 << 20, 'x');
+  for (const Lsn lsn : {Lsn{9}, Lsn{10}}) {
+    const consensus::EntryView entry{.lsn = lsn, .term = Term{3}, .data = large};
+    cache.Append({&entry, 1});
+  }
+
+  cache.Shrink(1000, Lsn{10});
+
+  EXPECT_EQ(cache.base().lsn, Lsn{9});
+}
+
 TEST(EntryCacheTest, ShrinksNoFurtherThanItMust) {
   EntryCache cache = Filled();
   const std::size_t bytes = cache.bytes();

@@ -59,8 +59,10 @@ constexpr std::size_t BytesMax(Channel channel) {
     case Channel::kControl:
       return kMiB;
     case Channel::kLog:
+      return 132 * kMiB;  // An entry may have 128 MiB.
     case Channel::kCalls:
-      return 132 * kMiB;  // An entry, and the transaction that becomes one, may have 128 MiB.
+      return 400 *
+             kMiB;  // Its transaction also has what it read, and an answer has each conflict twice.
     case Channel::kBulk:
       return 4 * kMiB;
   }

@@ -296,6 +296,20 @@ TEST(TcpLinksTest, TheLargestEntryArrivesWhileOtherChannelsWork) {
   b.Await("message of " + std::to_string(kBytes) + " from 1");
 }
 
+TEST(TcpLinksTest, TheHandlerOfALargeMessageDelaysOnlyItsChannel) {
+  Host a(kA);
+  Host b(kB);
+  Connect(a, b);
+  b.Hold();
+  a.links().Send(kB, Channel::kLog, std::string(5'000'000, 'm'));
+  a.links().Send(kB, Channel::kLog, "m");
+  b.Await("message of 5000000 from 1");
+  EXPECT_EQ(a.Call(kB, Channel::kControl, "greet", "hello"), "hello");
+  EXPECT_THAT(b.events(), testing::Not(testing::Contains("message of 1 from 1")));
+  b.Go();
+  b.Await("message of 1 from 1");
+}
+
 TEST(TcpLinksTest, RefusesWhatIsTooLarge) {
   Host a(kA);
   Host b(kB);

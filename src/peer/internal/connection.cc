@@ -12,13 +12,16 @@ namespace {
 constexpr std::size_t kReadBytes = 64 << 10;
 constexpr std::size_t kBatchBytesMax = 1 << 20;
 constexpr std::size_t kCopiedBytesMax = 32 << 10;  // Larger bodies are written from their place.
+constexpr std::size_t kHandledInPlaceBytesMax = 4 << 20;
 
 }  // namespace
 
-Connection::Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& metrics)
+Connection::Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& metrics,
+                       asio::io_context* worker)
     : strand_(std::move(strand)),
       limits_(limits),
       metrics_(metrics),
+      worker_(worker),
       ticker_(strand_),
       heard_(Clock::now()) {
 }
@@ -28,10 +31,12 @@ bool Connection::Send(Frame frame) {
   const std::size_t size = frame.size();
   {
     const MutexLock lock(mutex_);
-    if (closed_ || (!queue_.empty() && queued_bytes_ + size > limits_.queue_bytes_max)) {
+    const bool oversized = size > limits_.queue_bytes_max;
+    if (closed_ || (oversized ? has_oversized_ : queued_bytes_ + size > limits_.queue_bytes_max)) {
       return false;
     }
-    queued_bytes_ += size;
+    has_oversized_ = has_oversized_ || oversized;
+    queued_bytes_ += oversized ? 0 : size;
     queue_.push_back(std::move(frame));
     if (std::exchange(flushing_, true)) {
       return true;
@@ -118,13 +123,17 @@ void Connection::Flush() {
 // Moves frames from the queue to batch_ and large_. Returns their size.
 std::size_t Connection::TakeBatch() {
   batch_.clear();
-  large_.clear();
+  std::string().swap(large_);  // Frees the memory.
   const MutexLock lock(mutex_);
   while (!closed_ && !queue_.empty() && large_.empty() &&
          (batch_.empty() || batch_.size() + queue_.front().size() <= kBatchBytesMax)) {
     Frame frame = std::move(queue_.front());
     queue_.pop_front();
-    queued_bytes_ -= frame.size();
+    if (frame.size() > limits_.queue_bytes_max) {
+      has_oversized_ = false;
+    } else {
+      queued_bytes_ -= frame.size();
+    }
     if (frame.kind == FrameKind::kCall) {
       last_taken_call_ = frame.call;
       if (withdrawn_.erase(frame.call) > 0) {
@@ -155,8 +164,8 @@ void Connection::StartTicking() {
 
 void Connection::Tick() {
   const Clock::time_point now = Clock::now();
-  // If this process itself was stopped, the other side's pings may still wait in the kernel.
-  if (now - ticked_ > 2 * limits_.ping_period) {
+  // If this process itself was stopped, or does not read now, the other side's pings may still wait in the kernel.
+  if (now - ticked_ > 2 * limits_.ping_period || large_handled_ != nullptr) {
     heard_ = now;
   }
   const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_.load());
@@ -170,14 +179,13 @@ void Connection::Tick() {
 Awaitable<void> Connection::Read() {
   FrameReader reader(limits_.body_bytes_max + kFrameHeaderBytes + 255);
   std::string buffer(kReadBytes, '\0');
-  bool open = true;
-  while (open) {
+  while (!closed()) {
     // The rest of a large body goes straight to its place.
     const bool direct = reader.missing() >= buffer.size();
+    const std::span<char> into = direct ? reader.FreeBuffer() : std::span<char>(buffer);
     error_code failed;
-    const std::size_t size = co_await socket_->ReadSome(
-        direct ? asio::buffer(reader.FreeBuffer(), reader.missing()) : asio::buffer(buffer),
-        failed);
+    const std::size_t size =
+        co_await socket_->ReadSome(asio::buffer(into.data(), into.size()), failed);
     if (failed) {
       Close(failed.message());
       co_return;
@@ -188,29 +196,58 @@ Awaitable<void> Connection::Read() {
     if (direct) {
       reader.Filled(size);
     }
-    open = HandleAll(reader, std::string_view(buffer).substr(0, direct ? 0 : size));
+    std::string_view bytes = std::string_view(buffer).substr(0, direct ? 0 : size);
+    std::optional<Frame> large = HandleSmall(reader, bytes);
+    while (large) {
+      co_await HandleLarge(*large);
+      large = HandleSmall(reader, bytes);
+    }
   }
 }
 
-// Returns false if the connection is closed.
-bool Connection::HandleAll(FrameReader& reader, std::string_view bytes) {
+// Stops at a frame for the worker, and returns it.
+std::optional<Frame> Connection::HandleSmall(FrameReader& reader, std::string_view& bytes) {
   while (true) {
     Result<std::optional<Frame>> frame = reader.Next(bytes);
     if (!frame) {
       Close(frame.error().message());
-      return false;
+      return std::nullopt;
     }
-    if (!frame->has_value()) {
-      return true;
+    if (!frame->has_value() ||
+        (worker_ != nullptr && (*frame)->body.size() > kHandledInPlaceBytesMax)) {
+      return *std::move(frame);
     }
-    const MutexLock lock(handling_);
-    if (closed()) {
-      return false;
-    }
-    if ((*frame)->kind != FrameKind::kPing) {
-      on_frame_(*std::move(*frame));
+    if (!Handle(**std::move(frame))) {
+      return std::nullopt;
     }
   }
+}
+
+// Nothing is read meanwhile, so frames keep their order.
+Awaitable<void> Connection::HandleLarge(Frame& frame) {
+  asio::steady_timer handled(strand_, Clock::time_point::max());
+  large_handled_ = &handled;
+  asio::post(worker_->get_executor(),
+             [self = shared_from_this(), frame = std::move(frame)]() mutable {
+               self->Handle(std::move(frame));
+               const Strand strand = self->strand_;
+               asio::post(strand, [self = std::move(self)] { self->large_handled_->cancel(); });
+             });
+  error_code cancelled;
+  co_await handled.async_wait(asio::redirect_error(asio::use_awaitable, cancelled));
+  large_handled_ = nullptr;
+}
+
+// Returns false if the connection is closed.
+bool Connection::Handle(Frame frame) {
+  const MutexLock lock(handling_);
+  if (closed()) {
+    return false;
+  }
+  if (frame.kind != FrameKind::kPing) {
+    on_frame_(std::move(frame));
+  }
+  return true;
 }
 
 }  // namespace quorate::peer::internal

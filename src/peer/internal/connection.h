@@ -1,7 +1,7 @@
 // Connection sends and receives frames on one socket, after the hellos.
 //
-// It can queue frames before it has its socket. The queue is bounded in bytes, but an empty one
-// takes a frame of any size. Both sides send something in every second `ping_period`, and each
+// It can queue frames before it has its socket. The queue is bounded in bytes, but it takes one
+// frame beyond that bound besides the others. Both sides send something in every second `ping_period`, and each
 // closes the connection after `silence_max` without a byte.
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -35,7 +36,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
  public:
   using OnFrame = std::function<void(Frame)>;
 
-  Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& metrics);
+  // Frames of several MiB are handled on `worker`, if there is one, so that they delay no other connection.
+  Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& metrics,
+             asio::io_context* worker = nullptr);
 
   // Returns false if the connection is closed or its queue is full.
   // REQUIRES: the body is not larger than limits().body_bytes_max.
@@ -69,19 +72,23 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void StartTicking();
   void Tick();
   Awaitable<void> Read();
-  bool HandleAll(FrameReader& reader, std::string_view bytes);
+  std::optional<Frame> HandleSmall(FrameReader& reader, std::string_view& bytes);
+  Awaitable<void> HandleLarge(Frame& frame);
+  bool Handle(Frame frame);
 
   const Strand strand_;
   const ConnectionLimits limits_;
   ChannelMetrics& metrics_;
+  asio::io_context* const worker_;
 
   // On the strand only.
   std::shared_ptr<Socket> socket_;
   OnFrame on_frame_;
   asio::steady_timer ticker_;
   std::chrono::steady_clock::time_point ticked_;
-  std::chrono::milliseconds allowance_{0};  // Beyond silence_max.
-  bool wrote_ = false;                      // Since the last tick.
+  std::chrono::milliseconds allowance_{0};       // Beyond silence_max.
+  asio::steady_timer* large_handled_ = nullptr;  // Set while the worker has a frame.
+  bool wrote_ = false;                           // Since the last tick.
   std::string batch_;  // What is being written: small frames, then perhaps a large body.
   std::string large_;
 
@@ -91,6 +98,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   mutable Mutex mutex_;  // Guards what follows.
   std::deque<Frame> queue_ QUORATE_GUARDED_BY(mutex_);
   std::size_t queued_bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
+  bool has_oversized_ QUORATE_GUARDED_BY(mutex_) = false;  // Not counted in queued_bytes_.
   std::uint64_t last_taken_call_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::set<std::uint64_t> withdrawn_
       QUORATE_GUARDED_BY(mutex_);  // In the queue, and not to be sent.

@@ -89,10 +89,13 @@ TEST_F(ConnectionTest, OnlyTheFirstByteMayTakeLonger) {
   EXPECT_TRUE(receiver->reason().starts_with("nothing was heard")) << receiver->reason();
 }
 
-TEST_F(ConnectionTest, AnEmptyQueueTakesAFrameOfAnySize) {
+TEST_F(ConnectionTest, TakesOneFrameOfAnySizeBesidesOthers) {
   const auto sender = Make();
-  EXPECT_TRUE(sender->Send(Call(1, kLimits.body_bytes_max)));
-  EXPECT_FALSE(sender->Send(Call(2)));
+  EXPECT_TRUE(sender->Send(Call(1)));
+  EXPECT_TRUE(sender->Send(Call(2, kLimits.body_bytes_max)));
+  EXPECT_TRUE(sender->Send(Call(3)));
+  EXPECT_FALSE(sender->Send(Call(4, kLimits.body_bytes_max)));
+  EXPECT_FALSE(sender->Send(Call(4, kLimits.queue_bytes_max / 2)));
 }
 
 TEST_F(ConnectionTest, SendsNoCallThatWasWithdrawn) {

@@ -31,7 +31,7 @@ struct Contexts {
   }
 
   Context main;
-  Context bulk;  // For the large transfers that this node asks for.
+  Context bulk;  // For the large transfers that this node asks for, and to handle large frames.
 };
 
 // Safe from any thread.

@@ -47,7 +47,7 @@ Result<std::optional<Frame>> FrameReader::Next(std::string_view& bytes) {
     }
   }
   const std::string_view part = bytes.substr(0, missing());
-  std::copy(part.begin(), part.end(), FreeBuffer());
+  frame_->body.replace(filled_, part.size(), part);
   Filled(part.size());
   bytes.remove_prefix(part.size());
   if (missing() > 0) {
@@ -55,6 +55,13 @@ Result<std::optional<Frame>> FrameReader::Next(std::string_view& bytes) {
   }
   filled_ = 0;
   return std::exchange(frame_, std::nullopt);
+}
+
+// The body grows in steps, because touching all pages of a large one would hold up the thread.
+std::span<char> FrameReader::FreeBuffer() {
+  constexpr std::size_t kStepBytes = 1 << 20;
+  frame_->body.resize(std::min(body_bytes_, filled_ + kStepBytes));
+  return std::span<char>(frame_->body).subspan(filled_);
 }
 
 // Leaves frame_ empty if the header is incomplete.
@@ -88,7 +95,8 @@ Status FrameReader::ReadHeader(std::string_view& bytes) {
   frame_->kind = static_cast<FrameKind>(header_[kLengthBytes]);
   frame_->call = ReadBigEndian64(std::string_view(header_).substr(kLengthBytes + 1));
   frame_->head = header_.substr(kFrameHeaderBytes);
-  frame_->body.resize(size - header_.size());
+  body_bytes_ = size - header_.size();
+  frame_->body.reserve(body_bytes_);
   header_.clear();
   return Ok();
 }

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -52,10 +53,10 @@ class FrameReader {
   // of no use any more.
   Result<std::optional<Frame>> Next(std::string_view& bytes);
 
-  // How many bytes of the current body are missing; 0 between frames. The caller may read them to
+  // How many bytes of the current body are missing; 0 between frames. The caller may read some of them to
   // `FreeBuffer()` and report them with Filled().
-  std::size_t missing() const { return frame_ ? frame_->body.size() - filled_ : 0; }
-  char* FreeBuffer() { return frame_->body.data() + filled_; }
+  std::size_t missing() const { return frame_ ? body_bytes_ - filled_ : 0; }
+  std::span<char> FreeBuffer();
   void Filled(std::size_t size) { filled_ += size; }
 
  private:
@@ -64,6 +65,7 @@ class FrameReader {
   const std::size_t frame_bytes_max_;
   std::string header_;  // The part of a header that arrived.
   std::optional<Frame> frame_;
+  std::size_t body_bytes_ = 0;
   std::size_t filled_ = 0;
 };
 

@@ -101,8 +101,8 @@ void Listener::CountOutUnauthenticated() {
 }
 
 Awaitable<void> Listener::Talk(std::shared_ptr<Socket> socket, Strand strand, Hello hello) {
-  auto connection = std::make_shared<Connection>(strand, core_.LimitsOf(hello.channel),
-                                                 core_.metrics.of(hello.channel));
+  auto connection = std::make_shared<Connection>(
+      strand, core_.LimitsOf(hello.channel), core_.metrics.of(hello.channel), &core_.contexts.bulk);
   const Guest guest{.connection = std::move(connection), .hello = std::move(hello)};
   if (const auto reason = Admit(guest)) {
     co_await Refuse(*socket, guest.hello, *reason);

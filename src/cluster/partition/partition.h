@@ -307,8 +307,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   int idle_ticks_ = 0;       // In a row, as the leader.
   Lsn idle_at_;
 
-  std::atomic<int> quiesced_ticks_{0};  // So many ticks are left out.
-  std::atomic<bool> disturbed_{false};  // Since the last tick, something has ended that early.
+  std::atomic<int> quiesced_ticks_{0};   // So many ticks are left out.
+  std::atomic<bool> woke_alone_{false};  // A commit has ended that, and sent no message of Raft.
+  std::atomic<bool> disturbed_{false};   // Since the last tick, something has ended that early.
 
   std::atomic<std::chrono::nanoseconds> heard_at_;
 

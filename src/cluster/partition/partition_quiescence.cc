@@ -54,6 +54,7 @@ void Partition::NoteTraffic(std::string_view message) {
   if (quiesced_ticks_ == 0) {
     return;
   }
+  woke_alone_ = message.empty();
   const auto header = consensus::PeekMessage(message);
   if (!header ||
       header->type != static_cast<std::uint32_t>(consensus::MessageType::kHeartbeatResponse)) {
@@ -77,6 +78,10 @@ bool Partition::TryToQuiesce() {
     return false;
   }
   const log::LogStatus status = raft_->status();
+  // This replica expects heartbeats again, but its transaction or pack may take long to reach the leader. A read wakes it.
+  if (woke_alone_.exchange(false) && !status.leading) {
+    raft_->ReadBarrier([](const Result<Lsn>&) {});
+  }
   const bool disturbed = disturbed_.exchange(false);
   const bool unchanged =
       std::exchange(idle_at_, status.last) == status.last && status.leading && !disturbed;

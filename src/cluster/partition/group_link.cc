@@ -43,11 +43,12 @@ void GroupLink::Send(raft::Message message) {
 void GroupLink::Commit(ReplicaId leader, std::string transaction,
                        Callback<Result<std::string>> done) {
   on_send_({});
+  const auto timeout = kCommitTimeout + txn::TimeForBytes(transaction.size());
   links_.Call(
       NodeOf(leader), peer::Channel::kCalls, std::string(internal::kCommit),
       EncodeFields(internal::CommitRequest{
           .partition = partition_, .leader = leader, .transaction = std::move(transaction)}),
-      kCommitTimeout, std::move(done));
+      timeout, std::move(done));
 }
 
 // A voter that is too slow fetches what it lacks when the entry arrives.

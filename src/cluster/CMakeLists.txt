@@ -68,6 +68,7 @@ quorate_module(cluster
     own_identity.h
     partition/group_link.h
     partition/group_survey.h
+    partition/heartbeat_repeater.h
     partition/held_objects.h
     partition/kept_tips.h
     partition/lagging_replicas.h
@@ -184,6 +185,7 @@ quorate_module(cluster
     own_identity.cc
     partition/group_link.cc
     partition/group_survey.cc
+    partition/heartbeat_repeater.cc
     partition/held_objects.cc
     partition/kept_tips.cc
     partition/lagging_replicas.cc
@@ -287,6 +289,7 @@ quorate_module(cluster
     node_faults_test.cc
     node_test.cc
     partition/group_survey_test.cc
+    partition/heartbeat_repeater_test.cc
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
     placement/member_plan_test.cc

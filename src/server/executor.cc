@@ -1,5 +1,6 @@
 #include "server/executor.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -14,9 +15,10 @@ namespace quorate::server {
 Executor::Executor(int processors, env::Metrics& metrics) {
   constexpr env::Blocking kNeverBlocks = env::Blocking::kForbidden;
   const int p = processors;
+  const int core = std::max(p, 2);  // Ticks go on while a strand copies a large entry.
   const std::map<Tasks, env::ThreadPoolOptions> table = {
-      {Tasks::kCore, {"core", p, kNeverBlocks}},  // sequencer and Raft
-      {Tasks::kLog, {"log", 1}},                  // the log writer, for which every push waits
+      {Tasks::kCore, {"core", core, kNeverBlocks}},  // sequencer and Raft
+      {Tasks::kLog, {"log", 1}},                     // the log writer, for which every push waits
       {Tasks::kStorage, {"storage", StorageThreads(p)}},   // apply, sync, repack, opening
       {Tasks::kRemote, {"remote", 12}},                    // waits for other nodes
       {Tasks::kWatch, {"watch", cluster::kWatchThreads}},  // works while a disk hangs

@@ -18,16 +18,23 @@ namespace {
 constexpr std::chrono::seconds kCommitTimeout(10);
 constexpr std::chrono::minutes kPackTimeout(30);
 
-bool CarriesEntries(const raft::Message& message) {
-  const auto header = consensus::PeekMessage(message.bytes);
-  return header && header->type == static_cast<std::uint32_t>(consensus::MessageType::kAppend);
-}
-
 }  // namespace
 
 void GroupLink::Send(raft::Message message) {
   on_send_(message.bytes);
-  const auto channel = CarriesEntries(message) ? peer::Channel::kLog : peer::Channel::kControl;
+  using consensus::MessageType;
+  const auto header = consensus::PeekMessage(message.bytes);
+  const auto is = [&header](MessageType type) {
+    return header && header->type == static_cast<std::uint32_t>(type);
+  };
+  if (is(MessageType::kHeartbeat) || is(MessageType::kHeartbeatResponse)) {
+    heartbeats_.Remember(message, is(MessageType::kHeartbeatResponse));
+  }
+  SendOn(is(MessageType::kAppend) ? peer::Channel::kLog : peer::Channel::kControl,
+         std::move(message));
+}
+
+void GroupLink::SendOn(peer::Channel channel, raft::Message message) {
   const NodeId to = NodeOf(message.to);
   links_.Send(to, channel,
               EncodeFields(internal::GroupMessage{.partition = partition_,

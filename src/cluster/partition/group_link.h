@@ -13,6 +13,7 @@
 
 #include "base/ids.h"
 #include "base/mutex.h"
+#include "cluster/partition/heartbeat_repeater.h"
 #include "objects/pack_installer.h"
 #include "peer/links.h"
 #include "raft/transport.h"
@@ -53,7 +54,10 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   // At each tick of the group, so that Share() stops waiting for a former leader.
   void Tick();
 
+  HeartbeatRepeater& heartbeats() { return heartbeats_; }
+
  private:
+  void SendOn(peer::Channel channel, raft::Message message);
   void AskMajority(std::string_view method, std::vector<std::string> digests,
                    Callback<Status> done);
 
@@ -63,6 +67,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   const std::function<Members()> members_;
   const std::function<std::uint64_t()> durable_;
   const std::function<void(std::string_view)> on_send_;
+  HeartbeatRepeater heartbeats_{std::bind_front(&GroupLink::SendOn, this, peer::Channel::kControl)};
 
   Mutex mutex_;
   std::vector<std::weak_ptr<PackCopies>> copies_

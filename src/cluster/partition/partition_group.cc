@@ -191,8 +191,15 @@ void Partition::Tick() {
     transactions_->RetryCommits();
     return;
   }
+  const bool quiesced = quiesced_ticks_ > 0;
+  if (!quiesced && link_ != nullptr) {
+    link_->heartbeats().OnTickDue();
+  }
   const bool runs =
-      quiesced_ticks_ > 0 || PostToGroup([this] {
+      quiesced || PostToGroup([this] {
+        if (link_ != nullptr) {
+          link_->heartbeats().OnTickRun(raft_->status().leader);
+        }
         OpenIfGrown();
         if (TryToQuiesce()) {
           return;

@@ -1,6 +1,5 @@
 """What a cluster of three nodes costs and gives, compared with a single node in the same run. All of them share this machine."""
 import contextlib
-import functools
 import math
 import pathlib
 import statistics
@@ -14,6 +13,7 @@ from nodes import SIZE, Cluster, Node, Nodes, wait_until
 from servers import Quorate, git
 
 PUSHES_MISSED = 1000
+GAP_REPOSITORIES = ["gap0", "gap1", "gap2"]
 
 
 @dataclass(frozen=True)
@@ -151,7 +151,7 @@ def steady_pushes(bench: Bench, server: Quorate | Nodes, connections: int, **opt
 
 def changes_of_leaders(bench: Bench, cluster: Cluster, count: int) -> None:
     """The gap of a connection is its longest push while the leader of its repository changes."""
-    names = [f"gap{i}" for i in range(3)]
+    names = GAP_REPOSITORIES
     for name in names:
         cluster.create(name)
 
@@ -166,8 +166,7 @@ def changes_of_leaders(bench: Bench, cluster: Cluster, count: int) -> None:
         gaps: list[float] = []
         for number in range(count):
             leader = cluster.nodes[number % SIZE]
-            cluster.lead(dict.fromkeys(names, leader))
-            result = pushes_during(bench, cluster.without(leader), functools.partial(change, leader), rest=target + 1)
+            result = change_leader(bench, cluster, leader, change, rest=target + 1)
             if change is not hand_over:  # The cluster may give it back, so that each node leads its share.
                 cluster.wait_led_without(leader, names)
                 leader.bring_back()
@@ -181,11 +180,14 @@ def changes_of_leaders(bench: Bench, cluster: Cluster, count: int) -> None:
     bench.row("small pushes that failed meanwhile", str(len(failures)), "0", ", ".join([f"{pushes} pushes", *failures[:1]]), not failures)
 
 
-def pushes_during(bench: Bench, others: Nodes, change: Callable[[], None], rest: float) -> Result:
-    options: dict[str, object] = {"prefix": "gap", "repositories": 3}
+def change_leader(bench: Bench, cluster: Cluster, leader: Node, change: Callable[[Node], None], rest: float) -> Result:
+    """Has this node lead, and returns the pushes through the others during the change."""
+    cluster.lead(dict.fromkeys(GAP_REPOSITORIES, leader))
+    others = cluster.without(leader)
+    options: dict[str, object] = {"prefix": "gap", "repositories": len(GAP_REPOSITORIES)}
     bench.run(others, "push", connections=6, operations=1, prebuilt=1, tag=bench.new_tag(), **options)  # Opens them on both nodes.
     with steady_pushes(bench, others, connections=8, **options) as load:
-        change()
+        change(leader)
         time.sleep(rest)
         return load.end()  # Pushes that still wait are measured to their end.
 

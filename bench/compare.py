@@ -19,6 +19,7 @@ import time
 from against import compare_builds, first_pushes
 from branch_writers import shared_branch_row
 from day import day_rows
+from failures import gap_rows, slow_disk_rows
 from fairness import fairness_rows
 from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
@@ -38,7 +39,7 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness")
-PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake")
+PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20}
 
@@ -212,6 +213,7 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         engine_rows(bench, Engine(arguments.build / "bench/quorate-transactions", folder, arguments.rounds, arguments.seconds))
     if wanted("cluster"):
         cluster_rows(bench, binary, arguments, folder, servers)
+        slow_disk_rows(bench, binary, folder / "slow")
     if wanted("replicas"):
         replica_rows(bench, binary, folder, servers, arguments.small, arguments.sleeping, arguments.many)
     if wanted("backup"):
@@ -266,7 +268,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=pathlib.Path, required=True, help="build folder with quorate and quorate-load")
     parser.add_argument("--against", type=pathlib.Path, metavar="BINARY",
-                        help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch)")
+                        help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch, and on request wake, cluster)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=4)
     parser.add_argument("--refs", type=int, default=1_000_000, help="of the repository with many references")
@@ -325,6 +327,9 @@ def main() -> None:
             compare_builds(bench, new, old, arguments.only, folder, arguments.clone_megabytes)
             if "wake" in arguments.only:
                 first_pushes(bench, binary, arguments.against.resolve(), folder / "wake")
+            if "cluster" in arguments.only:
+                gap_rows(bench, binary, arguments.against.resolve(), folder / "gaps", arguments.failovers)
+                slow_disk_rows(bench, binary, folder / "slow", arguments.against.resolve())
         else:
             compare_with_git(bench, binary, arguments, folder, servers)
     finally:

@@ -101,7 +101,7 @@ class Quorate(Server):
         (self.folder / "config").write_text(self.config)
         begin = time.monotonic()
         with open(self.folder / "out", "w") as output, open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(self.command(), stdout=output, stderr=log)
+            self.process = subprocess.Popen(self.command(), stdout=output, stderr=log, env=os.environ | self.variables())
         while True:
             first = (self.folder / "out").read_text().partition("serving ")[2].split()
             if first:
@@ -117,6 +117,9 @@ class Quorate(Server):
         command: list[str | pathlib.Path] = [self.binary, "serve", "--data", self.folder / "data", "--http", "127.0.0.1:0", "--peer", "127.0.0.1:0",
                                              "--config", self.folder / "config"]
         return command if self.mode == "raft" else [*command, "--log-mode", self.mode]
+
+    def variables(self) -> dict[str, str]:
+        return {}
 
     def kill(self) -> None:
         self.process.send_signal(signal.SIGKILL)

@@ -33,11 +33,13 @@ Status Origin::Load() {
 }
 
 Status Origin::Set(PartitionId partition, Lsn lsn) {
+  const MutexLock writing(writing_);
+  has_inherited_objects_ = true;
+  QUORATE_TRY(Write(partition, lsn));
   const MutexLock lock(mutex_);
   partition_ = partition;
   lsn_ = lsn;
-  has_inherited_objects_ = true;
-  return Write();
+  return Ok();
 }
 
 bool Origin::Is(PartitionId partition, Lsn lsn) const {
@@ -47,23 +49,29 @@ bool Origin::Is(PartitionId partition, Lsn lsn) const {
 
 void Origin::SetClean() {
   if (has_inherited_objects_.exchange(false)) {
-    const MutexLock lock(mutex_);
     changed_ = true;
   }
 }
 
 Status Origin::Save() {
-  const MutexLock lock(mutex_);
-  if (changed_) {
-    QUORATE_TRY(Write());
-    changed_ = false;
+  const MutexLock writing(writing_);
+  if (!changed_.exchange(false)) {
+    return Ok();
   }
-  return Ok();
+  MutexLock lock(mutex_);
+  const PartitionId partition = partition_;
+  const Lsn lsn = lsn_;
+  lock.Unlock();
+  Status written = Write(partition, lsn);
+  if (!written) {
+    changed_ = true;
+  }
+  return written;
 }
 
-Status Origin::Write() {
+Status Origin::Write(PartitionId partition, Lsn lsn) {
   return inventory_.WriteInfoFile(
-      kOriginFile, fmt::format("{}{} {} {}\n", kFirstLine, partition_.value, lsn_.value,
+      kOriginFile, fmt::format("{}{} {} {}\n", kFirstLine, partition.value, lsn.value,
                                has_inherited_objects_ ? kInheritedObjects : kClean));
 }
 

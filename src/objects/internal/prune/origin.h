@@ -29,7 +29,7 @@ class Origin {
 
   // The objects are linked and durable. So is this record when it returns Ok.
   Status Set(PartitionId partition, Lsn lsn);
-  // Whether Set() was called with these.
+  // Whether Set() has succeeded with these. It does not wait for the disk.
   bool Is(PartitionId partition, Lsn lsn) const;
 
   bool has_inherited_objects() const { return has_inherited_objects_; }
@@ -38,17 +38,18 @@ class Origin {
   Status Save();
 
  private:
-  Status Write() QUORATE_REQUIRES(mutex_);
+  Status Write(PartitionId partition, Lsn lsn) QUORATE_REQUIRES(writing_);
 
   const std::string path_;
   env::FileSystem& files_;
   InventoryKeeper& inventory_;
 
   std::atomic<bool> has_inherited_objects_{false};
+  std::atomic<bool> changed_{false};
+  Mutex writing_;        // Locked before mutex_.
   mutable Mutex mutex_;  // Guards what follows.
   PartitionId partition_ QUORATE_GUARDED_BY(mutex_);
   Lsn lsn_ QUORATE_GUARDED_BY(mutex_);
-  bool changed_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace quorate::objects::internal

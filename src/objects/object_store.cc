@@ -162,6 +162,9 @@ Status ObjectStore::ShareWith(ObjectStore& other, PartitionId partition, Lsn lsn
   impl_->packed.OnAllChanged();
   impl_->graphs.OnChanged();
   QUORATE_TRY(shared);
+  if (other.newest_drop() > lsn) {
+    return Error(Code::kUnavailable, "objects were removed meanwhile; try again");
+  }
   return impl_->origin.Set(partition, lsn);
 }
 

@@ -75,6 +75,16 @@ TEST_P(StoreDamageTest, AStoreThatLostAFileIsTheSourceOfNothing) {
   }
 }
 
+TEST_P(StoreDamageTest, AStoreThatHasDroppedObjectsSinceAForkIsNotItsSource) {
+  const auto fork =
+      ObjectStore::Open(directory_.path() + "/2", GetParam(), files_, children_, random_, {})
+          .value();
+  const Lsn forked = newest_;
+  Drop(second_.blob);
+  EXPECT_FALSE(fork->ShareWith(*store_, PartitionId{1}, forked));
+  EXPECT_FALSE(fork->CheckOrigin(PartitionId{1}, forked));
+}
+
 TEST_P(StoreDamageTest, AnOlderListOfDroppedObjectsErasesNothing) {
   Drop(second_.blob);
   const std::string path = PathOf(kDroppedFile);

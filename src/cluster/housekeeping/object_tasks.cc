@@ -146,6 +146,11 @@ Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
       QUORATE_TRY(internal::OpenNow(deps_.repositories, origin));
   const std::shared_ptr<Repository> to = QUORATE_TRY(internal::OpenNow(deps_.repositories, fork));
   QUORATE_TRY(internal::WaitUntilCurrent(from->transactions(), kCurrentTimeout));
+  // The fork may have gone on without this member. Then only a copy of its state makes the replica current.
+  QUORATE_TRY(internal::WaitUntilCurrent(to->transactions(), kCurrentTimeout));
+  if (to->objects().CheckOrigin(origin, lsn)) {
+    return Ok();
+  }
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 

@@ -164,6 +164,7 @@ quorate_module(cluster
     housekeeping/quotas.cc
     join_round.cc
     joiner.cc
+    liveness/detour_links.cc
     liveness/leader_contact.cc
     liveness/node_addresses.cc
     liveness/node_capacity.cc

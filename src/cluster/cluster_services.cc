@@ -20,7 +20,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
       local_(std::move(local)),
       checkpoints_(
           base_.env, [this](PartitionId id) { return base_.registry.Find(id); },
-          [this](NodeId node) { return network_.links.IsAlive(node); }),
+          [this](NodeId node) { return network_.links.Reaches(node); }),
       health_({.clock = base_.env.clock,
                .log = network_.disk_stalls,
                .guard = base_.guard,
@@ -403,7 +403,7 @@ Status ClusterServices::CheckContact() const {
 // Of the catalog. A learner does not notice by itself that its leader is lost.
 bool ClusterServices::ReachesLeader() const {
   const NodeId leader = NodeOf(local_.meta.members().leader);
-  return leader.value != 0 && (leader == self_ || network_.links.IsAlive(leader));
+  return leader.value != 0 && (leader == self_ || network_.links.Reaches(leader));
 }
 
 }  // namespace quorate::cluster

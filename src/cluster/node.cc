@@ -324,9 +324,15 @@ void Node::FindRepository(std::string name, FindDone done) {
 
 std::unique_ptr<const NoLocalReplica> Node::FindOtherLeader(Repository& repository) {
   const NodeId leader = NodeOf(repository.transactions().members().leader);
-  return impl_->others() == nullptr || leader == NodeId{} || leader == id()
+  const NodeId hop = NextHop(leader);
+  return impl_->others() == nullptr || leader == NodeId{} || leader == id() ||
+                 (hop != NodeId{} && hop != leader)
              ? nullptr
              : impl_->others()->services().locator().OnlyAt(repository.name(), leader);
+}
+
+NodeId Node::NextHop(NodeId node) const {
+  return impl_->others() == nullptr ? NodeId{} : impl_->others()->links()->NextHop(node);
 }
 
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {

@@ -68,8 +68,11 @@ class Node {
   void FindRepository(std::string name, FindDone done);
   // The repository if it is open and serves, at once; else null, and FindRepository() knows more.
   std::shared_ptr<Repository> FindOpenRepository(const std::string& name);
-  // Refers to the node that leads the repository's group, and to no other. Null: this node leads, or knows no leader.
+  // Refers to the node that leads the repository's group, and to no other. Null: this node leads, knows no leader, or
+  // reaches it only on a detour.
   std::unique_ptr<const NoLocalReplica> FindOtherLeader(Repository& repository);
+  // The node through which this one reaches `node`: that node itself, unless their link is cut. 0: none.
+  NodeId NextHop(NodeId node) const;
   // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
   // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above.
   void CreateRepository(CreateRepositoryOptions options, FindDone done);

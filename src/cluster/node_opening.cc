@@ -335,7 +335,7 @@ Status Node::Impl::OpenRepositories() {
                             .meta = meta_->transactions(),
                             .self = id(),
                             .is_alive = [this](NodeId node) {
-                              return others_ != nullptr && others_->links()->IsAlive(node);
+                              return others_ != nullptr && others_->links()->Reaches(node);
                             }});
   object_tasks_ = std::make_unique<ObjectTasks>(ObjectTasks::Deps{
       .env = env_,

@@ -10,6 +10,7 @@
 #include "cluster/partition/partition.h"
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/detour_call.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -117,11 +118,14 @@ Status OtherNodes::Connect(peer::Identity& self) {
                  Respond respond) { OnCall(from, method, std::move(request), std::move(respond)); },
       .on_change = [this](NodeId node, bool alive,
                           bool refused) { OnChange(node, alive, refused); }};
-  std::unique_ptr<peer::Links> made = QUORATE_TRY(base_.options.links(self, std::move(handlers)));
+  std::unique_ptr<peer::Links> made = QUORATE_TRY(base_.options.links(self, handlers));
   if (made == nullptr) {
     return Ok();
   }
-  links_ = std::make_unique<internal::AcceptedLinks>(std::move(made), rollback_, *pace_);
+  handlers.on_change = [this](NodeId node, bool alive, bool) { NoteReach(node, alive, false); };
+  auto detours = std::make_unique<DetourLinks>(std::move(made), std::move(handlers), env_.logger);
+  detours_ = detours.get();
+  links_ = std::make_unique<internal::AcceptedLinks>(std::move(detours), rollback_, *pace_);
   links_->SetIdentity(self);  // Its port may have been chosen just now.
   identity_.SetPeerAddress(self.peer_address);
   base_.stores->logs->JoinSyncs([this](kv::WriteBatch& batch) { rollback_.SaveWith(batch); });
@@ -142,6 +146,7 @@ void OtherNodes::StartTasks() {
     }
   });
   ticking_.Add("report_writes", tick, [this] { ReportWrites(); });
+  ticking_.Add("find_detours", tick, [this] { detours_->Tick(); });
   ticking_.Add("find_addresses", {1s}, [this] { addresses_->Search(); });
   watching_.Add("watch_disk", {.period = DiskStallDetector::kPeriod, .first = 0ms}, [this] {
     disk_stalls_.Tick();
@@ -243,7 +248,7 @@ void OtherNodes::Serve(ClusterServices::Local local) {
   services_.emplace(base_, network, std::move(local)).Start();
 }
 
-// Two calls are answered also while the node starts and stops.
+// These calls are answered also while the node starts and stops.
 void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std::string request,
                         Respond respond) {
   // A node makes one of these calls every second.
@@ -253,6 +258,8 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
   }
   if (joined_ && method == internal::kAddresses) {
     std::move(respond)(addresses_->Answer());
+  } else if (joined_ && method == internal::kDetour) {
+    detours_->OnDetour(from.node, std::move(request), std::move(respond));
   } else if (method == internal::kJoin && waiting_incarnation_ != 0) {
     std::move(respond)(RefuseJoinWhileWaiting(from));
   } else if (method == internal::kWritten) {
@@ -275,6 +282,10 @@ Error OtherNodes::RefuseJoinWhileWaiting(const peer::Identity& from) const {
 void OtherNodes::OnChange(NodeId node, bool alive, bool refused) {
   env_.logger.Info(alive ? "node reachable" : "node not reachable",
                    {{"node", node.value}, {"refused", refused}});
+  NoteReach(node, alive, refused);
+}
+
+void OtherNodes::NoteReach(NodeId node, bool alive, bool refused) {
   if (alive) {
     rollback_.Reconnected(node);
     if (joined_) {
@@ -295,7 +306,7 @@ void OtherNodes::OnChange(NodeId node, bool alive, bool refused) {
 void OtherNodes::ReportWrites() {
   for (const peer::PeerState& peer : links_->Peers()) {
     const std::optional<std::string> report =
-        peer.alive ? rollback_.NextReport(peer.node) : std::nullopt;
+        links_->Reaches(peer.node) ? rollback_.NextReport(peer.node) : std::nullopt;
     if (!report) {
       continue;
     }

@@ -16,6 +16,7 @@
 
 #include "cluster/cluster_services.h"
 #include "cluster/disk/disk_probes.h"
+#include "cluster/liveness/detour_links.h"
 #include "cluster/liveness/node_addresses.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/meta_copier.h"
@@ -87,6 +88,7 @@ class OtherNodes {
   void OnCall(const peer::Identity& from, std::string_view method, std::string request,
               Respond respond);
   void OnChange(NodeId node, bool alive, bool refused);
+  void NoteReach(NodeId node, bool alive, bool refused);
   void ReportWrites();
   Error RefuseJoinWhileWaiting(const peer::Identity& from) const;
 
@@ -112,6 +114,7 @@ class OtherNodes {
 
   // Set by Open().
   std::unique_ptr<peer::Links> links_;
+  DetourLinks* detours_ = nullptr;  // A layer of links_.
   std::optional<Joiner> joiner_;
   std::optional<MetaCopier> meta_copier_;
   std::optional<NodeAddresses> addresses_;

@@ -111,6 +111,11 @@ class Links {
   virtual void SetAddress(NodeId node, std::string address) = 0;
   virtual std::vector<PeerState> Peers() const = 0;
   virtual bool IsAlive(NodeId node) const = 0;
+  // Where Send() and Call() go first: to `node` itself, or to a third node while the link is cut. 0: nowhere.
+  virtual NodeId NextHop(NodeId node) const { return IsAlive(node) ? node : NodeId{}; }
+  bool Reaches(NodeId node) const { return NextHop(node) != NodeId{}; }
+  // The calls that went through a third node so far. Such a call may overtake others, or be overtaken.
+  virtual std::uint64_t CountDetours() const { return 0; }
 
   // Drops the message when the queue of this channel is full or `to` cannot be reached.
   virtual void Send(NodeId to, Channel channel, std::string message) = 0;

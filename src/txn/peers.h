@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ class Peers {
   //   kOutcomeUnknown   it was sent, and no answer came
   virtual void Commit(ReplicaId leader, std::string transaction,
                       Callback<Result<std::string>> done) = 0;
+  // While this number stays the same, the calls of Commit() reach a leader in their order or never.
+  virtual std::uint64_t CountDetours() const { return 0; }
 
   // Copies packs that are stored beside the log, and that this node has, to the other members. Ok
   // once a majority has them on disk, and the others, too, unless they are slow.

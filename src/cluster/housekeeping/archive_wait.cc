@@ -53,7 +53,7 @@ Status ArchiveWait::AskOthers(PartitionId partition) const {
   request.set_partition(partition.value);
   Status failure = Ok();
   for (const peer::PeerState& peer : deps_.links->Peers()) {
-    if (!peer.alive) {
+    if (!deps_.links->Reaches(peer.node)) {
       failure =
           Error(Code::kUnavailable, fmt::format("node {} cannot be reached", peer.node.value));
       continue;

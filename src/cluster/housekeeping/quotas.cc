@@ -142,7 +142,7 @@ Quotas::Report Quotas::AskAllNodes(bool fresh) {
   if (deps_.links != nullptr && deps_.access.has_quotas()) {
     std::vector<NodeId> nodes;
     for (const peer::PeerState& peer : deps_.links->Peers()) {
-      if (peer.alive) {
+      if (deps_.links->Reaches(peer.node)) {
         nodes.push_back(peer.node);
       }
     }

@@ -33,6 +33,8 @@ class AcceptedLinks final : public peer::Links {
   }
   std::vector<peer::PeerState> Peers() const override { return links_->Peers(); }
   bool IsAlive(NodeId node) const override { return links_->IsAlive(node); }
+  NodeId NextHop(NodeId node) const override { return links_->NextHop(node); }
+  std::uint64_t CountDetours() const override { return links_->CountDetours(); }
   void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
             std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override {
     links_->Call(to, channel, std::move(method), std::move(request),

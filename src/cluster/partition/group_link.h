@@ -46,6 +46,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void Send(raft::Message message) override;
   void Commit(ReplicaId leader, std::string transaction,
               Callback<Result<std::string>> done) override;
+  std::uint64_t CountDetours() const override { return links_.CountDetours(); }
   void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) override;
   // Asks the other members to copy what has arrived of an LFS file, and waits for none.
   void ShareArriving(const Sha256Digest& id);

@@ -117,7 +117,7 @@ void Partition::Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> 
     if (idle) {
       BeginQuiescence(kQuiescedTicksOfMember);
     }
-    if (!options_.links->IsAlive(NodeOf(leader))) {  // NoteUnreachable() may have come first.
+    if (!options_.links->Reaches(NodeOf(leader))) {  // NoteUnreachable() may have come first.
       EndQuiescence();
     }
     std::move (*answer)(idle ? Ok() : Status(busy));

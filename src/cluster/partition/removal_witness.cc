@@ -72,7 +72,7 @@ Result<bool> AskOtherMembers(Partition& partition, const std::string& request,
   for (const NodeId node :
        NodesBut(NodeOf(partition.replica()), members.voters, members.learners)) {
     const auto gives_up = [&] {
-      return options.stops_waiting() || options.cancelled() || !options.links->IsAlive(node);
+      return options.stops_waiting() || options.cancelled() || !options.links->Reaches(node);
     };
     if (gives_up()) {
       continue;

@@ -39,7 +39,7 @@ void Hibernation::WakeForReturned() {
   {
     const MutexLock lock(mutex_);
     for (auto& [node, partitions] : left_behind_) {
-      while (!partitions.empty() && woken.size() < kWokenMax && deps_.links.IsAlive(node) &&
+      while (!partitions.empty() && woken.size() < kWokenMax && deps_.links.Reaches(node) &&
              !deps_.health.FullAt(node)) {
         woken.push_back(partitions.extract(partitions.begin()).value());
       }
@@ -65,7 +65,7 @@ void Hibernation::Evict() {
     const bool sleeps =
         leader == self()
             ? TrySleep(id, unused_since, internal::kSleepEarly)
-            : deps_.links.IsAlive(leader) &&
+            : deps_.links.Reaches(leader) &&
                   internal::WaitForCall(deps_.links, leader, peer::Channel::kCalls,
                                         internal::kAskForSleep,
                                         EncodeFields(internal::SleepRequest{
@@ -124,7 +124,7 @@ bool Hibernation::AllAgree(PartitionId partition, const Partition::Group& group,
       internal::SleepRequest{.partition = partition, .applied = group.applied, .close = close});
   std::vector<NodeId> others;
   for (const consensus::PeerProgress& peer : group.progress) {
-    if (const NodeId node = NodeOf(peer.id); node != self() && deps_.links.IsAlive(node)) {
+    if (const NodeId node = NodeOf(peer.id); node != self() && deps_.links.Reaches(node)) {
       others.push_back(node);
     }
   }

@@ -39,7 +39,8 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
       nodes.drained.push_back(node);
     } else if (alive && !FullFor(node)) {
       nodes.usable.push_back(node);
-    } else if (!alive && silent.contains(node) && silent.at(node) > deps_.replace_after) {
+    } else if (!alive && silent.contains(node) && silent.at(node) > deps_.replace_after &&
+               !deps_.links.Reaches(node)) {
       nodes.gone.push_back(node);
     } else if (silent_ones == Silent::kUsable) {
       nodes.usable.push_back(node);

@@ -40,7 +40,7 @@ void CatalogNotices::BootstrapOnPeers(const std::string& name, const CatalogReco
 void CatalogNotices::DeletedElsewhere(const std::string& name, Callback<> done) {
   std::vector<NodeId> others;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
-    if (peer.alive) {
+    if (deps_.links.Reaches(peer.node)) {
       others.push_back(peer.node);
     }
   }
@@ -90,7 +90,7 @@ std::vector<NodeId> CatalogNotices::ShareCatalog() {
   std::vector<NodeId> missed;
   for (const auto& [node, record] : deps_.nodes.List()) {
     if (node != deps_.self && record.state != NodeRecord::State::kRemoved &&
-        !(deps_.links.IsAlive(node) && WaitUntilApplied(node))) {
+        !(deps_.links.Reaches(node) && WaitUntilApplied(node))) {
       missed.push_back(node);
     }
   }

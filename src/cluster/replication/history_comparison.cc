@@ -82,7 +82,7 @@ void HistoryComparison::Poll() {
     const bool compared = idle && before->second.compared;
     seen.emplace_hint(seen.end(), partition->id(),
                       Seen{.applied = status.applied, .leader = leader, .compared = compared});
-    if (idle && !compared && links_.IsAlive(NodeOf(leader))) {
+    if (idle && !compared && links_.Reaches(NodeOf(leader))) {
       due[NodeOf(leader)].push_back(partition);
     }
   }

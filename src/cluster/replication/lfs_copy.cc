@@ -83,7 +83,7 @@ class LfsCopier {
     const auto members = QUORATE_TRY(consensus::ConfState::Decode(source_.opened().conf_state));
     for (const NodeId node : NodesBut(request_.from, members.voters, members.learners)) {
       const auto read = [&](std::uint64_t offset) { return ReadFromMember(node, file.id, offset); };
-      if (deps_.links.IsAlive(node) && QUORATE_TRY(CopyWith(file, read))) {
+      if (deps_.links.Reaches(node) && QUORATE_TRY(CopyWith(file, read))) {
         return true;
       }
     }

@@ -398,7 +398,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
 // A copy waits for a source that may come back. But the next leader may need this replica to commit anything, or
 // another one that waits in line.
 bool ReplicaProvisioner::HasBetterSource(PartitionId partition, NodeId from) const {
-  if (deps_.links.IsAlive(from) || QUORATE_INJECTED(injected_bugs, wait_for_lost_source)) {
+  if (deps_.links.Reaches(from) || QUORATE_INJECTED(injected_bugs, wait_for_lost_source)) {
     return false;
   }
   const MutexLock lock(mutex_);

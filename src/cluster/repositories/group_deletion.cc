@@ -142,7 +142,7 @@ Result<bool> GroupDeletion::CommitAt(NodeId node, PartitionId partition) {
   if (node == deps_.self) {
     return CommitHere(partition);
   }
-  if (!deps_.links.IsAlive(node)) {
+  if (!deps_.links.Reaches(node)) {
     return Error(Code::kUnavailable, fmt::format("node {} cannot be reached", node.value));
   }
   proto::PartitionRequest request;

@@ -21,6 +21,7 @@
 #include "cluster/liveness/node_health.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/recovery/recovery_file.h"
+#include "cluster/rpc/detour_call.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "objects/object_store.h"
@@ -62,6 +63,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-process/1", kDescribeProcess},
       {"describe-replica/1", kDescribeReplica},
       {"describe/1", kDescribe},
+      {"detour/1", kDetour},
       {"discard-kept/1", kDiscardKept},
       {"drop-replica/1", kDropReplica},
       {"erase-objects/1", kEraseObjects},

@@ -90,7 +90,8 @@ void CommitRouter::Add(StatePtr transaction, std::shared_ptr<CommitInterest> int
                 .done = std::move(done),
                 .interest = std::move(interest),
                 .since = env_.clock.Monotonic(),
-                .first = nullptr};
+                .first = nullptr,
+                .detours = env_.peers.CountDetours()};
   commit.under_way = commit.preparing = true;
   commits_.emplace(number, std::move(commit));
   const Transaction::State& staged = *transaction;
@@ -227,8 +228,10 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     FindOutcome(number, commit);
     return;
   }
-  // The leader verifies a transaction only if no earlier attempt has an entry.
-  if (result || code == Code::kConflict || IsQuotaRefusal(result.error())) {
+  // The leader verifies a transaction only if no earlier attempt has an entry. But one that took another
+  // way may still arrive.
+  const bool is_last = !commit.unknown || commit.detours == env_.peers.CountDetours();
+  if (result || (is_last && (code == Code::kConflict || IsQuotaRefusal(result.error())))) {
     Answer(number, std::move(result));
     return;
   }

@@ -101,6 +101,7 @@ class CommitRouter {
     std::shared_ptr<CommitInterest> interest;
     std::chrono::nanoseconds since{0};  // When it, or its packs, had arrived, or first failed to.
     StatePtr first;                     // Until the first attempt begins.
+    std::uint64_t detours = 0;          // Peers::CountDetours() before that.
     bool shared = false;                // The other members have the packs.
     bool not_shared = false;            // An attempt to copy them has failed.
     bool under_way = false;

@@ -36,6 +36,8 @@ class HeldPeers final : public Peers {
       std::move(done)(Ok());
     }
   }
+  std::uint64_t CountDetours() const override { return detours; }
+  std::uint64_t detours = 0;
   std::deque<Sent> sent;
   std::size_t shared = 0;
   bool holds_packs = false;
@@ -133,6 +135,18 @@ TEST_F(CommitRouterTest, TriesAgainWhereItDidNotLead) {
   ASSERT_EQ(here_.size(), 1U);
   std::move(here_.front().second)(CommitOutcome{.lsn = Lsn{11}, .refs = {}});
   EXPECT_EQ(answers_, Answers{"committed 11"});
+}
+
+TEST_F(CommitRouterTest, ARefusalPromisesNothingWhileALostAttemptMayStillArrive) {
+  router_->Following(ReplicaId{2});
+  for (const std::uint64_t detours : {0U, 1U}) {
+    Add();
+    Reply(Error(Code::kOutcomeUnknown, "the link is cut"));
+    peers_.detours = detours;
+    router_->Tick();
+    AnswerOldest(Error(Code::kConflict, "no"));
+  }
+  EXPECT_EQ(answers_, (Answers{"conflict", "outcome_unknown"}));
 }
 
 // The refusal of the old leader may come after the news of the next one.

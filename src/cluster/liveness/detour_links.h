@@ -1,0 +1,83 @@
+// DetourLinks sends messages and calls through a third node while the link to their receiver is cut
+// (docs/decisions/0046-a-node-relays-what-it-cannot-serve.md).
+//
+//   this node ──► third node ──► receiver
+//
+// It probes the nodes that it reaches in turn, and uses one for as long as probes pass. A third node uses only its own
+// links, so nothing travels in a circle. It repeats nothing, and has no queue besides those of the links.
+//
+// IsAlive() and Peers() still describe the direct links. Safe from any thread. Nothing blocks, except Stop().
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/mutex.h"
+#include "env/logger.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+class DetourLinks final : public peer::Links {
+ public:
+  // `handlers` get what arrives on a detour, and hear when a detour is found or lost. `logger` outlives it.
+  DetourLinks(std::unique_ptr<peer::Links> direct, peer::Handlers handlers, env::Logger& logger)
+      : handlers_(std::move(handlers)), logger_(logger), direct_(std::move(direct)) {}
+  ~DetourLinks() override { Stop(); }
+
+  // Every tenth of a second. REQUIRES: SetIdentity() has named this node.
+  void Tick();
+  // Answers the call kDetour of `sender`.
+  void OnDetour(NodeId sender, std::string request, Callback<Result<std::string>> answer);
+
+  NodeId NextHop(NodeId node) const override;
+  std::uint64_t CountDetours() const override { return taken_; }
+  void Send(NodeId to, peer::Channel channel, std::string message) override;
+  void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
+            std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override;
+  void SetIdentity(peer::Identity identity) override;
+  void Stop() override;
+
+  void SetAddress(NodeId node, std::string address) override {
+    direct_->SetAddress(node, std::move(address));
+  }
+  std::vector<peer::PeerState> Peers() const override { return direct_->Peers(); }
+  bool IsAlive(NodeId node) const override { return direct_->IsAlive(node); }
+  void CallAddress(std::string address, std::string method, std::string request,
+                   std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override {
+    direct_->CallAddress(std::move(address), std::move(method), std::move(request), timeout,
+                         std::move(done));
+  }
+
+ private:
+  struct CutLink {
+    NodeId via;  // 0: no detour is known.
+    int idle_ticks = 0;
+    std::size_t failed_probes = 0;
+    bool is_probing = false;
+  };
+
+  NodeId Via(NodeId to) const;
+  void Probed(NodeId to, NodeId via, bool passed);
+  void CallVia(NodeId via, NodeId to, peer::Channel channel, std::string method, std::string bytes,
+               std::chrono::milliseconds timeout, Callback<Result<std::string>> done);
+
+  const peer::Handlers handlers_;
+  env::Logger& logger_;
+  const std::unique_ptr<peer::Links> direct_;
+  std::atomic<NodeId> self_{NodeId{}};
+  std::atomic<std::uint64_t> taken_{0};
+  std::atomic<bool> stopped_{false};
+  std::atomic<bool> any_cut_{false};  // cut_ is not empty.
+  mutable Mutex mutex_;
+  std::map<NodeId, CutLink> cut_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

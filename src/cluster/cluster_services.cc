@@ -157,6 +157,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .links = network_.links}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,
+                .guard = base_.guard,
+                .disk_stalls = network_.disk_stalls,
                 .version = base_.version,
                 .catalog = local_.catalog,
                 .descriptors = network_.descriptors,

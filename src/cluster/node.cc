@@ -193,6 +193,13 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
 
 // A node that meets a deleted group may have missed that the name is in use again.
 void Node::Impl::FindRepository(const std::string& name, FindDone done) {
+  // Both the catalog and the opening of a replica would wait for the disk.
+  if (Status disks =
+          others_ == nullptr ? Ok() : others_->services().locator().CheckDisks(false, name);
+      !disks) {
+    repositories_->Refuse(std::move(done), std::move(disks).error());
+    return;
+  }
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
     FindKnown(name, current,
               [this, ticket = lookups_.Enter(), name,
@@ -335,11 +342,29 @@ NodeId Node::NextHop(NodeId node) const {
   return impl_->others() == nullptr ? NodeId{} : impl_->others()->links()->NextHop(node);
 }
 
+Error Node::ReferElsewhere(Error reason, const std::string& name) {
+  return impl_->others() == nullptr
+             ? std::move(reason)
+             : impl_->others()->services().locator().Elsewhere(std::move(reason), name);
+}
+
+Status Node::CheckDisksServe(bool creates, const std::string& name) {
+  return impl_->others() == nullptr
+             ? Ok()
+             : impl_->others()->services().locator().CheckDisks(creates, name);
+}
+
+std::optional<ReferredClient> Node::RedeemTicket(std::string_view ticket) {
+  return impl_->others() == nullptr ? std::nullopt
+                                    : impl_->others()->services().locator().Redeem(ticket);
+}
+
 std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
   std::shared_ptr<Repository> open =
       impl_->catalog().IsUnfinishedFork(name) ? nullptr : impl_->repositories().FindOpen(name);
   if (open != nullptr && impl_->others() != nullptr &&
-      impl_->others()->services().lagging().Lags(open->partition())) {
+      (impl_->others()->services().lagging().Lags(open->partition()) ||
+       !CheckDisksServe(/*creates=*/false, name))) {
     return nullptr;
   }
   return open;
@@ -349,6 +374,7 @@ void Node::CreateRepository(CreateRepositoryOptions options, FindDone done) {
   const auto check = [&]() -> Status {
     QUORATE_TRY(CheckRepositoryName(options.name));
     QUORATE_TRY(CheckDefaultBranch(options.default_branch));
+    QUORATE_TRY(CheckDisksServe(/*creates=*/true));
     return CheckWritable();
   };
   Status checked = check();

@@ -34,6 +34,7 @@
 #include "base/result.h"
 #include "cluster/common/archive_link.h"
 #include "cluster/common/descriptions.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/node_options.h"
 #include "cluster/common/repository.h"
@@ -42,7 +43,6 @@
 namespace quorate::cluster {
 
 class ClusterAdmin;
-class NoLocalReplica;
 class Quotas;
 
 class Node {
@@ -73,8 +73,16 @@ class Node {
   std::unique_ptr<const NoLocalReplica> FindOtherLeader(Repository& repository);
   // The node through which this one reaches `node`: that node itself, unless their link is cut. 0: none.
   NodeId NextHop(NodeId node) const;
+  // Gives `reason` a NoLocalReplica that refers to other nodes: to those with a replica of `name`, or without a name to
+  // those that can create a repository. Returns it unchanged if this node reaches no other.
+  Error ReferElsewhere(Error reason, const std::string& name = {});
+  // Fails with such a detail if another node should serve a request because of this node's disks: one hangs, or the
+  // request `creates` a repository and one is full. Cheap.
+  Status CheckDisksServe(bool creates, const std::string& name = {});
+  // Like cluster::RedeemTicket(), for a referral without a name.
+  std::optional<ReferredClient> RedeemTicket(std::string_view ticket);
   // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
-  // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above.
+  // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above, and like CheckDisksServe().
   void CreateRepository(CreateRepositoryOptions options, FindDone done);
   // The caller is done with a repository, and changed nothing. One that was created with
   // `removed_if_unchanged`, that nothing has changed since, and that has no other user is removed;

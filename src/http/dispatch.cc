@@ -55,6 +55,15 @@ Status AuthorizeRoute(const Route& route, const Request& request) {
                             scope_in_body ? service::Action::kShowOwn : route.action, request.name);
 }
 
+Status CheckDisksFor(const Route& route, const Request& request) {
+  if (route.runs == Runs::kAnywhere) {
+    return request.node().CheckDisksServe(route.action == service::Action::kCreate);
+  }
+  return route.path.ends_with("/fork")
+             ? request.node().CheckDisksServe(/*creates=*/true, request.name)
+             : Ok();
+}
+
 // For the access log and the metrics.
 std::string_view LfsServiceOf(const Route& route) {
   if (route.path.ends_with("/{oid}")) {
@@ -199,6 +208,13 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
     const bool is_here = co_await FindReplica(route);
     if (!is_here) {
+      co_return;
+    }
+  }
+  if (const Status disks = CheckDisksFor(route, request_); !disks) {
+    const bool forwarded = co_await ForwardIfReferred(request_.services, exchange_,
+                                                      request_.context, disks, send_error_);
+    if (forwarded) {
       co_return;
     }
   }

@@ -82,10 +82,10 @@ std::span<const Route> Routes() {
     {"DELETE", "/api/v1/repositories/{repository}.git/lfs/locks", kPush, kAtReplica, &RemoveLfsLock},
     {"GET",    "/api/v1/repositories/{repository}.git/import", kPush, kAtCurrentReplica, &ShowImport},
     {"PUT",    "/api/v1/repositories/{repository}.git/import", kPush, kAtReplica, &ChangeImport, kJson},
-    {"POST",   "/api/v1/imports", kCreate, kHere, &PostImport, kJson, 201},
+    {"POST",   "/api/v1/imports", kCreate, kAnywhere, &PostImport, kJson, 201},
 
-    {"GET",    "/api/v1/repositories", kListRepositories, kHere, &ListRepositories},
-    {"POST",   "/api/v1/repositories", kCreate, kHere, &PostRepository, kJson, 201},
+    {"GET",    "/api/v1/repositories", kListRepositories, kAnywhere, &ListRepositories},
+    {"POST",   "/api/v1/repositories", kCreate, kAnywhere, &PostRepository, kJson, 201},
     {"GET",    "/api/v1/repositories/{repository}/log", kRead, kAtCurrentReplica, &ShowLog},
     {"GET",    "/api/v1/repositories/{repository}/changes", kRead, kAtReplica, &ShowChanges},
     {"GET",    "/api/v1/repositories/{repository}/config", kRead, kAtCurrentReplica, &ListConfig},
@@ -105,7 +105,7 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}/transactions/{id}", kRead, kAtReplica, &ShowTransaction},
     {"GET",    "/api/v1/repositories/{repository}", kRead, kAtCurrentReplica, &ShowRepository},
     {"PATCH",  "/api/v1/repositories/{repository}", kConfigure, kAtCurrentReplica, &ChangeRepository, kJson},
-    {"DELETE", "/api/v1/repositories/{repository}", kDelete, kHere, &RemoveRepository},
+    {"DELETE", "/api/v1/repositories/{repository}", kDelete, kAnywhere, &RemoveRepository},
 
     {"GET",    "/api/v1/whoami", kShowOwn, kWithoutMajority, &ShowCaller},
     {"GET",    "/api/v1/users", kManageUsers, kWithoutMajority, &ListUsers},

@@ -130,6 +130,27 @@ FindDone ReplicaLocator::Wrap(const std::string& name, FindDone done) {
   };
 }
 
+Error ReplicaLocator::Elsewhere(Error reason, const std::string& name) {
+  if (std::ranges::none_of(deps_.links.Peers(), &peer::PeerState::alive)) {
+    return reason;
+  }
+  auto detail = std::make_shared<ReferredRepository>(*this, name, reason);
+  return std::move(reason).WithDetail(std::move(detail));
+}
+
+// Without another node, the request waits for the disk here, or gets its refusal.
+Status ReplicaLocator::CheckDisks(bool creates, const std::string& name) {
+  Status disks = deps_.disk_stalls.Check();
+  if (disks && creates) {
+    disks = deps_.guard.Check();
+  }
+  if (disks) {
+    return disks;
+  }
+  Error referred = Elsewhere(std::move(disks).error(), name);
+  return NoLocalReplicaOf(referred) == nullptr ? Ok() : Status(std::move(referred));
+}
+
 std::unique_ptr<const NoLocalReplica> ReplicaLocator::OnlyAt(std::string name, NodeId node) {
   return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt, node);
 }
@@ -186,19 +207,19 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
   }
   const NodeId node = asking->nodes.front();
   asking->nodes.pop_front();
-  deps_.links.Call(node, peer::Channel::kCalls, std::string(asking->method), asking->request,
-                   kTimeout, [this, node, asking](Result<std::string> result) {
-                     auto referral =
-                         result ? DecodeReferral(asking->method, node, *result) : std::nullopt;
-                     if (referral) {
-                       Remember(asking->name, node);
-                       std::move(asking->done)(*std::move(referral));
-                     } else if (!result && result.error().code() == Code::kNotFound) {
-                       std::move(asking->done)(std::move(result).error());  // Deleted just now.
-                     } else {
-                       AskNext(asking);
-                     }
-                   });
+  deps_.links.Call(
+      node, peer::Channel::kCalls, std::string(asking->method), asking->request, kTimeout,
+      [this, node, asking](Result<std::string> result) {
+        auto referral = result ? DecodeReferral(asking->method, node, *result) : std::nullopt;
+        if (referral) {
+          Remember(asking->name, node);
+          std::move(asking->done)(*std::move(referral));
+        } else if (!result && result.error().code() == Code::kNotFound && !asking->name.empty()) {
+          std::move(asking->done)(std::move(result).error());  // Deleted just now.
+        } else {
+          AskNext(asking);
+        }
+      });
 }
 
 void ReplicaLocator::Remember(const std::string& name, NodeId node) {
@@ -216,6 +237,15 @@ void ReplicaLocator::Answer(std::string_view method, const std::string& request,
     std::move(answer)(Error(Code::kInvalidArgument, "the call refer cannot be read"));
     return;
   }
+  // A node that would pass the request on takes none.
+  const bool is_nameless = question->repository.empty();
+  if (const Status disks = CheckDisks(/*creates=*/is_nameless, ""); !disks || is_nameless) {
+    const Result<Referral> referral = disks ? Issue(tickets_, question->client)
+                                            : Error(Code::kUnavailable, disks.error().message());
+    std::move(answer)(referral ? Result<std::string>(EncodeReferral(method, *referral))
+                               : referral.error());
+    return;
+  }
   Find(question->repository,
        [this, method = std::string(method), client = question->client,
         answer = std::move(answer)](const Result<std::shared_ptr<Repository>>& found) mutable {
@@ -227,18 +257,22 @@ void ReplicaLocator::Answer(std::string_view method, const std::string& request,
 }
 
 Result<Referral> ReplicaLocator::Admit(Repository& repository, ReferredClient client) {
+  if (deps_.lagging.Lags(repository.partition())) {
+    return internal::NoReplicaHere();
+  }
+  return Issue(dynamic_cast<Tickets&>(repository), std::move(client));
+}
+
+Result<Referral> ReplicaLocator::Issue(Tickets& tickets, ReferredClient client) {
   Referral self = deps_.self();
   if (self.http_address.empty()) {
     return Error(Code::kUnavailable, "the node is starting");
-  }
-  if (deps_.lagging.Lags(repository.partition())) {
-    return internal::NoReplicaHere();
   }
   std::string random;
   AppendBigEndian64(random, deps_.random.Next());
   AppendBigEndian64(random, deps_.random.Next());
   self.ticket = HexEncode(random);
-  dynamic_cast<Tickets&>(repository).Issue(self.ticket, std::move(client), deps_.clock.Monotonic());
+  tickets.Issue(self.ticket, std::move(client), deps_.clock.Monotonic());
   return self;
 }
 

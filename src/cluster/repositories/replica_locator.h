@@ -1,4 +1,5 @@
-// ReplicaLocator finds nodes for requests about repositories of which this node has no replica.
+// ReplicaLocator finds nodes for requests that this node cannot serve: it has no replica that keeps up, or a disk hangs
+// or is full. An empty name stands for a request that needs no replica.
 //
 //   this node    Wrap()     gives the error "no replica here" its detail, an NoLocalReplica
 //                Ask()      asks other nodes in turn, those first that probably have a replica
@@ -12,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +22,9 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/common/no_local_replica.h"
+#include "cluster/common/tickets.h"
+#include "cluster/disk/disk_guard.h"
+#include "cluster/disk/disk_stall_detector.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/descriptors.h"
@@ -39,6 +44,8 @@ class ReplicaLocator {
   struct Deps {
     env::Random& random;
     const env::Clock& clock;
+    const DiskGuard& guard;
+    const DiskStallDetector& disk_stalls;
     const ClusterVersion& version;
     const Catalog& catalog;
     const Descriptors& descriptors;
@@ -58,6 +65,12 @@ class ReplicaLocator {
 
   // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica that serves.
   FindDone Wrap(const std::string& name, FindDone done);
+  // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
+  Error Elsewhere(Error reason, const std::string& name);
+  Status CheckDisks(bool creates, const std::string& name);
+  std::optional<ReferredClient> Redeem(std::string_view ticket) {
+    return tickets_.Redeem(ticket, deps_.clock.Monotonic());
+  }
   // Refers requests about a repository to one node.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
   // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
@@ -87,8 +100,10 @@ class ReplicaLocator {
   void Remember(const std::string& name, NodeId node);
   void Find(const std::string& name, FindDone done);
   Result<Referral> Admit(Repository& repository, ReferredClient client);
+  Result<Referral> Issue(Tickets& tickets, ReferredClient client);
 
   const Deps deps_;
+  Tickets tickets_;  // For requests that need no replica.
   std::atomic<bool> stopping_{false};
 
   mutable Mutex mutex_;  // Guards answered_.

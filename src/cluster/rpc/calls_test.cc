@@ -158,6 +158,13 @@ TEST(CallBytesTest, Pushes) {
                       .offset = 4},
       "02 01'd' 01 04");
   Pin(BootstrapRequest{.repository = "a/b"}, "03'a/b'");
+  Pin(DetourCall{.from = NodeId{1},
+                 .to = NodeId{3},
+                 .channel = 2,
+                 .timeout_ms = 9,
+                 .method = "m",
+                 .bytes = "ab"},
+      "01 03 02 09 01'm' 02'ab'");
   Pin(ReferCall{.repository = "a/b", .client = "ann"}, "03'a/b' 03'ann'");
   Pin(ReferAnswer{.http_address = "h:1", .ticket = "t"}, "03'h:1' 01't'");
 }

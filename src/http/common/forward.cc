@@ -126,8 +126,9 @@ Awaitable<Result<cluster::Referral>> Forwarding::Refer() {
 
 Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   Relay relay(exchange_, kept_, co_await asio::this_coro::executor);
-  Status connected = co_await relay.Connect(std::move(referral.http_address),
-                                            std::move(referral.certificate), kConnectTimeout);
+  Status connected =
+      co_await relay.Connect(std::move(referral.http_address), std::move(referral.certificate),
+                             services_.deps.node.meta().pace().ExtendCall(kConnectTimeout));
   if (!connected) {
     Count(services_, "not_connected");
     co_return connected;
@@ -224,6 +225,17 @@ Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure, bool is_write) {
   return ForwardWith({}, services, exchange, context, elsewhere, send_failure, is_write);
+}
+
+Awaitable<bool> ForwardIfReferred(const service::Services& services, Exchange& exchange,
+                                  const service::RequestContext& context, const Status& disks,
+                                  SendFailure send_failure) {
+  if (disks) {
+    co_return false;
+  }
+  const Status answered =
+      co_await Forward(services, exchange, context, disks.error(), send_failure);
+  co_return answered.has_value();
 }
 
 Awaitable<Status> ForwardWith(std::vector<Header> headers, const service::Services& services,

@@ -1,4 +1,4 @@
-// Passes requests about a repository of which this node has no replica on to a node that has one.
+// Passes requests that this node cannot serve on to a node that can.
 #pragma once
 
 #include <optional>
@@ -35,6 +35,12 @@ Awaitable<Status> ForwardWith(std::vector<Header> headers, const service::Servic
                               Exchange& exchange, const service::RequestContext& context,
                               const Error& elsewhere, SendFailure send_failure,
                               bool is_write = false);
+
+// Forwards a request if cluster::Node::CheckDisksServe() refers it to another node. Returns false if this node must
+// answer it after all. REQUIRES: the body was not read.
+Awaitable<bool> ForwardIfReferred(const service::Services& services, Exchange& exchange,
+                                  const service::RequestContext& context, const Status& disks,
+                                  SendFailure send_failure);
 
 // Passes a JSON write from this replica to the leader. `body` is all of its body. Returns false if the client still waits
 // for an answer, and then updates `context.may_be_committed`. REQUIRES: `context` has a forwarded transaction.

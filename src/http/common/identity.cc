@@ -84,12 +84,14 @@ Result<access::Caller> ForwardedCaller(const Frontend& frontend, const Exchange&
 Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& frontend,
                                                              Exchange& exchange,
                                                              const std::string& repository) {
-  const Result<service::RepositoryHandle> found =
-      co_await service::FindRepository(frontend.services, repository);
-  std::optional<cluster::ReferredClient> client;
-  if (found) {
-    client = cluster::RedeemTicket(**found, exchange.head().Find(kForwardedHeader),
-                                   frontend.services.deps.clock.Monotonic());
+  const std::string_view ticket = exchange.head().Find(kForwardedHeader);
+  std::optional<cluster::ReferredClient> client = frontend.services.deps.node.RedeemTicket(ticket);
+  if (!client && !repository.empty()) {
+    const Result<service::RepositoryHandle> found =
+        co_await service::FindRepository(frontend.services, repository);
+    if (found) {
+      client = cluster::RedeemTicket(**found, ticket, frontend.services.deps.clock.Monotonic());
+    }
   }
   if (client) {
     if (Result<access::Caller> caller = ForwardedCaller(frontend, exchange, *client)) {
@@ -126,7 +128,7 @@ std::optional<std::string> TokenIn(std::string_view authorization) {
 Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Exchange& exchange,
                                                     service::Action action,
                                                     const std::string& repository) {
-  if (!repository.empty() && !exchange.head().Find(kForwardedHeader).empty()) {
+  if (!exchange.head().Find(kForwardedHeader).empty()) {
     co_return co_await IdentifyForwarded(frontend, exchange, repository);
   }
   const net::Peer& peer = exchange.peer();

@@ -35,6 +35,14 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
     found =
         service::FoundForPush(request.services, request.context, request.name, std::move(found));
   }
+  if (found && *found == nullptr) {  // The push creates it.
+    const Status disks = request.node().CheckDisksServe(/*creates=*/true);
+    const bool forwarded =
+        co_await ForwardIfReferred(request.services, exchange, request.context, disks, SendError);
+    if (forwarded) {
+      co_return std::nullopt;
+    }
+  }
   co_return std::optional<Result<service::RepositoryHandle>>(std::move(found));
 }
 

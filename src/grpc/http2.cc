@@ -95,6 +95,11 @@ struct Http2::Session {
 
   static int OnFrame(nghttp2_session* /*handle*/, const nghttp2_frame* frame, void* owner) {
     auto& self = *static_cast<Http2*>(owner);
+    self.was_greeted_ = true;
+    if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0 &&
+        self.awaits_ping_) {
+      self.GoAway();
+    }
     Http2Stream* const stream = Find(owner, frame->hd.stream_id);
     if (stream == nullptr) {
       return 0;
@@ -114,6 +119,10 @@ struct Http2::Session {
     if (stream != nullptr && static_cast<Http2*>(owner)->on_request_ && EndsStream(*frame) &&
         !stream->in_ended) {
       nghttp2_submit_rst_stream(handle, NGHTTP2_FLAG_NONE, stream->id, NGHTTP2_NO_ERROR);
+    }
+    // nghttp2 would send a ping before a notice that still waits.
+    if (frame->hd.type == NGHTTP2_GOAWAY && static_cast<Http2*>(owner)->awaits_ping_) {
+      nghttp2_submit_ping(handle, NGHTTP2_FLAG_NONE, nullptr);
     }
     return 0;
   }
@@ -165,6 +174,8 @@ Http2::Session::Session(Http2& owner) {
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, OnClose);
   nghttp2_option_set_no_auto_window_update(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
+  // A server that closes a new connection has then certainly seen no request.
+  nghttp2_option_set_peer_max_concurrent_streams(options, 0);
   // All users of a GitLab share one connection, and cancel many calls. The server bounds the running work instead.
   nghttp2_option_set_stream_reset_rate_limit(options, std::numeric_limits<std::uint32_t>::max(),
                                              std::numeric_limits<std::uint32_t>::max());
@@ -220,7 +231,13 @@ void Http2::CloseAll() {
   }
 }
 
+void Http2::AnnounceGoAway() {
+  awaits_ping_ = true;
+  nghttp2_submit_shutdown_notice(session_->handle);
+}
+
 void Http2::GoAway() {
+  awaits_ping_ = false;
   nghttp2_submit_goaway(session_->handle, NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(session_->handle), NGHTTP2_NO_ERROR,
                         nullptr, 0);

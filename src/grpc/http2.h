@@ -57,6 +57,11 @@ class Http2 {
   void CloseAll();
   // Refuses new streams, and lets the others continue.
   void GoAway();
+  // For a server: asks the client to begin no more streams, but still takes those that are on their way. GoAway()
+  // follows by itself after a round trip (RFC 9113, section 6.8).
+  void AnnounceGoAway();
+  // The other end has sent its settings. A client sends no request before that.
+  bool was_greeted() const { return was_greeted_; }
 
   // For a client. Null: the connection takes no new stream.
   std::shared_ptr<Http2Stream> Request(const Metadata& headers);
@@ -72,6 +77,8 @@ class Http2 {
   struct Session;
 
   const OnRequest on_request_;
+  bool was_greeted_ = false;
+  bool awaits_ping_ = false;  // Of AnnounceGoAway().
   absl::flat_hash_map<std::int32_t, std::shared_ptr<Http2Stream>> streams_;
   const std::unique_ptr<Session> session_;
 };

@@ -11,7 +11,6 @@ namespace quorate::grpc {
 
 Awaitable<Status> Link::Run() {
   constexpr std::size_t kReadBytes = 64 << 10;
-  has_run_ = true;
   error_code failed;  // A Unix socket lacks these options.
   stream_.socket().set_option(asio::ip::tcp::no_delay(true), failed);
   stream_.socket().set_option(asio::socket_base::keep_alive(true), failed);

@@ -28,7 +28,6 @@ class Link {
   // Sends soon what the protocol has to send.
   void Flush() { has_output_.Notify(); }
   void Close();
-  bool has_run() const { return has_run_; }
   bool is_closed() const { return closed_; }
   // Why a client could not connect. Empty: no reason is known.
   const std::string& failure() const { return failure_; }
@@ -41,7 +40,6 @@ class Link {
   Protocol protocol_;
   net::Signal has_output_;
   std::string failure_;
-  bool has_run_ = false;
   bool closed_ = false;
 };
 

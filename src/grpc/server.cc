@@ -73,10 +73,11 @@ class ServerConnection final : public net::Connection,
   }
   void Drain() override {
     asio::post(executor_, [self = shared_from_this()] {
-      self->link_->http2().GoAway();
-      self->link_->Flush();
-      self->draining_ = true;
-      self->has_calls_.Notify();
+      if (!std::exchange(self->draining_, true)) {
+        self->link_->http2().AnnounceGoAway();
+        self->link_->Flush();
+        self->has_calls_.Notify();
+      }
     });
   }
   void Abort() override {
@@ -113,6 +114,9 @@ Awaitable<bool> ServerConnection::Handshake() {
 }
 
 Awaitable<void> ServerConnection::Run() {
+  if (!shared_->options.admits()) {
+    co_return co_await Refuse();
+  }
   tasks_.Start([this] { return WatchTime(); });
   const bool accepted = co_await Handshake();
   if (accepted) {
@@ -154,7 +158,9 @@ Awaitable<void> ServerConnection::Answer(std::shared_ptr<Call> call) {
 // One timer for all calls, because most end long before their deadline.
 Awaitable<void> ServerConnection::WatchTime() {
   constexpr std::chrono::milliseconds kTick(100);
-  constexpr int kIdleTicksMax = 10;  // For the last answers of a connection that drains.
+  constexpr int kIdleTicksMax = 10;   // For the last answers of a connection that drains.
+  constexpr int kNoticeTicksMax = 8;  // For a client that answers no ping.
+  int notice_ticks = 0;
   for (int idle_ticks = 0; !link_->is_closed();) {
     if (calls_.empty() && !draining_) {
       const net::Client::Wait idle(client_, net::Client::Side::kSends,
@@ -169,6 +175,10 @@ Awaitable<void> ServerConnection::WatchTime() {
     co_await tick_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     for (Call* const call : calls_) {
       call->CheckTime();
+    }
+    if (draining_ && ++notice_ticks == kNoticeTicksMax) {
+      link_->http2().GoAway();
+      link_->Flush();
     }
     idle_ticks = calls_.empty() && draining_ ? idle_ticks + 1 : 0;
     if (idle_ticks > kIdleTicksMax) {

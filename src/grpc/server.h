@@ -31,9 +31,11 @@ struct ServerOptions {
   std::chrono::milliseconds handshake_max{20'000};
   // For TCP connections. No other server may use these contexts. Null: no TLS.
   std::function<peer::TlsContext()> tls{};
+  // While it returns false, new connections are closed before their first byte. Any thread; must not block.
+  std::function<bool()> admits = [] { return true; };
 };
 
-// Fails like net::Listener::Start(). When the listener stops, its connections send GOAWAY.
+// Fails like net::Listener::Start(). When the listener drains its connections, they send GOAWAY.
 Result<std::unique_ptr<net::Listener>> Listen(ServerOptions options, const net::ListenerDeps& deps,
                                               Handler handler);
 

@@ -68,6 +68,7 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
 
   Status Open();
   std::uint16_t port() const { return port_; }
+  void DrainConnections() const;
   void Stop(std::chrono::milliseconds drain, Callback<> give_up);
 
  private:
@@ -345,6 +346,12 @@ std::vector<std::shared_ptr<Connection>> Listener::Impl::OpenConnections() const
   return open;
 }
 
+void Listener::Impl::DrainConnections() const {
+  for (const auto& connection : OpenConnections()) {
+    connection->Drain();
+  }
+}
+
 void Listener::Impl::Stop(std::chrono::milliseconds drain, Callback<> give_up) {
   {
     const MutexLock lock(mutex_);
@@ -359,9 +366,7 @@ void Listener::Impl::Stop(std::chrono::milliseconds drain, Callback<> give_up) {
     self->local_acceptor_.close(ignored);
     self->ssh_acceptor_.close(ignored);
   });
-  for (const auto& connection : OpenConnections()) {
-    connection->Drain();
-  }
+  DrainConnections();
   // 2. Some requests may wait for something that never happens, for example for free disk space.
   // `give_up` makes them answer.
   if (!WaitUntilEnded(std::chrono::steady_clock::now() + drain)) {
@@ -395,6 +400,10 @@ Result<std::unique_ptr<Listener>> Listener::Start(ListenerOptions options, const
 
 std::uint16_t Listener::port() const {
   return impl_->port();
+}
+
+void Listener::DrainConnections() {
+  impl_->DrainConnections();
 }
 
 void Listener::Stop(std::chrono::milliseconds drain, Callback<> give_up) {

@@ -61,6 +61,9 @@ class Listener {
 
   std::uint16_t port() const;
 
+  // Calls Connection::Drain() of those that are open now, and continues to listen.
+  void DrainConnections();
+
   // Refuses new connections, closes idle ones, and lets running requests finish. After `drain` it
   // calls `give_up`, which answers whatever the remaining requests wait for. Soon after, it closes
   // their connections, so that no client can delay the stop, and waits for their handlers. Blocks.

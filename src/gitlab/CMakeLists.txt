@@ -46,6 +46,7 @@ quorate_module(gitlab
     housekeeping/replica_checksums.h
   SOURCES
     checksum.cc
+    connection_gate.cc
     copies/forks.cc
     copies/moves.cc
     copies/pools.cc
@@ -109,10 +110,11 @@ quorate_module(gitlab
     housekeeping/housekeeping.cc
     housekeeping/replica_checksums.cc
   TESTS
+    failover_test.cc
     hooks/hook_tar_test.cc
     names_test.cc
     token_test.cc
-  TEST_DEPS env_testing git_testing
+  TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client peer net grpc git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)

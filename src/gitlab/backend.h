@@ -43,9 +43,10 @@ struct Backend {
   Referrals& referrals;
   std::function<Status()> ready;  // Whether a load balancer should send calls to this node.
 
-  std::atomic<bool> stopping{false};  // New writes are refused.
+  std::atomic<bool> stopping{false};      // New writes go to other nodes.
+  std::atomic<bool> has_given_up{false};  // The stop has run out of time.
   std::atomic<std::size_t> calls{0};
-  std::atomic<std::size_t> writes{0};
+  std::atomic<std::size_t> writes{0};   // That began before the stop.
   std::atomic<std::size_t> watches{0};  // Of the health.
 
   Mutex mutex{};

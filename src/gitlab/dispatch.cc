@@ -31,6 +31,7 @@
 #include "net/hop.h"
 #include "service/admission/admission.h"
 #include "service/read_repository.h"
+#include "service/route.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -77,14 +78,21 @@ class Dispatcher {
 
  private:
   bool writes() const { return rpc_.effect != Rpc::Effect::kReads; }
+  bool names_quarantine() const {
+    const std::string& directory = target_.git_object_directory();
+    return !directory.empty() && directory != "objects";
+  }
+  bool MayWait(std::chrono::nanoseconds waited) const;
   Awaitable<CallStatus> Persist();
   Awaitable<Result<CallStatus>> Attempt();
+  Awaitable<Result<CallStatus>> Route(Request& request);
   Status ParseTarget(std::string_view message);
   Awaitable<Status> PrepareStorage();
   Awaitable<Result<CallStatus>> ServeInQuarantine(Request& request);
   Awaitable<Result<CallStatus>> ServeAnywhere(Request& request);
   Awaitable<Result<CallStatus>> ServeAtReplica(Request& request);
   Awaitable<Result<CallStatus>> PassOnIfElsewhere(Error error);
+  Awaitable<Result<NodeId>> FindOtherNode(const std::string& name, const Error& reason);
   Awaitable<Result<CallStatus>> Serve(Request& request);
   Status RunBlocking(Request& request, net::Fiber& fiber, std::string& unsent);
   Awaitable<Result<CallStatus>> PassOn(NodeId node);
@@ -102,15 +110,19 @@ class Dispatcher {
   std::optional<std::string> transaction_;          // Once the call has been passed on.
   service::RetryPolicy policy_{rpc_.effect};
   std::vector<NodeId> failed_;
+  bool is_late_write_ = false;  // It arrived after the node had begun to stop.
+  bool is_repeat_ = false;
+  bool has_no_other_node_ = false;  // The node stops, and no other one takes the call.
 };
 
 Awaitable<CallStatus> Dispatcher::Run() {
   std::optional<Counted> write;
   if (writes()) {
-    write.emplace(backend_.writes);
+    write.emplace(backend_.writes);  // Before the check, so that a stop cannot miss it.
   }
   if (writes() && backend_.stopping) {
-    co_return StatusOf(Error(Code::kUnavailable, "the node is stopping"));
+    is_late_write_ = true;
+    write.reset();
   }
   if (exchange_.is_relayed()) {
     const std::optional<std::string> id = HexDecode(exchange_.Metadata(kTransactionKey));
@@ -137,22 +149,35 @@ Awaitable<CallStatus> Dispatcher::Run() {
 // Clients never repeat a write, so the node waits through an election. The node that has passed a call on repeats it itself.
 Awaitable<CallStatus> Dispatcher::Persist() {
   constexpr std::chrono::seconds kTimeout(15);
-  const std::chrono::nanoseconds end =
-      std::min(deps_.clock.Monotonic() + kTimeout,
-               served_.call.deadline().value_or(std::chrono::nanoseconds::max()));
+  const std::chrono::nanoseconds began = deps_.clock.Monotonic();
   for (std::chrono::milliseconds pause(5);;
        pause = std::min(2 * pause, std::chrono::milliseconds(400))) {
     const Result<CallStatus> served = co_await Attempt();
     const CallStatus status = served ? *served : StatusOf(served.error());
     const bool may_repeat = policy_.MayRepeat(FailureCodeOf(status)) && !exchange_.is_relayed() &&
-                            !served_.call.failure() && !backend_.services.stopping;
+                            !served_.call.failure() && MayWait(deps_.clock.Monotonic() - began);
+    const std::chrono::nanoseconds end =
+        std::min(began + deps_.node.meta().pace().Extend(kTimeout),
+                 served_.call.deadline().value_or(std::chrono::nanoseconds::max()));
     if (!may_repeat || deps_.clock.Monotonic() + 2 * pause > end || !exchange_.Rewind()) {
       co_return status;
     }
+    is_repeat_ = true;
     asio::steady_timer timer(co_await asio::this_coro::executor);
     timer.expires_after(pause);
     co_await timer.async_wait(asio::use_awaitable);
   }
+}
+
+// GitLab repeats a read within its deadline, and may then reach a better node.
+bool Dispatcher::MayWait(std::chrono::nanoseconds waited) const {
+  constexpr std::chrono::seconds kQuarantineWaitMax(
+      4);  // To notice a cut link, and to find a detour.
+  if (backend_.has_given_up || has_no_other_node_) {
+    return false;
+  }
+  return writes() ||
+         (deps_.node.CheckContact() && (!names_quarantine() || waited < kQuarantineWaitMax));
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
@@ -160,15 +185,11 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
   if (!first || !*first) {
     co_return first ? Error(Code::kInternal, "the call has no request") : first.error();
   }
-  Status prepared = rpc_.needs == Rpc::Needs::kNothing ? Ok() : ParseTarget(**first);
-  if (prepared && rpc_.needs != Rpc::Needs::kNothing && !deps_.node.access().IsInStorage(name_)) {
-    prepared = co_await PrepareStorage();
-  }
+  const Status prepared = rpc_.needs == Rpc::Needs::kNothing ? Ok() : ParseTarget(**first);
   if (!prepared) {
     co_return prepared.error();
   }
-  const std::string& directory = target_.git_object_directory();
-  const bool in_quarantine = !directory.empty() && directory != "objects";
+  const bool in_quarantine = names_quarantine();
   // A push that waits for GitLab counts already, and cannot end without these calls.
   if (counted_.before() >= backend_.options.calls_max * (in_quarantine ? 2 : 1)) {
     co_return Error(Code::kResourceExhausted,
@@ -196,9 +217,40 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
   if (in_quarantine && writes()) {
     co_return Invalid("a write cannot name a quarantine");
   }
-  auto serve = rpc_.needs < Rpc::Needs::kReplica ? ServeAnywhere(request)
-               : in_quarantine                   ? ServeInQuarantine(request)
-                                                 : ServeAtReplica(request);
+  co_return co_await Route(request);
+}
+
+Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
+  const bool needs_replica = rpc_.needs >= Rpc::Needs::kReplica;
+  // A stop ends some running work, such as imports. Its repeat goes to another node.
+  const service::RequestNeeds needs{
+      .replica_of = needs_replica ? name_ : "",
+      .may_create = writes() && !needs_replica,
+      .node_stops = is_late_write_ || (is_repeat_ && backend_.stopping)};
+  const bool is_status = rpc_.name.starts_with("ServerService/");
+  const Status here =
+      is_status || names_quarantine() ? Ok() : service::CheckServesHere(deps_.node, needs);
+  if (!here) {
+    const bool asks_all = failed_.empty();
+    const Result<NodeId> node = co_await FindOtherNode(needs.replica_of, here.error());
+    if (node) {
+      co_return co_await PassOn(*node);
+    }
+    // Even a full node can remove a repository. The handler refuses what needs space.
+    if (node.error().code() != Code::kResourceExhausted) {
+      has_no_other_node_ = needs.node_stops && asks_all;
+      co_return node.error();
+    }
+  }
+  if (rpc_.needs != Rpc::Needs::kNothing && !deps_.node.access().IsInStorage(name_)) {
+    const Status prepared = co_await PrepareStorage();
+    if (!prepared) {
+      co_return prepared.error();
+    }
+  }
+  auto serve = !needs_replica       ? ServeAnywhere(request)
+               : names_quarantine() ? ServeInQuarantine(request)
+                                    : ServeAtReplica(request);
   co_return co_await std::move(serve);
 }
 
@@ -230,9 +282,15 @@ Awaitable<Status> Dispatcher::PrepareStorage() {
 // An unknown handle is an error. An empty answer would make GitLab approve a push that it has not seen.
 Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
   const std::optional<NodeId> node = Quarantines::NodeOf(target_.git_object_directory());
-  if (node && *node != deps_.node.id() && !exchange_.is_relayed() &&
-      backend_.referrals.IsAlive(*node)) {
-    co_return co_await PassOn(*node);
+  if (node && *node != deps_.node.id() && backend_.referrals.IsMember(*node)) {
+    // A relayed call continues only to the node with the quarantine, which never passes it on.
+    const NodeId hop = deps_.node.NextHop(*node);
+    if (hop == NodeId{} || (exchange_.is_relayed() && hop != *node)) {
+      co_return Error(
+          Code::kUnavailable,
+          fmt::format("the push waits on node {}, which cannot be reached", node->value));
+    }
+    co_return co_await PassOn(hop);
   }
   const std::optional<Quarantine> quarantine =
       backend_.quarantines.Find(target_.git_object_directory());
@@ -266,17 +324,28 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeAtReplica(Request& request) {
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::PassOnIfElsewhere(Error error) {
-  const cluster::NoLocalReplica* const elsewhere = cluster::NoLocalReplicaOf(error);
-  if (elsewhere == nullptr || exchange_.is_relayed()) {
-    co_return elsewhere == nullptr ? error
-                                   : Error(Code::kUnavailable, "the replica has left the node");
-  }
-  const Result<NodeId> node = co_await backend_.referrals.FindReplica(name_, *elsewhere, failed_);
+  const Result<NodeId> node = co_await FindOtherNode(name_, error);
   if (!node) {
-    failed_.clear();  // The next attempt asks all again.
     co_return node.error();
   }
   co_return co_await PassOn(*node);
+}
+
+// Returns `reason` if that refers to no other node.
+Awaitable<Result<NodeId>> Dispatcher::FindOtherNode(const std::string& name, const Error& reason) {
+  const cluster::NoLocalReplica* const elsewhere = cluster::NoLocalReplicaOf(reason);
+  if (elsewhere == nullptr) {
+    co_return reason;
+  }
+  if (exchange_.is_relayed()) {  // The first node tries the next one.
+    co_return Error(Code::kUnavailable,
+                    fmt::format("node {}: {}", deps_.node.id().value, reason.message()));
+  }
+  Result<NodeId> node = co_await backend_.referrals.FindReplica(name, *elsewhere, failed_);
+  if (!node) {
+    failed_.clear();  // The next attempt asks all again.
+  }
+  co_return node;
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::Serve(Request& request) {
@@ -329,6 +398,9 @@ Status Dispatcher::RunBlocking(Request& request, net::Fiber& fiber, std::string&
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
+  if (!exchange_.Rewind()) {  // A handler has read much before it found that it cannot continue.
+    co_return Error(Code::kUnavailable, "the call can no longer go to another node; try again");
+  }
   const Result<grpc::Endpoint> endpoint = co_await backend_.referrals.FindEndpoint(node);
   RelayOutcome outcome{.was_seen = false};
   if (endpoint) {
@@ -340,10 +412,9 @@ Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
       own.emplace_back(kTransactionKey, HexEncode(*transaction_));
       own.emplace_back(kRepeatedKey, policy_.may_be_committed() ? "1" : "");
     }
-    exchange_.Rewind();  // Only the first message was read, and that is always kept.
     std::function<bool()> is_alive = [this, node] { return backend_.referrals.IsAlive(node); };
-    outcome = co_await Relay(served_, exchange_, *endpoint, std::move(own), std::move(is_alive),
-                             deps_.clock);
+    outcome =
+        co_await Relay(served_, exchange_, *endpoint, std::move(own), std::move(is_alive), deps_);
   }
   if (outcome.status && outcome.status->code != StatusCode::kUnavailable) {
     co_return *outcome.status;

@@ -3,6 +3,8 @@
 //   token ──► first message ──► storage and name ──► quarantine or replica ──► handler
 //                                                     └─ elsewhere: relay
 //
+// A node also relays what it cannot serve because of its disks or its stop (service/route.h).
+//
 // A call that has met an election or a lost node begins again, as long as it has sent nothing and cannot have done anything.
 #pragma once
 

@@ -38,6 +38,11 @@ void Quarantines::Remove(const std::string& handle) {
   by_handle_.erase(handle);
 }
 
+bool Quarantines::IsEmpty() const {
+  const MutexLock lock(mutex_);
+  return by_handle_.empty();
+}
+
 std::optional<Quarantine> Quarantines::Find(const std::string& handle) const {
   const MutexLock lock(mutex_);
   const auto found = by_handle_.find(handle);

@@ -34,6 +34,7 @@ class Quarantines {
   std::string Add(Quarantine quarantine);
   void Remove(const std::string& handle);
   std::optional<Quarantine> Find(const std::string& handle) const;
+  bool IsEmpty() const;
 
  private:
   const NodeId self_;

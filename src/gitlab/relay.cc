@@ -131,8 +131,9 @@ Awaitable<Result<NodeId>> Referrals::FindReplica(const std::string& name,
   constexpr std::size_t kKnownMax = 20'000;
   {
     const MutexLock lock(mutex_);
-    if (const auto known = replicas_.find(name);
-        known != replicas_.end() && elsewhere.IsAlive(known->second)) {
+    if (const auto known = replicas_.find(name); !name.empty() && known != replicas_.end() &&
+                                                 elsewhere.IsAlive(known->second) &&
+                                                 std::ranges::count(failed, known->second) == 0) {
       co_return known->second;
     }
   }
@@ -182,21 +183,27 @@ void Referrals::Forget(const std::string& name, NodeId node) {
 }
 
 bool Referrals::IsAlive(NodeId node) const {
-  return std::ranges::any_of(
-      deps_.node.DescribeNodes(),
-      [node](const cluster::NodeDescription& one) { return one.id == node && one.alive; });
+  return deps_.node.NextHop(node) == node;
+}
+
+bool Referrals::IsMember(NodeId node) const {
+  return std::ranges::count(deps_.node.DescribeNodes(), node, &cluster::NodeDescription::id) > 0;
 }
 
 Awaitable<RelayOutcome> Relay(const grpc::ServerCall& served, Exchange& exchange,
                               grpc::Endpoint endpoint, grpc::Metadata own,
-                              std::function<bool()> is_alive, const env::Clock& clock) {
+                              std::function<bool()> is_alive, const service::ServiceDeps& deps) {
+  constexpr std::chrono::seconds kConnectTimeout(3);
+  const env::Clock& clock = deps.clock;
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  RelayedCall call(
-      exchange,
-      served.others.Start(endpoint, served.method, MetadataFor(served.call, std::move(own), clock)),
-      executor);
+  const std::shared_ptr<grpc::Call> other =
+      served.others.Start(endpoint, served.method, MetadataFor(served.call, std::move(own), clock));
+  RelayedCall call(exchange, other, executor);
+  // A firewall may drop the packets for this port only.
+  const std::chrono::nanoseconds greeted_by =
+      clock.Monotonic() + deps.node.meta().pace().ExtendCall(kConnectTimeout);
   std::function<void()> check_alive = [&] {
-    if (!is_alive()) {
+    if (!is_alive() || (other->is_connecting() && clock.Monotonic() > greeted_by)) {
       served.others.Disconnect(endpoint);
     }
   };

@@ -25,7 +25,7 @@ class Referrals {
   // As ProcessDescription::gitlab_address has it.
   static std::string Describe(const grpc::Endpoint& endpoint);
 
-  // Fails like cluster::NoLocalReplica::Refer().
+  // Fails like cluster::NoLocalReplica::Refer(). An empty name stands for any node, which is not remembered.
   Awaitable<Result<NodeId>> FindReplica(const std::string& name,
                                         const cluster::NoLocalReplica& elsewhere,
                                         const std::vector<NodeId>& failed);
@@ -34,6 +34,7 @@ class Referrals {
   // The node has not served a call for this repository.
   void Forget(const std::string& name, NodeId node);
   bool IsAlive(NodeId node) const;
+  bool IsMember(NodeId node) const;
 
  private:
   const service::ServiceDeps& deps_;
@@ -50,6 +51,6 @@ struct RelayOutcome {
 // Sends all input of `exchange`, from its beginning. `own` is added to the client's metadata.
 Awaitable<RelayOutcome> Relay(const grpc::ServerCall& served, Exchange& exchange,
                               grpc::Endpoint endpoint, grpc::Metadata own,
-                              std::function<bool()> is_alive, const env::Clock& clock);
+                              std::function<bool()> is_alive, const service::ServiceDeps& deps);
 
 }  // namespace quorate::gitlab

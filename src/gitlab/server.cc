@@ -11,6 +11,7 @@
 #include "base/host_port.h"
 #include "env/wait.h"
 #include "gitlab/backend.h"
+#include "gitlab/connection_gate.h"
 #include "gitlab/dispatch.h"
 #include "grpc/server.h"
 #include "net/certificate_watch.h"
@@ -25,6 +26,10 @@ class GitLabServer::Impl {
       : options_(std::move(options)),
         deps_(std::move(deps)),
         rails_(std::move(route), options_.rails.secret, node_deps_.clock, node_deps_.metrics) {}
+
+  ~Impl() { gate_.Stop(); }
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
   Status Open();
   std::uint16_t port() const { return listener_->port(); }
@@ -60,6 +65,7 @@ class GitLabServer::Impl {
                    .ready = deps_.ready};
   const std::shared_ptr<Fingerprint> fingerprint_ = std::make_shared<Fingerprint>();
   std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
+  ConnectionGate gate_{node_deps_.node, quarantines_, node_deps_.logger};
   std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
 };
 
@@ -72,6 +78,7 @@ Status GitLabServer::Impl::Open() {
                                           .threads_name = "grpc",
                                           .connections_max = options_.connections_max},
                              .limits = options_.limits};
+  server.admits = [this] { return gate_.Admits(); };
   if (!options_.certificate.empty()) {
     certificate_ = QUORATE_TRY(
         net::CertificateWatch::Start({.ca = "", .cert = options_.certificate, .key = options_.key},
@@ -96,6 +103,7 @@ Status GitLabServer::Impl::Open() {
       QUORATE_TRY(grpc::Listen(std::move(server), deps, [this](const grpc::ServerCall& served) {
         return Dispatch(backend_, served);
       }));
+  gate_.Start(*listener_);
   outbox_.Start();
   return Ok();
 }
@@ -115,11 +123,18 @@ void GitLabServer::Impl::Describe(cluster::ProcessDescription& process) {
 void GitLabServer::Impl::Stop(std::chrono::milliseconds drain) {
   constexpr std::chrono::milliseconds kPause(10);
   backend_.stopping = true;
+  gate_.Stop();
+  // Without another node, GitLab needs its connections to call back: a balancer would give it no new one.
+  if (backend_.writes > 0 && std::ranges::count(node_deps_.node.DescribeNodes(), true,
+                                                &cluster::NodeDescription::alive) > 1) {
+    listener_->DrainConnections();
+  }
   for (; backend_.writes > 0 && drain >= kPause; drain -= kPause) {
     env::Sleep(kPause);
   }
   listener_->Stop(std::max(drain, 10 * kPause), [this] {
     node_deps_.logger.Warn("stopping: calls still wait; they are answered with an error", {});
+    backend_.has_given_up = true;
     rails_.Stop();
     node_deps_.node.GiveUp();
   });

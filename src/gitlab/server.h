@@ -39,8 +39,8 @@ class GitLabServer {
   // Reads the files of the certificate now.
   void ReadCertificate();
 
-  // Refuses new writes. It serves reads until the running writes have ended, because GitLab calls back while it validates
-  // them. Then it sends GOAWAY. What still runs after `drain` is cut off. Blocks. Once, before the destructor.
+  // Sends GOAWAY, and relays new writes. It listens until the running writes have ended, because GitLab calls back while
+  // it validates them. What still runs after `drain` is cut off. Blocks. Once, before the destructor.
   void Stop(std::chrono::milliseconds drain);
 
  private:

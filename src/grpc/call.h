@@ -66,7 +66,8 @@ class Call : public std::enable_shared_from_this<Call> {
   std::optional<CallStatus> status() const;
   const std::string& link_failure() const { return link_->failure(); }
   // The server has not seen the call.
-  bool was_refused() const { return stream_->refused || !link_->http2().was_greeted(); }
+  bool was_refused() const { return stream_->refused || is_connecting(); }
+  bool is_connecting() const { return !link_->http2().was_greeted(); }
 
   // For a server: a stream of plain bytes beside the call. kInvalidArgument: the connection is not multiplexed.
   Status OpenPipe(std::string_view greeting);

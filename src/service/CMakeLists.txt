@@ -178,6 +178,7 @@ quorate_module(service
     remote/scratch_repository.cc
     remote/scratch_results.cc
     repository_settings.cc
+    route.cc
     service_child.cc
     service_metrics.cc
     services.cc

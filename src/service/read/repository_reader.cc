@@ -50,7 +50,7 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   auto reader = std::make_unique<RepositoryReader>(worker, std::move(repository), options, hides);
   if (options.snapshot != nullptr) {
     QUORATE_TRY(reader->Adopt(*options.snapshot));
-  } else if (!options.may_skip_barrier || !node.CheckContact()) {
+  } else if (!options.may_skip_barrier || (options.quarantine == nullptr && !node.CheckContact())) {
     QUORATE_TRY(reader->CatchUp());
   }
   if (!context.is_gitlab) {  // Its repositories are not imported in this way.

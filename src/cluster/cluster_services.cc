@@ -234,8 +234,8 @@ void ClusterServices::AddTasks() {
   watching_.Add("end_if_disk_hangs", {DiskStallDetector::kPeriod}, [this] { EndIfDiskHangs(); });
   watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
 
-  polling_.Add("check_contact", {.period = 100ms, .first = 0ms},
-               [this] { contact_.Note(ReachesLeader()); });
+  watching_.Add("check_contact", {.period = 100ms, .first = 0ms},
+                [this] { contact_.Note(ReachesLeader()); });
   polling_.Add("answer_removed_replicas", {.period = 100ms, .first = 0ms},
                [this] { gc_.AnswerQuestions(); });
   polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });

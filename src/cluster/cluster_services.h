@@ -156,7 +156,7 @@ class ClusterServices {
   ReplicaGc gc_;
   CatalogNotices notices_;
   GroupDeletion deletion_;
-  LeaderContact contact_{base_.env.clock};
+  LeaderContact contact_{base_.env.clock, local_.meta.pace()};
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 
   PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.

@@ -3,7 +3,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::nanoseconds kWithoutLeaderMax = std::chrono::seconds(5);
+constexpr std::chrono::seconds kWithoutLeaderMax(5);
 // Longer than the ten seconds between the probes of Kubernetes, and below the 15 that the manual promises.
 constexpr std::chrono::nanoseconds kAfterStartMax = std::chrono::seconds(12);
 
@@ -19,7 +19,7 @@ Status LeaderContact::Check() const {
   const std::chrono::nanoseconds::rep last = last_;
   const std::chrono::nanoseconds now = clock_.Monotonic();
   if (last == kNever ? now - begun_ <= kAfterStartMax
-                     : now.count() - last <= kWithoutLeaderMax.count()) {
+                     : now - std::chrono::nanoseconds(last) <= pace_.Extend(kWithoutLeaderMax)) {
     return Ok();
   }
   return Error(Code::kUnavailable,

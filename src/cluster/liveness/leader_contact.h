@@ -1,7 +1,7 @@
 // LeaderContact says whether this node can serve clients: it must be in contact with the node that leads the
 // catalog. A node that is cut off, or that has lost too many others, has no such leader.
 //
-// A change of leader takes up to three seconds, and clients wait for it. Only a longer time counts.
+// A change of leader takes up to three seconds on fast nodes, and clients wait for it. Only a longer time counts.
 //
 // For the first seconds after its start, a node counts as in contact. After a full stop, an orchestrator may
 // start the next node only when this one is ready, and there is no leader before that.
@@ -14,13 +14,15 @@
 
 #include "base/result.h"
 #include "env/clock.h"
+#include "txn/pace.h"
 
 namespace quorate::cluster {
 
 class LeaderContact {
  public:
-  // `clock` outlives it.
-  explicit LeaderContact(const env::Clock& clock) : clock_(clock), begun_(clock.Monotonic()) {}
+  // Both outlive it.
+  LeaderContact(const env::Clock& clock, const txn::Pace& pace)
+      : clock_(clock), pace_(pace), begun_(clock.Monotonic()) {}
 
   // Several times a second.
   void Note(bool in_contact);
@@ -32,6 +34,7 @@ class LeaderContact {
   static constexpr std::chrono::nanoseconds::rep kNever = -1;
 
   const env::Clock& clock_;
+  const txn::Pace& pace_;
   const std::chrono::nanoseconds begun_;
   std::atomic<std::chrono::nanoseconds::rep> last_{kNever};
 };

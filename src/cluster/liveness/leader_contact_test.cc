@@ -11,7 +11,8 @@ using std::chrono::seconds;
 
 TEST(LeaderContactTest, AChangeOfLeaderIsNoReason) {
   env::ManualEnv env;
-  LeaderContact contact(env);
+  const txn::Pace pace;
+  LeaderContact contact(env, pace);
   EXPECT_TRUE(contact.Check()) << "it starts";
   for (int i = 0; i < 10; ++i) {
     env.Pass(seconds(4));
@@ -21,9 +22,22 @@ TEST(LeaderContactTest, AChangeOfLeaderIsNoReason) {
   }
 }
 
+TEST(LeaderContactTest, AnElectionOnSlowLinksMayTakeLonger) {
+  env::ManualEnv env;
+  txn::Pace pace;
+  pace.Follow({}, {{.alive = true, .round_trip = seconds(2)}, {.alive = false}});
+  LeaderContact contact(env, pace);
+  contact.Note(true);
+  env.Pass(seconds(15));
+  EXPECT_TRUE(contact.Check());
+  env.Pass(seconds(60));
+  EXPECT_FALSE(contact.Check());
+}
+
 TEST(LeaderContactTest, TheFirstNodeAfterAFullStopIsReadyForAWhile) {
   env::ManualEnv env;
-  LeaderContact contact(env);
+  const txn::Pace pace;
+  LeaderContact contact(env, pace);
   env.Pass(seconds(11));
   contact.Note(false);
   EXPECT_TRUE(contact.Check());
@@ -33,7 +47,8 @@ TEST(LeaderContactTest, TheFirstNodeAfterAFullStopIsReadyForAWhile) {
 
 TEST(LeaderContactTest, ANodeThatIsCutOffSaysSoUntilItHasALeader) {
   env::ManualEnv env;
-  LeaderContact contact(env);
+  const txn::Pace pace;
+  LeaderContact contact(env, pace);
   contact.Note(true);
   env.Pass(seconds(6));
   contact.Note(false);

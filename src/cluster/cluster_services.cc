@@ -202,10 +202,11 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
 void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
-  add(network_.joiner, base_.recovery, local_.object_tasks, local_.archive_wait,
-      local_.replica_checks, local_.scrubber, checkpoints_, health_, survey_, capacity_, repair_,
-      set_aside_, release_, departures_, placement_, hibernation_, catch_up_, locator_, gc_,
-      notices_, deletion_, comparison_, local_.probe, local_.quotas);
+  add(network_.joiner, base_.recovery, local_.archive_wait, local_.replica_checks, local_.scrubber,
+      checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, departures_,
+      placement_, hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_,
+      local_.probe, local_.quotas);
+  local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   RegisterRemovalWitness(rpc, base_.registry);
   rpc.Handle({internal::kVersion}, Pool::kNone,

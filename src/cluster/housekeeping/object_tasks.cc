@@ -197,12 +197,16 @@ Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   return repository->EraseRemoved(entry);
 }
 
-void ObjectTasks::Register(RpcServer& rpc) {
+// The origin cannot catch up on a full or hung disk, and each fork would wait for that.
+void ObjectTasks::Register(RpcServer& rpc, const std::function<Status()>& check_disks) {
   rpc.HandleFields<internal::ShareLfsFilesRequest>(
       internal::kShareLfsFiles, Pool::kRemote,
       [this](const auto& call, NodeId) { return EmptyResponse(LinkLfsFilesHere(call)); });
   rpc.Handle({internal::kShareObjects, internal::kEraseObjects}, Pool::kRemote,
-             [this](const Call& call) { return Answer(call.method, call.request); });
+             [this, check_disks](const Call& call) -> Result<std::string> {
+               QUORATE_TRY(call.method == internal::kShareObjects ? check_disks() : Ok());
+               return Answer(call.method, call.request);
+             });
 }
 
 }  // namespace quorate::cluster

@@ -50,8 +50,8 @@ class ObjectTasks {
   // Calls that.
   void ForgetCopies();
 
-  // Answers the calls of other nodes from now on.
-  void Register(RpcServer& rpc);
+  // Answers the calls of other nodes from now on. While `check_disks` fails, this node takes no part in their forks.
+  void Register(RpcServer& rpc, const std::function<Status()>& check_disks);
 
  private:
   Result<std::string> Answer(std::string_view method, const std::string& request);

@@ -231,6 +231,29 @@ TEST_P(ProtocolTest, SurvivesABurstOfCancelledCalls) {
   EXPECT_EQ(served_.back()->in.bytes(), "last");
 }
 
+TEST_P(ProtocolTest, ServesACallThatCrossesTheNoticeToGoAway) {
+  client_.Reset(*Call("first"));
+  server_.http2().AnnounceGoAway();
+  const auto call = Call("crossing");
+  ASSERT_EQ(served_.size(), 2U);
+  EXPECT_EQ(client_.Request({}), nullptr);
+  EXPECT_FALSE(server_.is_done());
+  server_.http2().End(*served_[1], TrailersOf({}));
+  Exchange();
+  EXPECT_TRUE(call->closed && !call->refused);
+  EXPECT_TRUE(server_.is_done());
+}
+
+TEST_P(ProtocolTest, AClientSendsNoCallBeforeTheSettings) {
+  client_.Request({{":method", "POST"}, {":scheme", "http"}, {":authority", "a"}, {":path", "/"}});
+  std::string first;
+  ASSERT_TRUE(client_.Produce(first, 1 << 20) && Deliver(first));
+  EXPECT_TRUE(served_.empty());
+  EXPECT_FALSE(client_.was_greeted());
+  Exchange();
+  EXPECT_EQ(served_.size(), 1U);
+}
+
 TEST_P(ProtocolTest, RefusesAnotherProtocol) {
   EXPECT_FALSE(Deliver("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"));
 }

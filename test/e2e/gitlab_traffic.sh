@@ -43,7 +43,7 @@ hold_at() {
   eventually test -e "$rails/held" && serving=$(last allowed env | grep --only-matching -P 'quarantine-\K\d+')
 }
 release() { rm "$rails"/*.hold && wait "$pusher"; }
-is_stopping() { fails_with Unavailable gitaly "$1" RefService/DeleteRefs $project "{\"refs\":[\"$(printf refs/tmp/x | base64)\"]}"; }
+is_stopping() { ! curl --silent --output /dev/null "${url_of[$1]}/livez"; }
 
 # crash_at POINT: a push of one more commit ends the node that serves it.
 crash_at() {

@@ -76,6 +76,17 @@ test_expect_success 'a batch refuses uploads while the disks of most replicas ar
   for node in "${voters[@]:1}"; do lose $node && start_member $node || return 1; done &&
   has_room() { lfs_batch "$(at "${voters[0]}")" upload unsent | grep href; } && eventually has_room'
 
+test_expect_success 'a full node has others create repositories, with the rights of the caller' '
+  lose $fourth && start_member $fourth --config "$PWD/full.toml" && eventually git ls-remote "$(at $fourth)" &&
+  at_full() { QUORATE_TOKEN=$1 "$QUORATE" "${@:2}" --server "${url_of[$fourth]}"; } &&
+  at_full "$token" repo create team/made && at_full "$token" repo fork team/made team/forked &&
+  git init --quiet plain && git -C plain commit --quiet --allow-empty -m first &&
+  git -C plain push --quiet "$(at $fourth | sed s,team/art,team/pushed,)" HEAD:refs/heads/main &&
+  at_full "$token" repo log team/pushed | grep ann &&
+  narrow=$(at_full "$token" user create cy | sed -n "s/^token: //p") && at_full "$narrow" repo list &&
+  test_must_fail at_full "$narrow" repo create team/refused 2>err && test_must_fail grep "almost full" err &&
+  lose $fourth && start_member $fourth && eventually git ls-remote "$(at $fourth)"'
+
 test_expect_success 'files outlive the node that took them, and pushes go on' '
   lfs_commit w last.bin 3000000 && lfs_push w "$(at "${voters[0]}")" && lose "${voters[0]}" &&
   lfs_clones "$(at $fourth)" w && lfs_commit w after.bin 3000000 && lfs_push w "$(at $fourth)" && lfs_clones "$(at "${voters[2]}")" w'

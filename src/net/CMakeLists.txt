@@ -14,6 +14,7 @@ quorate_module(net
     internal/stack_switch.h
     listener.h
     pace.h
+    port_prober.h
     fiber.h
     side_tasks.h
     signal.h
@@ -22,10 +23,12 @@ quorate_module(net
     certificate_watch.cc
     listener.cc
     fiber.cc
+    port_prober.cc
     stream.cc
   TESTS
     client_test.cc
     pace_test.cc
+    port_prober_test.cc
     fiber_test.cc
   DEPS base env peer
   EXTERNAL Boost::headers

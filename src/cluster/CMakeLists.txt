@@ -50,10 +50,13 @@ quorate_module(cluster
     join_round.h
     joiner.h
     liveness/accepted_links.h
+    liveness/handicap_judge.h
+    liveness/health_report.h
     liveness/leader_contact.h
     liveness/node_addresses.h
     liveness/node_capacity.h
     liveness/node_health.h
+    liveness/peer_table.h
     liveness/rollback_detector.h
     meta/catalog.h
     meta/catalog_record.h
@@ -84,6 +87,7 @@ quorate_module(cluster
     placement/balance_plan.h
     placement/balancer.h
     placement/catch_up.h
+    placement/chosen_leaders.h
     placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
@@ -165,10 +169,13 @@ quorate_module(cluster
     join_round.cc
     joiner.cc
     liveness/detour_links.cc
+    liveness/handicap_judge.cc
+    liveness/health_report.cc
     liveness/leader_contact.cc
     liveness/node_addresses.cc
     liveness/node_capacity.cc
     liveness/node_health.cc
+    liveness/peer_table.cc
     liveness/rollback_detector.cc
     meta/catalog.cc
     meta/catalog_record.cc
@@ -206,6 +213,7 @@ quorate_module(cluster
     placement/balance_plan.cc
     placement/balancer.cc
     placement/catch_up.cc
+    placement/chosen_leaders.cc
     placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
@@ -256,6 +264,7 @@ quorate_module(cluster
     cluster_disk_test.cc
     cluster_hung_disk_test.cc
     cluster_identity_test.cc
+    cluster_leaders_test.cc
     cluster_lfs_test.cc
     cluster_members_test.cc
     cluster_names_test.cc
@@ -281,6 +290,7 @@ quorate_module(cluster
     liveness/leader_contact_test.cc
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
+    liveness/peer_table_test.cc
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
     meta/node_table_test.cc

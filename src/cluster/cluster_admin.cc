@@ -64,7 +64,9 @@ Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
 }
 
 Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
-  return impl_->TransferLeadership(partition, to);
+  QUORATE_TRY(impl_->TransferLeadership(partition, to));
+  impl_->others()->services().chosen_leaders().Choose(partition, to);
+  return Ok();
 }
 
 Status ClusterAdmin::RemoveNode(NodeId node) {

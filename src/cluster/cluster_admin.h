@@ -29,7 +29,8 @@ class ClusterAdmin {
   // The answers of all nodes, or why they gave none. Blocks for ten seconds at most.
   std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic) const;
 
-  // Makes the replica on `to` the leader of a partition. Ok: the leader has begun to hand over. Blocks.
+  // Makes the replica on `to` the leader of a partition, and has the balancer leave it there (ChosenLeaders).
+  // Ok: the leader has begun to hand over. Blocks.
   //   kNotFound          there is no such partition
   //   kInvalidArgument   the node has no voting replica of it
   Status TransferLeadership(PartitionId partition, NodeId to);

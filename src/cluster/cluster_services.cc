@@ -24,7 +24,9 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
       health_({.clock = base_.env.clock,
                .log = network_.disk_stalls,
                .guard = base_.guard,
-               .links = network_.links}),
+               .links = network_.links,
+               .self = self_,
+               .probe_port = base_.options.probe_port}),
       lagging_({.self = self_,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -116,6 +118,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .health = health_,
                   .rooms = capacity_,
                   .release = release_,
+                  .chosen = chosen_leaders_,
                   .links = network_.links}),
       waker_({.stores = *base_.stores,
               .records = base_.records,
@@ -130,6 +133,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .survey = survey_,
                  .rooms = capacity_,
                  .orders = orders_,
+                 .chosen = chosen_leaders_,
                  .roles = roles_,
                  .placement = placement_,
                  .links = network_.links}),
@@ -163,6 +167,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .catalog = local_.catalog,
                 .descriptors = network_.descriptors,
                 .nodes = network_.nodes,
+                .peers = health_.table(),
                 .meta = local_.meta,
                 .repositories = local_.repositories,
                 .lagging = lagging_,
@@ -205,7 +210,7 @@ void ClusterServices::RegisterCalls() {
   add(network_.joiner, base_.recovery, local_.archive_wait, local_.replica_checks, local_.scrubber,
       checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, departures_,
       placement_, hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_,
-      local_.probe, local_.quotas);
+      local_.probe, local_.quotas, chosen_leaders_);
   local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   RegisterRemovalWitness(rpc, base_.registry);
@@ -240,6 +245,7 @@ void ClusterServices::AddTasks() {
   polling_.Add("answer_removed_replicas", {.period = 100ms, .first = 0ms},
                [this] { gc_.AnswerQuestions(); });
   polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });
+  polling_.Add("publish_ports", {1s}, [this] { PublishPorts(); });
   polling_.Add("heed_refusals", {1s}, [this] { network_.joiner.HeedRefusals(); });
   polling_.Add("give_up_if_removed", {1s}, [this] { GiveUpIfRemoved(); });
   polling_.Add("ask_capacity", {.period = 10s, .first = 1s}, [this] { capacity_.AskOthers(); });
@@ -327,6 +333,16 @@ void ClusterServices::EndIfDiskHangs() {
   }
 }
 
+// A node that stops closes its ports, which is no fault.
+void ClusterServices::PublishPorts() {
+  const ProcessDescription process = base_.options.describe_process();
+  std::string grpc = process.gitlab_address.substr(0, process.gitlab_address.find('#'));
+  grpc.erase(0, grpc.rfind('/') + 1);
+  health_.SetPorts(process.stopping
+                       ? ClientPorts()
+                       : ClientPorts{network_.identity.ForRequests().http_address, grpc});
+}
+
 // No group writes to a removed node, so its requests would wait for ever, and keep it from stopping.
 void ClusterServices::GiveUpIfRemoved() {
   if (network_.nodes.List()[self_].state == NodeRecord::State::kRemoved) {
@@ -369,10 +385,20 @@ std::vector<NodeDescription> ClusterServices::ListNodes() const {
                     .zone = record.zone,
                     .alive = node == self_ || network_.links.IsAlive(node),
                     .leaving = record.state == NodeRecord::State::kLeaving,
-                    .drained = record.state == NodeRecord::State::kDrained,
-                    .problems = (node == self_ ? health_.Here() : health_.Of(node)).Problems()});
+                    .drained = record.state == NodeRecord::State::kDrained});
+    AddHealth(list.back());
   }
   return list;
+}
+
+void ClusterServices::AddHealth(NodeDescription& node) const {
+  HealthReport report = node.id == self_ ? health_.Here() : health_.Of(node.id);
+  node.problems = report.Problems();
+  node.handicaps = std::move(report.handicaps);
+  node.links = std::move(report.links);
+  if (report.sync_time.count() > 0) {
+    node.sync_time = report.sync_time;
+  }
 }
 
 FaultReport ClusterServices::Faults() const {

@@ -105,10 +105,14 @@ class ClusterServices {
   GroupDeletion& deletion() { return deletion_; }
   SetAsideReplicas& set_aside() { return set_aside_; }
   LaggingReplicas& lagging() { return lagging_; }
+  ChosenLeaders& chosen_leaders() { return chosen_leaders_; }
+  const NodeHealth& health() const { return health_; }
   const ManualMoves& orders() const { return orders_; }
 
   std::vector<NodeDescription> ListNodes() const;
   bool HasSlowDisk(NodeId other) const { return health_.Of(other).slow_log; }
+  // Sets the members that come from the node's health report.
+  void AddHealth(NodeDescription& node) const;
   FaultReport Faults() const;
   ReplicaFindings Findings() const;
   // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().
@@ -121,6 +125,7 @@ class ClusterServices {
   void RegisterCalls();
   void AddTasks();
   void EndIfDiskHangs();
+  void PublishPorts();
   void GiveUpIfRemoved();
   bool ReachesLeader() const;
   Status Announce();
@@ -142,6 +147,7 @@ class ClusterServices {
   ReplicaRepair repair_;
   SetAsideReplicas set_aside_;
   ManualMoves orders_;
+  ChosenLeaders chosen_leaders_{{self_, base_.env.clock, health_, network_.links}};
   ReplicaRelease release_;
   NodeRoles roles_;
   NodeCommands commands_;

@@ -100,6 +100,38 @@ void AdviseOnCutLinks(const ClusterDescription& cluster, std::vector<std::string
   }
 }
 
+void AdviseOnLinksOf(const ClusterDescription& cluster, const NodeDescription& node,
+                     std::vector<std::string>& advice) {
+  std::vector<NodeId> losing;
+  std::map<std::pair<std::string, std::string>, std::vector<NodeId>> blocked;
+  for (const NodeDescription& other : cluster.nodes) {
+    const auto link = std::ranges::find(other.links, node.id, &LinkDescription::node);
+    if (link == other.links.end()) {
+      continue;
+    }
+    if (link->flapping) {
+      losing.push_back(other.id);
+    }
+    for (const PortDescription& port : link->ports) {
+      if (!port.reachable) {
+        blocked[{port.protocol, port.address}].push_back(other.id);
+      }
+    }
+  }
+  if (!losing.empty()) {
+    advice.push_back(fmt::format(
+        "Node {} keeps losing contact with {}: check the network, and whether its machine pauses.",
+        node.id.value, Nodes(losing)));
+  }
+  for (const auto& [port, from] : blocked) {
+    advice.push_back(fmt::format(
+        "The {} port {} of node {} cannot be reached from {}, so forwarded requests fail: open "
+        "the firewall, or set {} there.",
+        port.first, port.second, node.id.value, Nodes(from),
+        port.first == "HTTP" ? "server.advertise_http" : "gitlab.advertise"));
+  }
+}
+
 void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   std::vector<NodeId> away;
   for (const NodeDescription& node : cluster.nodes) {
@@ -184,6 +216,12 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
 void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std::string>& advice) {
   for (const std::string& problem : node.problems) {
     advice.push_back(fmt::format("Node {} does not lead: {}.", node.id.value, problem));
+  }
+  for (const Handicap& handicap : node.handicaps) {
+    if (handicap.kind == Handicap::kSlow) {  // Distance needs no action.
+      advice.push_back(
+          fmt::format("Check the disks of node {}: {}.", node.id.value, handicap.what));
+    }
   }
   for (const std::string& warning : node.process.value_or(ProcessDescription()).warnings) {
     advice.push_back(fmt::format("Node {} {}.", node.id.value, warning));
@@ -439,6 +477,7 @@ std::vector<std::string> Advise(const ClusterDescription& cluster) {
   AdviseOnLostNodes(cluster, advice);
   AdviseOnCutLinks(cluster, advice);
   for (const NodeDescription& node : cluster.nodes) {
+    AdviseOnLinksOf(cluster, node, advice);
     AdviseOnNode(node, cluster.nodes.size() > 1, advice);
   }
   constexpr std::size_t kNamed = 5;

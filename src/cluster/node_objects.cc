@@ -241,6 +241,10 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
         archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.
     options.archived = archive_.ArchivedUpTo(repository.partition());
   }
+  std::optional<ChosenLeaders::Hold> hold;
+  if (others_ != nullptr) {
+    hold.emplace(others_->services().chosen_leaders(), repository.partition());
+  }
   for (env::Retry retry = RetryWhileOpen(repository);;) {
     Result<PruneReport> report = repository.Prune(options);
     if (report) {

@@ -149,6 +149,9 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   }
   if (cluster.nodes.empty()) {
     cluster.nodes.push_back({.id = id(), .http_address = {}, .peer_address = {}, .alive = true});
+    if (others_ != nullptr && others_->services().health().Here().hung_disk) {
+      others_->services().AddHealth(cluster.nodes.back());
+    }
     if (others_ != nullptr && !others_->disk_stalls().Check()) {
       cluster.nodes.back().problems = {others_->disk_stalls().Problem()};
     }

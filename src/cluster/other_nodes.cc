@@ -6,11 +6,13 @@
 #include <chrono>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
 #include "cluster/liveness/accepted_links.h"
 #include "cluster/partition/partition.h"
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/detour_call.h"
+#include "cluster/rpc/proto_calls.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -253,7 +255,7 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
                         Respond respond) {
   // A node makes one of these calls every second.
   if (joined_ && (method == internal::kWritten || method == internal::kHealth ||
-                  method == internal::kAddresses)) {
+                  method == internal::kReportHealth || method == internal::kAddresses)) {
     addresses_->Heard(from.node, from.peer_address);
   }
   if (joined_ && method == internal::kAddresses) {
@@ -368,8 +370,13 @@ void OtherNodes::HandOver() {
     std::erase_if(group.progress, [&](const consensus::PeerProgress& peer) {
       return peer.learner || !peer.recent_active || peer.id == partition->replica();
     });
-    const auto next =
-        std::ranges::max_element(group.progress, {}, &consensus::PeerProgress::matched);
+    const auto next = std::ranges::min_element(group.progress, {}, [&](const auto& peer) {
+      // An unproven node is as good as any: the time for a stop is short, so the longer log decides.
+      const Fitness fitness =
+          services_ ? services_->health().table().FitnessOf(NodeOf(peer.id)) : Fitness::kFit;
+      return std::pair(std::max(fitness, Fitness::kUnproven),
+                       group.last.value - peer.matched.value);
+    });
     if (next != group.progress.end() && partition->TransferLeadership(next->id)) {
       handed.push_back(partition);
     }

@@ -1,10 +1,13 @@
 // What a node reports of itself, its partitions and its cluster. Plain values.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -79,6 +82,38 @@ struct ProcessDescription {
 // What else one node may ask the programs around all nodes.
 enum class ProbeTopic : std::uint8_t { kGitLab, kUsage };
 
+// Why other nodes lead better than this one, although it works (liveness/handicap_judge.h).
+struct Handicap {
+  static constexpr const char* kSlow = "slow";
+  static constexpr const char* kFar = "far";
+  static constexpr const char* kFlapping = "flapping";
+  static constexpr const char* kRecovering = "recovering";  // Never together with another one.
+
+  std::string kind;
+  std::string what;  // A sentence about the node, such as "its syncs take 100 ms".
+};
+
+inline bool HasHandicap(const std::vector<Handicap>& handicaps, std::string_view kind) {
+  return std::any_of(handicaps.begin(), handicaps.end(),
+                     [kind](const Handicap& one) { return one.kind == kind; });
+}
+
+// A port at which a node takes forwarded requests.
+struct PortDescription {
+  std::string protocol;  // "HTTP" or "gRPC".
+  std::string address;
+  bool reachable = false;
+};
+
+// What one node has measured of another.
+struct LinkDescription {
+  NodeId node;
+  std::optional<std::chrono::microseconds> round_trip{};  // Nothing: it does not answer.
+  std::uint32_t losses = 0;  // Of contact, within five minutes. Restarts do not count.
+  bool flapping = false;
+  std::vector<PortDescription> ports{};  // Those that were checked.
+};
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;
@@ -89,6 +124,10 @@ struct NodeDescription {
   bool drained = false;  // The same, but it remains a member.
   // Why it does not lead groups now, such as "its disk is almost full".
   std::vector<std::string> problems{};
+  // As it has reported them lately. Earlier releases report none.
+  std::vector<Handicap> handicaps{};
+  std::optional<std::chrono::microseconds> sync_time{};
+  std::vector<LinkDescription> links{};
 
   // Only with DescribeCluster(), and only of nodes that answer:
   std::optional<std::uint64_t> spare_bytes{};  // That may be written before it refuses pushes.

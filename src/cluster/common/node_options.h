@@ -23,6 +23,10 @@ namespace quorate::cluster {
 using MakeLinks =
     std::function<Result<std::unique_ptr<peer::Links>>(peer::Identity& self, peer::Handlers)>;
 
+// Finds out whether a server answers at HOST:PORT. Must not block. The callback may run on any thread, or never.
+using ProbePort =
+    std::function<void(std::string address, std::chrono::milliseconds timeout, Callback<bool>)>;
+
 // A store, with the numbers of its writes.
 struct OpenedStore {
   std::unique_ptr<kv::Store> store;
@@ -62,6 +66,7 @@ struct NodeOptions {
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
   // For the status of the cluster. Any thread; must not block.
   std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
+  ProbePort probe_port{};  // Null: the ports of other nodes are not checked.
   // The newest one that the node understands. Lower: it behaves like an earlier release.
   std::uint32_t version = peer::Versions().max;
   // The cluster version rises by itself so long after the last node was upgraded.

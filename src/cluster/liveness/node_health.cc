@@ -1,56 +1,22 @@
 #include "cluster/liveness/node_health.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
+#include <string>
 #include <utility>
 
-#include "base/injected_bug.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 
 namespace quorate::cluster {
 namespace {
 
 using std::chrono::microseconds;
-using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
-using std::chrono::seconds;
 
-constexpr microseconds kClockDifferenceMax = seconds(1);
-constexpr seconds kHealthTimeout(1);
-// The answer was written at some moment of the call. A longer one says too little about the clock.
-constexpr milliseconds kCallMax(500);
-constexpr seconds kHeardMax(5);
-
-bool Differs(std::int64_t ahead) {
-  return std::abs(ahead) > kClockDifferenceMax.count();
-}
+constexpr std::chrono::seconds kHealthTimeout(10);
 
 }  // namespace
-
-bool HealthReport::MayLead() const {
-  return (!slow_log && !full_disk && !Differs(ahead)) ||
-         QUORATE_INJECTED(injected_bugs, lead_when_unwell);
-}
-
-std::vector<std::string> HealthReport::Problems() const {
-  std::vector<std::string> problems;
-  if (Differs(ahead)) {
-    problems.push_back(fmt::format("its clock is {:.1f} s {} most others",
-                                   static_cast<double>(std::abs(ahead)) / 1e6,
-                                   ahead > 0 ? "ahead of" : "behind"));
-  }
-  if (slow_log) {
-    problems.emplace_back("a write of its log took more than a second");
-  }
-  if (full_disk) {
-    problems.emplace_back("its disk is almost full");
-  }
-  return problems;
-}
 
 microseconds AheadOfMost(std::vector<microseconds> ahead_of_others) {
   ahead_of_others.emplace_back(0);  // Of itself.
@@ -61,7 +27,8 @@ microseconds AheadOfMost(std::vector<microseconds> ahead_of_others) {
   return std::chrono::abs(low) < std::chrono::abs(high) ? low : high;
 }
 
-NodeHealth::NodeHealth(const Deps& deps) : deps_(deps) {
+NodeHealth::NodeHealth(Deps deps)
+    : deps_(std::move(deps)), run_(static_cast<std::uint64_t>(deps_.clock.WallUnix().count())) {
 }
 
 void NodeHealth::Poll() {
@@ -72,60 +39,91 @@ void NodeHealth::Poll() {
   full_disk_ = full;
 }
 
+void NodeHealth::SetPorts(ClientPorts ports) {
+  const MutexLock lock(mutex_);
+  ports_ = std::move(ports);
+}
+
 void NodeHealth::AskOthers() {
-  for (const peer::PeerState& peer : deps_.links.Peers()) {
-    if (!peer.alive) {
-      continue;
+  const std::vector<peer::PeerState> peers = deps_.links.Peers();
+  table_->BeginRound(peers);
+  const HealthReport here = Here();
+  const std::vector<HealthReport> others = table_->ListReports();
+  {
+    const MutexLock lock(mutex_);
+    judge_.Judge(deps_.self, here, others);
+  }
+  for (const peer::PeerState& peer : peers) {
+    if (peer.alive) {
+      Ask(peer.node, internal::kReportHealth);
     }
-    const nanoseconds began = deps_.clock.Monotonic();
-    const microseconds wall = deps_.clock.WallUnix();
-    deps_.links.Call(
-        peer.node, peer::Channel::kCalls, std::string(internal::kHealth), "", kHealthTimeout,
-        [state = state_, &clock = deps_.clock, node = peer.node, began,
-         wall](const Result<std::string>& answer) {
-          const nanoseconds now = clock.Monotonic();
-          const auto report = answer ? DecodeFields<HealthReport>(*answer) : std::nullopt;
-          if (!report || now - began > kCallMax) {
-            return;
-          }
-          const microseconds middle = wall + (clock.WallUnix() - wall) / 2;
-          const MutexLock lock(state->mutex);
-          Heard& heard = state->heard[node];
-          heard = {.report = *report,
-                   .ahead = middle - microseconds(report->wall),
-                   .at = now,
-                   .full_since = heard.report.full_disk ? heard.full_since : now};
-        });
+  }
+  if (deps_.probe_port) {
+    ProbePorts();
   }
 }
 
-std::string NodeHealth::Answer() const {
-  return EncodeFields(Here());
+// On the channel of the heartbeats, where no large request lengthens the round trip.
+void NodeHealth::Ask(NodeId node, std::string_view method) {
+  auto note = [this, node, method, began = deps_.clock.Monotonic(),
+               wall = deps_.clock.WallUnix()](const Result<std::string>& answer) {
+    const bool is_former = method == internal::kHealth;
+    if (!answer) {
+      if (!is_former && internal::IsUnknownCall(answer)) {
+        Ask(node, internal::kHealth);
+      }
+      return;
+    }
+    std::optional<HealthReport> report =
+        is_former ? DecodeFields<HealthReport>(*answer) : DecodeHealth(*answer);
+    if (!report) {
+      return;
+    }
+    const auto took = std::chrono::duration_cast<microseconds>(deps_.clock.Monotonic() - began);
+    // The answer was written at some moment of the call. Only what no such moment explains is a difference of clocks.
+    const microseconds written(report->wall);
+    const microseconds ahead = std::clamp(written, wall, wall + took) - written;
+    table_->NoteAnswer(
+        node,
+        {.report = *std::move(report), .asked_at = began, .round_trip = took, .ahead = ahead});
+  };
+  deps_.links.Call(node, peer::Channel::kControl, std::string(method), "", kHealthTimeout, note);
 }
 
-bool NodeHealth::IsFresh(const Heard& heard) const {
-  return deps_.clock.Monotonic() - heard.at < kHeardMax;
+void NodeHealth::ProbePorts() {
+  MutexLock lock(mutex_);
+  const ClientPorts own = ports_;
+  lock.Unlock();
+  for (const PeerTable::Probe& probe : table_->BeginProbes()) {
+    if (probe.address == own.http || probe.address == own.grpc) {
+      table_->NoteProbe(probe, false);  // This node would answer itself.
+    } else {
+      deps_.probe_port(probe.address, probe.timeout, [table = table_, probe](bool answered) {
+        table->NoteProbe(probe, answered);
+      });
+    }
+  }
 }
 
 HealthReport NodeHealth::Here() const {
-  std::vector<microseconds> ahead_of_others;
-  const MutexLock lock(state_->mutex);
-  for (const auto& [node, heard] : state_->heard) {
-    if (IsFresh(heard)) {
-      ahead_of_others.push_back(heard.ahead);
-    }
-  }
-  return {.wall = deps_.clock.WallUnix().count(),
-          .ahead = AheadOfMost(std::move(ahead_of_others)).count(),
-          .slow_log = deps_.log.IsSlow(),
-          .full_disk = full_disk_};
+  HealthReport report{.wall = deps_.clock.WallUnix().count(),
+                      .ahead = AheadOfMost(table_->ListClockDifferences()).count(),
+                      .slow_log = deps_.log.IsSlow(),
+                      .full_disk = full_disk_,
+                      .run = run_,
+                      .hung_disk = !deps_.log.Check(),
+                      .disk_problem = deps_.log.Problem(),
+                      .sync_time = deps_.log.SyncTime(),
+                      .links = table_->ListLinks()};
+  const MutexLock lock(mutex_);
+  report.all_slow = judge_.all_slow();
+  report.handicaps = judge_.handicaps();
+  report.ports = ports_;
+  return report;
 }
 
 HealthReport NodeHealth::Of(NodeId node) const {
-  const MutexLock lock(state_->mutex);
-  const auto found = state_->heard.find(node);
-  return found != state_->heard.end() && IsFresh(found->second) ? found->second.report
-                                                                : HealthReport();
+  return table_->FindReport(node).value_or(HealthReport());
 }
 
 std::optional<nanoseconds> NodeHealth::FullHere() const {
@@ -133,31 +131,25 @@ std::optional<nanoseconds> NodeHealth::FullHere() const {
 }
 
 std::optional<nanoseconds> NodeHealth::FullAt(NodeId node) const {
-  const MutexLock lock(state_->mutex);
-  const auto found = state_->heard.find(node);
-  if (found == state_->heard.end() || !found->second.report.full_disk || !IsFresh(found->second)) {
-    return std::nullopt;
-  }
-  return deps_.clock.Monotonic() - found->second.full_since;
+  const std::optional<nanoseconds> since = table_->FullSince(node);
+  return since ? std::optional(deps_.clock.Monotonic() - *since) : std::nullopt;
 }
 
 bool NodeHealth::IsAnyOtherFull() const {
-  const MutexLock lock(state_->mutex);
-  return std::ranges::any_of(state_->heard, [this](const auto& one) {
-    return one.second.report.full_disk && IsFresh(one.second);
-  });
+  return table_->IsAnyFull();
 }
 
 std::size_t NodeHealth::CountOthersWithFastLogs() const {
-  const MutexLock lock(state_->mutex);
-  return static_cast<std::size_t>(std::ranges::count_if(state_->heard, [this](const auto& one) {
-    return !one.second.report.slow_log && IsFresh(one.second);
-  }));
+  return static_cast<std::size_t>(
+      std::ranges::count(table_->ListReports(), false, &HealthReport::slow_log));
 }
 
 void NodeHealth::Register(RpcServer& rpc) {
-  // At once: the time that it takes makes the clock uncertain.
-  rpc.Handle({internal::kHealth}, Pool::kNone, [this](const Call&) { return Answer(); });
+  // At once: the time that it takes counts as distance, and makes the clock uncertain.
+  rpc.Handle({internal::kReportHealth}, Pool::kNone,
+             [this](const Call&) { return EncodeHealth(Here()); });
+  rpc.Handle({internal::kHealth}, Pool::kNone,
+             [this](const Call&) { return EncodeFields(Here()); });
 }
 
 }  // namespace quorate::cluster

@@ -1,10 +1,8 @@
-// NodeHealth finds out which nodes should not lead groups now, this one among them:
+// NodeHealth knows how well each node works, this one among them. The nodes ask one another every second, and the
+// answers fill the PeerTable. Each node judges itself and reports the result, so that all act on the same verdict:
 //
-//   slow log   a write of the log takes more than a second: every push would wait for it
-//   clock      it differs by more than a second from those of most nodes
-//   full disk  this node would refuse pushes
-//
-// Nodes ask one another every second. The first two are measured, not configured.
+//   problems    a write takes more than a second, the clock differs from most others, or the disk is full. It may not lead
+//   handicaps   it is slow, far or flapping (HandicapJudge). It leads only where no better node can
 //
 // Safe from any thread. Nothing blocks, except that Poll() may ask the system for the space on disks.
 #pragma once
@@ -12,33 +10,24 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <string_view>
 #include <vector>
 
-#include "base/fields.h"
 #include "base/ids.h"
 #include "base/mutex.h"
+#include "cluster/common/node_options.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/disk_stall_detector.h"
+#include "cluster/liveness/handicap_judge.h"
+#include "cluster/liveness/health_report.h"
+#include "cluster/liveness/peer_table.h"
 #include "cluster/rpc/rpc_server.h"
 #include "env/clock.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
-
-struct HealthReport {
-  std::int64_t wall = 0;   // The node's clock in microseconds since 1970.
-  std::int64_t ahead = 0;  // By so many microseconds it differs from most others.
-  bool slow_log = false;
-  bool full_disk = false;
-
-  bool MayLead() const;
-  // Sentences without a subject, such as "its disk is almost full".
-  std::vector<std::string> Problems() const;
-};
 
 // By how much this node's clock is ahead of most, given by how much it is ahead of each other node. 0 if as
 // many agree with it as do not.
@@ -46,15 +35,17 @@ std::chrono::microseconds AheadOfMost(std::vector<std::chrono::microseconds> ahe
 
 class NodeHealth {
  public:
-  // All outlive it.
+  // All references outlive it. `links` stop before it is destroyed.
   struct Deps {
     const env::Clock& clock;
     const DiskStallDetector& log;
     const DiskGuard& guard;
     peer::Links& links;
+    NodeId self{};
+    ProbePort probe_port{};
   };
 
-  explicit NodeHealth(const Deps& deps);
+  explicit NodeHealth(Deps deps);
 
   NodeHealth(const NodeHealth&) = delete;
   NodeHealth& operator=(const NodeHealth&) = delete;
@@ -63,10 +54,10 @@ class NodeHealth {
   void Poll();
   // Every second.
   void AskOthers();
+  // The other nodes check these from now on.
+  void SetPorts(ClientPorts ports);
 
-  // Answers the call kHealth.
-  std::string Answer() const;
-
+  const PeerTable& table() const { return *table_; }
   HealthReport Here() const;
   // As it was heard lately. A node that was not heard of has no problems.
   HealthReport Of(NodeId node) const;
@@ -81,35 +72,19 @@ class NodeHealth {
   void Register(RpcServer& rpc);
 
  private:
-  struct Heard {
-    HealthReport report;
-    std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
-    std::chrono::nanoseconds at{0};
-    std::chrono::nanoseconds full_since{0};  // Only if the report says that it is.
-  };
-  // Shared with answers, which may be late.
-  struct State {
-    Mutex mutex;  // Guards what follows.
-    std::map<NodeId, Heard> heard QUORATE_GUARDED_BY(mutex);
-  };
-
-  bool IsFresh(const Heard& heard) const;
+  void Ask(NodeId node, std::string_view method);
+  void ProbePorts();
 
   const Deps deps_;
-  const std::shared_ptr<State> state_ = std::make_shared<State>();
+  const std::uint64_t run_;
+  // Shared with probes, which may be late.
+  const std::shared_ptr<PeerTable> table_ = std::make_shared<PeerTable>();
   std::atomic<bool> full_disk_{false};
   std::atomic<std::chrono::nanoseconds> full_since_{};
+
+  mutable Mutex mutex_;  // Guards what follows.
+  HandicapJudge judge_ QUORATE_GUARDED_BY(mutex_);
+  ClientPorts ports_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster
-
-namespace quorate {
-
-template <>
-struct Fields<cluster::HealthReport> {
-  static void Visit(auto& archive, auto& report) {
-    archive(report.wall, report.ahead, report.slow_log, report.full_disk);
-  }
-};
-
-}  // namespace quorate

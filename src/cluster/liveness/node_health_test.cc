@@ -57,5 +57,42 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
   links->Stop();
 }
 
+TEST(NodeHealthTest, ASlowAnswerOfAnEarlierReleaseCounts) {
+  env::ManualEnv env;
+  env::FakeMounts mounts;
+  env::FakeMetrics metrics;
+  const Volumes volumes(mounts);
+  const DiskGuard guard({}, volumes, env, metrics);
+  peer::MemoryNetwork network(env, env, env);
+  const peer::Handlers former{
+      .on_message = [](NodeId, const std::string&) {},
+      .on_call =
+          [&env](const peer::Identity&, std::string_view method, const std::string&, auto answer) {
+            // As if the way back took most of the time.
+            const HealthReport report{.wall = (env.WallUnix() - seconds(1)).count(),
+                                      .full_disk = true};
+            std::move(answer)(method == "health/1" ? Result<std::string>(EncodeFields(report))
+                                                   : Error(Code::kInvalidArgument, "unknown"));
+          },
+      .on_change = [](NodeId, bool, bool) {}};
+  const auto links = network.NewLinks({"c", NodeId{1}, 1, "a:1", ""}, former);
+  const auto other = network.NewLinks({"c", NodeId{2}, 2, "b:1", ""}, former);
+  links->SetAddress(NodeId{2}, "b:1");
+  other->SetAddress(NodeId{1}, "a:1");
+  network.SetDelay("a:1", "b:1", seconds(2));
+  DiskTimes times("/data", env, metrics);
+  const DiskStallDetector log(times);
+  NodeHealth health({.clock = env, .log = log, .guard = guard, .links = *links});
+  for (int round = 0; round < 12; ++round) {
+    health.AskOthers();
+    env.Advance(seconds(1));
+  }
+  EXPECT_TRUE(health.FullAt(NodeId{2}));
+  EXPECT_EQ(health.Here().links.at(0).round_trip, seconds(4));
+  EXPECT_EQ(health.table().ListClockDifferences().at(0), seconds(0));
+  links->Stop();
+  other->Stop();
+}
+
 }  // namespace
 }  // namespace quorate::cluster

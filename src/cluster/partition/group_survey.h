@@ -31,8 +31,9 @@ struct SurveyedGroup {
   std::vector<NodeId> learners{};
   NodeId leader{};  // That runs; 0 if the group has none.
   Lsn known_at{};   // Of reports about one group, that with the highest one has the members.
-  std::uint64_t bytes = 0;  // Of a large replica's objects. Only with AddSizes().
-  bool stays = false;       // Balancer moves none of its replicas.
+  std::uint64_t bytes = 0;    // Of a large replica's objects. Only with AddSizes().
+  bool stays = false;         // Balancer moves none of its replicas.
+  bool leader_stays = false;  // Balancer does not move its leadership.
 
   bool HasMember(NodeId node) const {
     return std::ranges::find(voters, node) != voters.end() ||

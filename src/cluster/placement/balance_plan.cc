@@ -236,6 +236,9 @@ std::optional<LeaderMove> PlanLeaderMove(const Groups& groups,
     if (from == leads.end()) {
       continue;  // It sleeps, or its leader hands over anyway.
     }
+    if (group.leader_stays) {
+      continue;
+    }
     if (partition != kMetaPartition && !group.learners.empty()) {
       continue;  // A replica moves. If that one led, it would have to hand over again.
     }

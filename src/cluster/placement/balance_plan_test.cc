@@ -422,5 +422,19 @@ TEST(BalancePlanTest, RandomClustersComeToRest) {
   }
 }
 
+TEST(BalancePlanTest, AChosenLeaderCountsAndStays) {
+  const std::vector<BalancedNode> nodes = {{.node = NodeId{1}}, {.node = NodeId{2}}};
+  Groups groups;
+  for (const PartitionId id : {PartitionId{2}, PartitionId{3}}) {
+    groups[id] = {.partition = id,
+                  .voters = {NodeId{1}, NodeId{2}},
+                  .leader = NodeId{1},
+                  .leader_stays = true};
+  }
+  EXPECT_FALSE(PlanLeaderMove(groups, nodes));
+  groups.at(PartitionId{3}).leader_stays = false;
+  EXPECT_EQ(PlanLeaderMove(groups, nodes).value().partition, PartitionId{3});
+}
+
 }  // namespace
 }  // namespace quorate::cluster

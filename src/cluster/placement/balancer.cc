@@ -75,6 +75,9 @@ void Balancer::Order(const SurveyedGroup& group, const MemberMove& move) {
 
 // If one leader is busy, another group may do as well.
 bool Balancer::MoveLeader(Groups groups) {
+  for (auto& [partition, group] : groups) {
+    group.leader_stays = deps_.chosen.IsChosen(partition, group.leader);
+  }
   bool wanted = false;
   for (int attempt = 0; attempt < kLeaderAttempts; ++attempt) {
     const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes_);

@@ -4,7 +4,8 @@
 //   replicas      those that a person wants elsewhere, and others one at a time (move_plan.h). The group's
 //                 leader adds the new replica, and drops the old one in the same change in which the new one
 //                 gets its vote
-//   leaderships   one in each round. A leader that is receiving a large push keeps its group
+//   leaderships   one in each round, among the nodes that are fit. A leader that a person has chosen, or that is
+//                 receiving a large push, keeps its group
 //
 // It keeps no state that matters: another node that takes over finds a move that has begun, and continues.
 //
@@ -35,6 +36,7 @@ class Balancer {
     const GroupSurvey& survey;
     const NodeCapacity& rooms;
     ManualMoves& orders;
+    const ChosenLeaders& chosen;
     const NodeRoles& roles;
     Placement& placement;
     peer::Links& links;

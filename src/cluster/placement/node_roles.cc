@@ -78,14 +78,29 @@ std::vector<NodeId> NodeRoles::ListMayLead() const {
   return may_lead;
 }
 
+Fitness NodeRoles::FitnessOf(NodeId node) const {
+  return node == self() ? deps_.health.Here().fitness() : deps_.health.table().FitnessOf(node);
+}
+
+NodeRoles::Successors NodeRoles::ListFitterThan(Fitness bound) const {
+  Successors successors;
+  for (const NodeId node : ListMayLead()) {
+    if (const Fitness fitness = FitnessOf(node); node != self() && fitness < bound) {
+      successors[fitness].push_back(node);
+    }
+  }
+  return successors;
+}
+
 std::vector<BalancedNode> NodeRoles::ListToBalance() const {
   const std::vector<NodeId> may_lead = ListMayLead();
   const NodesForReplicas known = Sort(Silent::kLeftOut);
   std::vector<BalancedNode> nodes;
   for (const NodeId node : known.usable) {
-    nodes.push_back({.node = node,
-                     .zone = known.zones.at(node),
-                     .may_lead = std::ranges::count(may_lead, node) > 0});
+    nodes.push_back(
+        {.node = node,
+         .zone = known.zones.at(node),
+         .may_lead = std::ranges::count(may_lead, node) > 0 && FitnessOf(node) == Fitness::kFit});
   }
   return nodes;
 }

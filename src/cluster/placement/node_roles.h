@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -33,6 +34,10 @@ class NodeRoles {
   enum class Silent : std::uint8_t { kLeftOut, kUsable };
   NodesForReplicas Sort(Silent silent_ones) const;
   std::vector<NodeId> ListMayLead() const;
+  Fitness FitnessOf(NodeId node) const;
+  // The others that may lead and are fitter than `bound`, the fittest first.
+  using Successors = std::map<Fitness, std::vector<NodeId>>;
+  Successors ListFitterThan(Fitness bound) const;
   // Those that run and can take replicas.
   std::vector<BalancedNode> ListToBalance() const;
   // Their number without this one.

@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::chrono::seconds kMoveOrdered(60);  // Balancer repeats the order long before that.
 constexpr std::chrono::seconds kOrderTimeout(10);
+// A far or slow leader needs time to hand over. Another attempt meanwhile would start a second election.
+constexpr std::chrono::seconds kHandOverTakes(3);
 
 }  // namespace
 
@@ -66,11 +68,11 @@ void Placement::PlaceMembers() {
   }
   const std::vector<NodeId> may_lead = deps_.roles.ListMayLead();
   const bool leads = std::ranges::count(may_lead, deps_.roles.self()) > 0;
-  if (led_.exchange(leads) != leads) {
-    deps_.env.logger.Info(
-        leads ? "this node may lead" : "this node hands its leaderships over",
-        {{"problems", fmt::format("{}", fmt::join(deps_.health.Here().Problems(), "; "))}});
-  }
+  const Fitness fitness = leads ? deps_.roles.FitnessOf(deps_.roles.self()) : Fitness::kUnfit;
+  const NodeRoles::Successors fitter = deps_.roles.ListFitterThan(fitness);
+  LogFitness(fitness);
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  std::erase_if(next_attempts_, [now](const auto& one) { return one.second <= now; });
   const NodeSpaceMap rooms = deps_.rooms.List();
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
     if (!partition->transactions().status().leading) {
@@ -80,18 +82,39 @@ void Placement::PlaceMembers() {
       asked_.erase(partition->id());
       continue;
     }
-    if (!leads && !IsUnfinishedFork(partition->id()) && HandOver(*partition, may_lead)) {
+    const PartitionId id = partition->id();
+    const bool may_go = !fitter.empty() && !IsUnfinishedFork(id);
+    if (may_go && !leads && HandOver(*partition, fitter)) {
       continue;
     }
-    {
-      const MutexLock lock(mutex_);
-      if (complete_.contains(partition->id()) && !deleted_.contains(partition->id())) {
-        continue;
-      }
+    // A handicap waits for a change of members: the former leader may have handed over to be removed.
+    const bool changes =
+        NeedsPlacing(id) &&
+        PlaceMembersOf(*partition, id == kMetaPartition ? for_meta : nodes, may_lead, rooms);
+    if (may_go && leads && !changes && !deps_.chosen.StaysHere(id, fitness) &&
+        !next_attempts_.contains(id) && HandOver(*partition, fitter)) {
+      next_attempts_.emplace(id, now + kHandOverTakes);
     }
-    PlaceMembersOf(*partition, partition->id() == kMetaPartition ? for_meta : nodes, may_lead,
-                   rooms);
   }
+}
+
+void Placement::LogFitness(Fitness fitness) {
+  const bool leads = fitness == Fitness::kFit;
+  if (led_.exchange(leads) == leads) {
+    return;
+  }
+  const HealthReport health = deps_.health.Here();
+  std::vector<std::string> problems = health.Problems();
+  for (const Handicap& handicap : health.handicaps) {
+    problems.push_back(handicap.what);
+  }
+  deps_.env.logger.Info(leads ? "this node may lead" : "this node hands its leaderships over",
+                        {{"problems", fmt::format("{}", fmt::join(problems, "; "))}});
+}
+
+bool Placement::NeedsPlacing(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  return !complete_.contains(partition) || deleted_.contains(partition);
 }
 
 // Only its leader can finish a fork, so leader and members stay until then.
@@ -111,21 +134,27 @@ bool Placement::IsStillComplete(PartitionId partition) const {
   return nodes == placed_for_ && complete_.contains(partition);
 }
 
-bool Placement::HandOver(Partition& partition, const std::vector<NodeId>& may_lead) {
+bool Placement::HandOver(Partition& partition, const NodeRoles::Successors& successors) {
   Partition::Group group = partition.DescribeGroup();
   const std::optional<ReplicaId> next = ChooseSuccessor({.partition = partition.id(),
                                                          .leader = partition.replica(),
                                                          .last = group.last,
                                                          .progress = std::move(group.progress)},
-                                                        may_lead);
+                                                        successors);
   return next && partition.TransferLeadership(*next).has_value();
 }
 
 std::optional<ReplicaId> Placement::ChooseSuccessor(const GroupState& group,
-                                                    const std::vector<NodeId>& may_lead) {
+                                                    const NodeRoles::Successors& successors) {
   const MutexLock lock(mutex_);
   ReplicaId& asked = asked_[group.partition];
-  const std::optional<ReplicaId> next = ChooseNextLeader(group, may_lead, asked);
+  std::optional<ReplicaId> next;
+  for (const auto& [fitness, nodes] : successors) {
+    const std::optional<ReplicaId> found = ChooseNextLeader(group, nodes, asked);
+    if (found && (!next || next == asked)) {  // A less fit one is better than one that refuses.
+      next = found;
+    }
+  }
   asked = next.value_or(asked);
   return next;
 }
@@ -133,9 +162,10 @@ std::optional<ReplicaId> Placement::ChooseSuccessor(const GroupState& group,
 // A replica that must leave accepts a successor that should not lead, if there is no other.
 Status Placement::HandOverToLeave(Partition& partition, const GroupState& group,
                                   const std::vector<NodeId>& usable) {
-  std::optional<ReplicaId> next = ChooseSuccessor(group, group.may_lead);
+  std::optional<ReplicaId> next =
+      ChooseSuccessor(group, deps_.roles.ListFitterThan(Fitness::kUnfit));
   if (!next) {
-    next = ChooseSuccessor(group, usable);
+    next = ChooseSuccessor(group, {{Fitness::kUnfit, usable}});
   }
   if (!next) {
     return Ok();
@@ -147,15 +177,15 @@ Status Placement::HandOverToLeave(Partition& partition, const GroupState& group,
   return partition.TransferLeadership(*next);
 }
 
-void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
+bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                                const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms) {
   Partition::Group group = partition.DescribeGroup();
   if (!group.leading || !group.settled || IsUnfinishedFork(partition.id())) {
-    return;
+    return true;
   }
   if (const auto change = DropDeleted(partition.id(), group.members)) {
     static_cast<void>(partition.ChangeMembers(*change));
-    return;
+    return true;
   }
   const GroupState state{.partition = partition.id(),
                          .leader = partition.replica(),
@@ -181,6 +211,7 @@ void Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
     deps_.env.logger.Info("members not changed yet", {{"partition", partition.id().value},
                                                       {"reason", changed.error().ToString()}});
   }
+  return plan.change || plan.hand_over;
 }
 
 void Placement::ReplaceDeleted(PartitionId partition, ReplicaId replica) {
@@ -249,7 +280,11 @@ Status Placement::MoveLeader(PartitionId id, NodeId to) {
   if (partition->IsReceiving() || IsUnfinishedFork(id)) {
     return Error(Code::kUnavailable, "a large push is arriving");
   }
-  return HandOver(*partition, {to})
+  if (deps_.chosen.IsChosen(id,
+                            deps_.roles.self())) {  // The balancer's node may have restarted since.
+    return Error(Code::kUnavailable, "this node was chosen to lead the group");
+  }
+  return HandOver(*partition, {{Fitness::kFit, std::vector{to}}})
              ? Ok()
              : Status(Error(Code::kUnavailable, "the other replica is not ready to lead"));
 }

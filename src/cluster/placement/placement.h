@@ -1,5 +1,6 @@
 // Placement keeps the members of the groups where the nodes of the cluster are: each group that this
-// node leads gets the members that MemberPlan wants, one change at a time.
+// node leads gets the members that MemberPlan wants, one change at a time. It also hands the groups over to nodes that are
+// fitter to lead.
 //
 // Safe from any thread. Every call may block.
 #pragma once
@@ -20,6 +21,7 @@
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
+#include "cluster/placement/chosen_leaders.h"
 #include "cluster/placement/departures.h"
 #include "cluster/placement/node_roles.h"
 #include "cluster/placement/replica_release.h"
@@ -46,6 +48,7 @@ class Placement {
     const NodeHealth& health;
     const NodeCapacity& rooms;
     const ReplicaRelease& release;
+    const ChosenLeaders& chosen;
     peer::Links& links;
   };
 
@@ -66,7 +69,7 @@ class Placement {
   void OrderMoveAt(NodeId node, PartitionId partition, const MemberMove& move);
   // The replica's node has deleted it. If it is a member of a group that is led here, another one takes its place.
   void ReplaceDeleted(PartitionId partition, ReplicaId replica);
-  // Has `to` lead a group that is led here. kUnavailable: a large push is arriving, or it is not led here.
+  // Has `to` lead a group that is led here. kUnavailable: a large push is arriving, this node was chosen, or it is not led here.
   Status MoveLeader(PartitionId partition, NodeId to);
 
   // Answers the calls of other nodes from now on.
@@ -82,19 +85,24 @@ class Placement {
   void MoveReplica(PartitionId partition, const MemberMove& move);
   std::optional<MemberMove> FindMove(PartitionId partition);
   // False: none of them can take over.
-  bool HandOver(Partition& partition, const std::vector<NodeId>& may_lead);
+  bool HandOver(Partition& partition, const NodeRoles::Successors& successors);
   Status HandOverToLeave(Partition& partition, const GroupState& group,
                          const std::vector<NodeId>& usable);
   std::optional<ReplicaId> ChooseSuccessor(const GroupState& group,
-                                           const std::vector<NodeId>& may_lead);
+                                           const NodeRoles::Successors& successors);
   std::optional<consensus::ConfChange> DropDeleted(PartitionId partition,
                                                    const consensus::ConfState& members);
-  void PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
+  // Returns whether a change is under way.
+  bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
+  bool NeedsPlacing(PartitionId partition) const;
+  void LogFitness(Fitness fitness);
   bool IsUnfinishedFork(PartitionId partition) const;
 
   const Deps deps_;
   std::atomic<bool> led_{true};
+  // When a handicap may hand a group over again. Only PlaceMembers() uses it.
+  std::map<PartitionId, std::chrono::nanoseconds> next_attempts_;
 
   mutable Mutex mutex_;                                     // Guards what follows.
   NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "base/bytes.h"
@@ -152,6 +153,9 @@ Status ReplicaLocator::CheckDisks(bool creates, const std::string& name) {
 }
 
 std::unique_ptr<const NoLocalReplica> ReplicaLocator::OnlyAt(std::string name, NodeId node) {
+  if (deps_.peers.RankOf(node).risk == ForwardingRank::Risk::kFails) {
+    return nullptr;
+  }
   return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt, node);
 }
 
@@ -191,8 +195,13 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
       nodes.push_back(node);
     }
   }
-  std::ranges::stable_sort(nodes, {}, [&likely](NodeId node) {
-    return std::ranges::find(likely, node) - likely.begin();
+  std::map<NodeId, ForwardingRank> ranks;  // The table may change during the sort.
+  for (const NodeId node : nodes) {
+    ranks.emplace(node, deps_.peers.RankOf(node));
+  }
+  std::ranges::stable_sort(nodes, {}, [&likely, &ranks](NodeId node) {
+    const auto place = std::ranges::find(likely, node);
+    return std::tuple(place == likely.end(), ranks.at(node), place - likely.begin());
   });
   return nodes;
 }

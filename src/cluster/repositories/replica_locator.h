@@ -2,7 +2,7 @@
 // or is full. An empty name stands for a request that needs no replica.
 //
 //   this node    Wrap()     gives the error "no replica here" its detail, an NoLocalReplica
-//                Ask()      asks other nodes in turn, those first that probably have a replica
+//                Ask()      asks other nodes in turn, those first that probably have a replica, and of these the sound and near ones
 //   other node   Answer()   opens its replica, and answers with its address for HTTP and a ticket
 //
 // Safe from any thread. Nothing blocks.
@@ -25,6 +25,7 @@
 #include "cluster/common/tickets.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/disk_stall_detector.h"
+#include "cluster/liveness/peer_table.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/descriptors.h"
@@ -50,6 +51,7 @@ class ReplicaLocator {
     const Catalog& catalog;
     const Descriptors& descriptors;
     const NodeTable& nodes;
+    const PeerTable& peers;
     txn::TransactionManager& meta;
     Repositories& repositories;
     const LaggingReplicas& lagging;
@@ -71,7 +73,7 @@ class ReplicaLocator {
   std::optional<ReferredClient> Redeem(std::string_view ticket) {
     return tickets_.Redeem(ticket, deps_.clock.Monotonic());
   }
-  // Refers requests about a repository to one node.
+  // Refers requests about a repository to one node. Null: they would fail there.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
   // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,

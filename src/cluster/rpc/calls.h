@@ -279,7 +279,7 @@ struct MoveLeaderRequest {
   NodeId to;
 };
 
-// Asks a node for its clock and its problems. Answer: a HealthReport (node_health.h).
+// Asks a node for its clock and its problems. Answer: a HealthReport (health_report.h).
 inline constexpr std::string_view kHealth = "health/1";
 
 // Asks a node for the newest cluster version that it understands. Answer: a decimal number.

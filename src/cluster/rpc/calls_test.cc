@@ -50,6 +50,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"check-replica/1", kCheckReplica},
       {"close-checkpoint/1", kCloseCheckpoint},
       {"commit/1", kCommit},
+      {"choose-leader/1", kChooseLeader},
       {"compare-histories/1", kCompareHistories},
       {"compare-logs/1", kCompareLogs},
       {"compare-objects/1", kCompareObjects},
@@ -71,6 +72,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"found/1", kBootstrap},
       {"give-up-replica/1", kGiveUpReplica},
       {"health/1", kHealth},
+      {"health/2", kReportHealth},
       {"join", kJoin},
       {"list-groups/1", kListGroups},
       {"list-sizes/1", kListSizes},
@@ -180,6 +182,30 @@ TEST(CallBytesTest, ReferralsWithTheCaller) {
   response.set_certificate("ce");
   response.set_ticket("t");
   EXPECT_EQ(response.SerializeAsString(), PinnedBytes("0a 03'h:1' 12 02'ce' 1a 01't'"));
+}
+
+TEST(CallBytesTest, HealthAndLeaders) {
+  const std::string bytes = EncodeHealth(
+      {.wall = 2,
+       .ahead = -2,
+       .slow_log = true,
+       .full_disk = true,
+       .run = 4,
+       .hung_disk = true,
+       .all_slow = true,
+       .disk_problem = "d",
+       .sync_time = std::chrono::microseconds(5),
+       .ports = {"h", "g"},
+       .handicaps = {{"far", "w"}},
+       .links = {{NodeId{6}, std::chrono::microseconds(7), 8, true, {{"HTTP", "a", true}}}}});
+  EXPECT_EQ(bytes, PinnedBytes("08 02 10 03 18 01 20 01 28 04 30 01 38 01 42 01'd' 48 05 "
+                               "52 01'h' 5a 01'g' 62 08 0a 03'far' 12 01'w' "
+                               "6a 15 08 06 10 07 18 08 20 01 2a 0b 0a 04'HTTP' 12 01'a' 18 01"));
+  EXPECT_EQ(EncodeHealth(DecodeHealth(bytes).value()), bytes);
+  proto::ChosenLeader choice;
+  choice.set_partition(2);
+  choice.set_node(3);
+  EXPECT_EQ(choice.SerializeAsString(), PinnedBytes("08 02 10 03"));
 }
 
 TEST(CallBytesTest, TheArchive) {

@@ -32,6 +32,12 @@ inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 // From a leader to a member of its group: a ConfirmRemovalRequest. Answer: ConfirmRemovalResponse.
 inline constexpr std::string_view kConfirmRemoval = "confirm-removal/1";
 
+// To every node, each second. Answer: HealthReport. A node that does not know it gets kHealth.
+inline constexpr std::string_view kReportHealth = "health/2";
+
+// To every node: a ChosenLeader. Answered with nothing.
+inline constexpr std::string_view kChooseLeader = "choose-leader/1";
+
 // To any node, which answers with ReplicaFindings.
 inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
 

@@ -1,0 +1,38 @@
+// HandicapJudge compares this node with the others, and finds out whether they would lead better:
+//
+//   slow       its syncs take many times as long as those of most nodes
+//   far        it needs many times as long as most nodes to reach a majority
+//   flapping   most others have lost contact with it again and again
+//
+// If all nodes are equally slow or far, none has a handicap. A handicap begins only after several rounds, and the node
+// is "recovering" for a while after its end.
+//
+// Pure. One thread at a time.
+#pragma once
+
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/liveness/health_report.h"
+
+namespace quorate::cluster {
+
+class HandicapJudge {
+ public:
+  // Every second, with the current reports.
+  void Judge(NodeId self, const HealthReport& here, const std::vector<HealthReport>& others);
+
+  const std::vector<Handicap>& handicaps() const { return handicaps_; }
+  // HealthReport::all_slow
+  bool all_slow() const { return all_slow_for_ > 0; }
+
+ private:
+  std::vector<Handicap> handicaps_;
+  // In rounds.
+  int slow_since_ = 0;
+  int far_since_ = 0;
+  int recovers_for_ = 0;
+  int all_slow_for_ = 0;
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,68 @@
+// HealthReport is what a node reports of itself to the others, every second.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/fields.h"
+#include "cluster/common/descriptions.h"
+
+namespace quorate::cluster {
+
+// How well a node would lead, the best first.
+enum class Fitness : std::uint8_t {
+  kFit,
+  kUnproven,     // It had a handicap or was away a short while ago.
+  kHandicapped,  // It is slow, far or flapping.
+  kUnfit,        // HealthReport::MayLead() is false.
+};
+
+// Where a node takes forwarded requests, as HOST:PORT. Empty: nowhere.
+struct ClientPorts {
+  std::string http{};
+  std::string grpc{};
+};
+
+struct HealthReport {
+  std::int64_t wall = 0;   // The node's clock in microseconds since 1970.
+  std::int64_t ahead = 0;  // By so many microseconds it differs from most others.
+  bool slow_log = false;   // DiskStallDetector::IsSlow()
+  bool full_disk = false;
+
+  // The call kHealth of earlier releases lacks the rest.
+  std::uint64_t run = 0;   // Changes when the node restarts.
+  bool hung_disk = false;  // DiskStallDetector::Check() fails.
+  bool all_slow = false;   // No other node has a fast disk, so `slow_log` is no fault of this one.
+  std::string disk_problem{};
+  std::chrono::microseconds sync_time{0};  // 0 if unknown.
+  ClientPorts ports{};
+  std::vector<Handicap> handicaps{};
+  std::vector<LinkDescription> links{};
+
+  bool HasBadDisk() const { return hung_disk || (slow_log && !all_slow); }
+  bool MayLead() const;
+  Fitness fitness() const;
+  // Why it may not lead: sentences without a subject, such as "its disk is almost full".
+  std::vector<std::string> Problems() const;
+};
+
+// The answer to the call kReportHealth.
+std::string EncodeHealth(const HealthReport& report);
+std::optional<HealthReport> DecodeHealth(const std::string& bytes);
+
+}  // namespace quorate::cluster
+
+namespace quorate {
+
+// The answer to the call kHealth.
+template <>
+struct Fields<cluster::HealthReport> {
+  static void Visit(auto& archive, auto& report) {
+    archive(report.wall, report.ahead, report.slow_log, report.full_disk);
+  }
+};
+
+}  // namespace quorate

@@ -24,7 +24,8 @@ struct RailsOptions {
 struct GitLabOptions {
   std::string host{};  // A numeric address. Empty: only the socket.
   std::uint16_t port = 0;
-  std::string advertised_host{};  // At which other nodes reach the port.
+  std::string advertised_host{};      // At which other nodes reach the port.
+  std::uint16_t advertised_port = 0;  // 0: the one that it listens on.
   std::string socket{};
   std::string certificate{};  // Files; empty: no TLS.
   std::string key{};

@@ -111,8 +111,10 @@ Status GitLabServer::Impl::Open() {
 void GitLabServer::Impl::Describe(cluster::ProcessDescription& process) {
   if (!options_.host.empty()) {
     const MutexLock lock(fingerprint_->mutex);
-    process.gitlab_address =
-        Referrals::Describe({JoinHostPort(options_.advertised_host, port()), fingerprint_->value});
+    const std::uint16_t advertised =
+        options_.advertised_port != 0 ? options_.advertised_port : port();
+    process.gitlab_address = Referrals::Describe(
+        {JoinHostPort(options_.advertised_host, advertised), fingerprint_->value});
   }
   process.gitlab_writes = outbox_.InProgress();
   if (std::string warning = outbox_.Warning(); !warning.empty()) {

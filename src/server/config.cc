@@ -51,6 +51,7 @@ const std::vector<Key>& Keys() {
       {"server.peer", &Config::peer},
       {"server.join", &Config::join},
       {"server.advertise", &Config::advertise},
+      {"server.advertise_http", &Config::advertise_http},
       {"server.zone", &Config::zone},
       {"server.peer_ca", &Config::peer_ca},
       {"server.peer_cert", &Config::peer_cert},
@@ -65,6 +66,7 @@ const std::vector<Key>& Keys() {
       {"ssh.socket", &Config::ssh_socket},
       {"ssh.account", &Config::ssh_account},
       {"gitlab.listen", &Config::gitlab_listen},
+      {"gitlab.advertise", &Config::gitlab_advertise},
       {"gitlab.socket", &Config::gitlab_socket},
       {"gitlab.token_file", &Config::gitlab_token_file},
       {"gitlab.storages", &Config::gitlab_storages},
@@ -298,6 +300,17 @@ Status ReadConfig(std::string_view toml, std::string_view origin, Config& config
 
 namespace {
 
+Status CheckAdvertised(std::string_view key, const std::string& value) {
+  const Result<HostPort> address = ParseHostPort(value);
+  if (value.empty() || (address && !address->IsWildcard() && address->port != 0 &&
+                        value.find('/') == std::string::npos)) {
+    return Ok();
+  }
+  return Error(Code::kInvalidArgument,
+               fmt::format("{} is '{}'; it must be a HOST:PORT that other nodes can connect to",
+                           key, value));
+}
+
 Status CheckPeer(const Config& config) {
   const HostPort peer = QUORATE_TRY(ParseHostPort(config.peer));
   for (const std::string& address : SplitList(config.join)) {
@@ -305,6 +318,11 @@ Status CheckPeer(const Config& config) {
   }
   if (!config.advertise.empty()) {
     QUORATE_TRY(ParseHostPort(config.advertise));
+  }
+  QUORATE_TRY(CheckAdvertised("server.advertise_http", config.advertise_http));
+  QUORATE_TRY(CheckAdvertised("gitlab.advertise", config.gitlab_advertise));
+  if (!config.gitlab_advertise.empty() && config.gitlab_listen.empty()) {
+    return Error(Code::kInvalidArgument, "gitlab.advertise needs gitlab.listen");
   }
   const bool none = config.peer_ca.empty() && config.peer_cert.empty() && config.peer_key.empty();
   const bool all = !config.peer_ca.empty() && !config.peer_cert.empty() && !config.peer_key.empty();

@@ -26,9 +26,10 @@ struct Config {
   std::string http = "127.0.0.1:7080";
   std::string url;  // At which people reach the server; empty: unknown.
   std::string peer = "127.0.0.1:7081";
-  std::string join;         // HOST:PORT[,...]
-  bool peer_given = false;  // Otherwise a busy peer port is not an error.
-  std::string advertise;    // HOST:PORT; empty: `peer`.
+  std::string join;            // HOST:PORT[,...]
+  bool peer_given = false;     // Otherwise a busy peer port is not an error.
+  std::string advertise;       // HOST:PORT; empty: `peer`.
+  std::string advertise_http;  // HOST:PORT; empty: `http`.
   std::string zone;
   // Files for TLS between nodes; all or none.
   std::string peer_ca;
@@ -64,6 +65,7 @@ struct Config {
 
   // [gitlab]
   std::string gitlab_listen;
+  std::string gitlab_advertise;
   std::string gitlab_socket;
   std::string gitlab_token_file;
   std::vector<std::string> gitlab_storages = {"default"};

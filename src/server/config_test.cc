@@ -158,5 +158,18 @@ TEST(ConfigTest, ListsAreTakenAsPeopleWriteThem) {
             "test.toml:2: server.join must be a list of strings");
 }
 
+TEST(ConfigTest, AnAdvertisedPortMustBeOneToConnectTo) {
+  Config config;
+  config.data = "data";
+  for (const char* address : {"node", "node:0", "0.0.0.0:80", "http://node:80"}) {
+    config.advertise_http = address;
+    EXPECT_FALSE(CheckConfig(config)) << address;
+  }
+  config.advertise_http = "node:80";
+  EXPECT_TRUE(CheckConfig(config));
+  config.gitlab_advertise = "node:81";
+  EXPECT_FALSE(CheckConfig(config)) << "it does not listen";
+}
+
 }  // namespace
 }  // namespace quorate::server

@@ -169,6 +169,11 @@ Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSys
     options.port = address.port;
     options.advertised_host = address.IsWildcard() && peer ? peer->host : options.host;
   }
+  if (!config.gitlab_advertise.empty()) {
+    const HostPort advertised = QUORATE_TRY(ParseHostPort(config.gitlab_advertise));
+    options.advertised_host = advertised.host;
+    options.advertised_port = advertised.port;
+  }
   return options;
 }
 

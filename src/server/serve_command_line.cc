@@ -56,6 +56,9 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   if (given("--advertise")) {
     config.advertise = override.advertise;
   }
+  if (given("--advertise-http")) {
+    config.advertise_http = override.advertise_http;
+  }
   if (given("--zone")) {
     config.zone = override.zone;
   }
@@ -139,6 +142,10 @@ void AddServe(cli::CommandLine& line) {
   serve
       ->add_option("--advertise", overrides.advertise,
                    "The address that other nodes connect to, if it differs from --peer.")
+      ->check(HostAndPort());
+  serve
+      ->add_option("--advertise-http", overrides.advertise_http,
+                   "The address to which other nodes forward requests, if it differs from --http.")
       ->check(HostAndPort());
   serve->add_option("--tls-cert", overrides.tls_certificate,
                     "PEM file: the certificate for HTTPS, with its intermediate ones.");

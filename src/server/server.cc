@@ -161,6 +161,7 @@ Status Server::StartNode(const Options& options) {
         "one node");
   };
   node_options.describe_process = [this] { return DescribeProcess(); };
+  node_options.probe_port = std::bind_front(&net::PortProber::Probe, &prober_);
   const LinkEvents events{
       .on_mistaken =
           [this, report = options.on_mistaken](const std::string& member) {
@@ -297,7 +298,9 @@ Status Server::StartHttp() {
     }
     http_.reset();  // Closes its sockets.
   });
-  node_->Announce(JoinHostPort(http_options_.public_host, http_->port()));
+  node_->Announce(config_.advertise_http.empty()
+                      ? JoinHostPort(http_options_.public_host, http_->port())
+                      : config_.advertise_http);
   config_.http = JoinHostPort(http_options_.host, http_->port());
   url_ = (http_options_.certificate.empty() ? "http://" : "https://") + config_.http;
   return Ok();

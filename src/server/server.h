@@ -36,6 +36,7 @@
 #include "hooks/webhooks.h"
 #include "http/server.h"
 #include "http/waiting_server.h"
+#include "net/port_prober.h"
 #include "oidc/issuers.h"
 #include "server/certificate_expiry.h"
 #include "server/config.h"
@@ -125,6 +126,7 @@ class Server {
   env::PosixMounts mounts_;
   env::PosixChildLauncher children_;
   env::PosixTimers timers_;
+  net::PortProber prober_;
   CertificateExpiry certificates_{deps_.clock, deps_.logger, metrics_};
   ScrapeMetrics scrape_metrics_{deps_.clock, metrics_};
 

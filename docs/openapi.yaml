@@ -1831,6 +1831,18 @@ components:
         leaving: {type: boolean}
         drained: {type: boolean}
         problems: {type: array, items: {type: string}}
+        handicaps: {type: array, items: {type: object, properties: {kind: {type: string}, what: {type: string}}}}
+        sync_micros: {type: integer, nullable: true}
+        links:
+          type: array
+          items:
+            type: object
+            properties:
+              node: {type: integer}
+              round_trip_micros: {type: integer, nullable: true}
+              losses: {type: integer}
+              flapping: {type: boolean}
+              ports: {type: array, items: {type: object, properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
         join: {type: boolean, nullable: true}
         spare_bytes: {type: integer, nullable: true}
         fenced_partitions: {type: array, items: {type: integer}}

@@ -45,6 +45,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not reach {{ $value }} other nodes."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratenodeunreachable
+      - alert: QuoratePortUnreachable
+        expr: quorate_peer_ports_unreachable > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot forward requests to node {{ $labels.peer }}."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quorateportunreachable
+      - alert: QuorateLinkFlaps
+        expr: quorate_peer_recent_losses >= 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps losing contact with node {{ $labels.peer }}."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratelinkflaps
+      - alert: QuorateNodeSlow
+        expr: quorate_node_handicap{kind="slow"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disks of {{ $labels.instance }} are many times slower than those of the other nodes."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratenodeslow
       # A spare node takes over after ten minutes.
       - alert: QuorateShortOfReplicas
         expr: quorate_partitions_short_of_replicas > 0

@@ -99,11 +99,13 @@ CLI::App& AddClusterCommands(CommandLine& line) {
                         "Finish an upgrade by raising the cluster version. All nodes must run the "
                         "new release, and cannot be downgraded afterwards.",
                         [](ApiClient& c) { return ClusterFinalize(c); });
-  CLI::App* transfer = line.AddClientCommand(
-      *cluster, "transfer-leader", "Transfer the leadership of a partition to another node.",
-      [&arguments](ApiClient& c) {
-        return ClusterTransferLeader(c, arguments.partition, arguments.node);
-      });
+  CLI::App* transfer =
+      line.AddClientCommand(*cluster, "transfer-leader",
+                            "Transfer the leadership of a partition to another node. Balancing "
+                            "leaves it there for a day.",
+                            [&arguments](ApiClient& c) {
+                              return ClusterTransferLeader(c, arguments.partition, arguments.node);
+                            });
   transfer->add_option("PARTITION", arguments.partition, "Its id, as `cluster status` shows it.")
       ->required();
   transfer->add_option("NODE", arguments.node, "Its id.")->required();

@@ -126,6 +126,23 @@ void AddFailedTrials(const Json& archive, std::vector<std::string>& troubles) {
   }
 }
 
+void AddBadLinks(const Json& node, std::vector<std::string>& troubles) {
+  for (const Json& link : MemberOf(node, "links")) {
+    if (link.value("flapping", false)) {
+      troubles.push_back(
+          fmt::format("node {} keeps losing contact with node {} ({} times in five minutes)",
+                      Text(node, "id"), Text(link, "node"), Text(link, "losses")));
+    }
+    for (const Json& port : MemberOf(link, "ports")) {
+      if (!port.value("reachable", true)) {
+        troubles.push_back(fmt::format("node {} does not reach the {} port {} of node {}",
+                                       Text(node, "id"), Text(port, "protocol"),
+                                       Text(port, "address"), Text(link, "node")));
+      }
+    }
+  }
+}
+
 // A node that starts, or waits for `cluster init`, may answer later. A wrong token or node stays wrong.
 bool MayPass(const Error& error) {
   return error.code() == Code::kUnavailable || error.code() == Code::kInternal;
@@ -177,6 +194,7 @@ std::vector<std::string> FindTroubles(const Json& status) {
     for (const Json& problem : MemberOf(node, "problems")) {
       troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
     }
+    AddBadLinks(node, troubles);
   }
   if (const Json& failing = MemberOf(MemberOf(status, "archive"), "failing"); !failing.empty()) {
     troubles.push_back(fmt::format("not archived: {} ({})", Text(failing.front(), "what"),

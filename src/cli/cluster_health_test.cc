@@ -84,6 +84,16 @@ TEST_F(ClusterHealthTest, ManyPartitionsMakeOnePhrase) {
   EXPECT_THAT(FindTroubles(status_), ElementsAre("the directory and 1 more have no majority"));
 }
 
+TEST_F(ClusterHealthTest, BlockedPortsAndFlappingLinksAreNamedAndDistanceIsNoTrouble) {
+  status_["nodes"][0]["handicaps"].push_back({{"kind", "far"}, {"what", "it is far"}});
+  status_["nodes"][0]["links"] = Json::parse(R"([
+      {"node": 2, "losses": 2, "ports": [{"protocol": "gRPC", "address": "b:1", "reachable": false}]},
+      {"node": 3, "losses": 4, "flapping": true, "ports": [{"reachable": true}]}])");
+  EXPECT_THAT(FindTroubles(status_),
+              ElementsAre("node 1 does not reach the gRPC port b:1 of node 2",
+                          "node 1 keeps losing contact with node 3 (4 times in five minutes)"));
+}
+
 }  // namespace
 
 }  // namespace quorate::cli

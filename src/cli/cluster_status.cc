@@ -48,6 +48,33 @@ void PrintNodes(const Json& nodes) {
   }
 }
 
+std::string MillisecondsOf(const Json& object, const char* field) {
+  const Json micros = object.value(field, Json());
+  return micros.is_number() ? fmt::format("{:.1f} ms", micros.get<double>() / 1000) : "unknown";
+}
+
+void PrintMeasurements(const Json& nodes) {
+  const char* gap = "\n";
+  for (const Json& node : nodes) {
+    std::string links;
+    for (const Json& link : node.value("links", Json::array())) {
+      links += fmt::format("{}{} to node {}", links.empty() ? "" : ", ",
+                           MillisecondsOf(link, "round_trip_micros"), Text(link, "node"));
+      if (const int losses = link.value("losses", 0); losses > 0) {
+        links += fmt::format(" (recent losses: {})", losses);
+      }
+    }
+    if (!links.empty()) {
+      fmt::print("{}", std::exchange(gap, ""));
+      Print("On node {}: sync {}; round trip {}.\n", Text(node, "id"),
+            MillisecondsOf(node, "sync_micros"), links);
+    }
+    for (const Json& handicap : node.value("handicaps", Json::array())) {
+      Print("  It leaves leading to others: {}.\n", Text(handicap, "what"));
+    }
+  }
+}
+
 void PrintPartitions(const Json& partitions) {
   Print("\n{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", "PARTITION", "LEADER", "VOTERS",
         "LEARNERS", "APPLIED", "BEHIND", "FENCED", "REPOSITORIES");
@@ -213,6 +240,7 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   }
   PrintCopies(partitions);
   PrintShortage(partitions);
+  PrintMeasurements(document.value("nodes", Json::array()));
   PrintEvents(document.value("nodes", Json::array()));
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
   if (const auto archive = document.find("archive"); archive != document.end()) {

@@ -48,6 +48,7 @@ void ScrapeMetrics::Update(const cluster::Node& node, bool ready) {
   const MutexLock lock(mutex_);
   Set("quorate_ready", "1 if /readyz answers 200.", ready ? 1 : 0);
   UpdateProcess();
+  UpdatePeers(node);
   // Each sleeping replica costs a read of the store. With very many, counting them takes 2 % of the time at most.
   constexpr std::chrono::milliseconds kCheap(100);
   constexpr int kPauseFactor = 50;
@@ -79,6 +80,52 @@ void ScrapeMetrics::UpdateProcess() {
     Set("process_max_fds", "The limit of open file descriptors.",
         static_cast<double>(files.rlim_cur));
   }
+}
+
+void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
+  using Seconds = std::chrono::duration<double>;
+  auto outdated = std::exchange(peer_gauges_, {});
+  decltype(outdated) current;
+  const auto set = [&](const char* name, const char* help, NodeId peer, double value) {
+    const env::Labels labels = {{"peer", std::to_string(peer.value)}};
+    metrics_.GetGauge(name, help, labels).Set(value);
+    outdated.erase(*current.emplace(name, labels).first);
+  };
+  cluster::NodeDescription self;
+  for (const cluster::NodeDescription& one : node.DescribeNodes()) {
+    if (one.id == node.id()) {
+      self = one;
+    } else if (one.sync_time) {
+      set("quorate_peer_sync_seconds", "The typical sync that another node reports.", one.id,
+          Seconds(*one.sync_time).count());
+    }
+  }
+  for (const cluster::LinkDescription& link : self.links) {
+    set("quorate_peer_recent_losses", "Losses of contact with another node within five minutes.",
+        link.node, link.losses);
+    if (link.round_trip) {
+      set("quorate_peer_round_trip_seconds", "The round trip to another node.", link.node,
+          Seconds(*link.round_trip).count());
+    }
+    if (!link.ports.empty()) {
+      set("quorate_peer_ports_unreachable",
+          "HTTP and gRPC ports of another node that do not answer.", link.node,
+          static_cast<double>(
+              std::ranges::count(link.ports, false, &cluster::PortDescription::reachable)));
+    }
+  }
+  for (const auto& [name, labels] : outdated) {
+    metrics_.RemoveGauge(name, labels);
+  }
+  using cluster::Handicap;
+  for (const char* kind :
+       {Handicap::kSlow, Handicap::kFar, Handicap::kFlapping, Handicap::kRecovering}) {
+    metrics_
+        .GetGauge("quorate_node_handicap",
+                  "1 if this node leaves leading to others for that reason.", {{"kind", kind}})
+        .Set(cluster::HasHandicap(self.handicaps, kind) ? 1 : 0);
+  }
+  peer_gauges_ = std::move(current);
 }
 
 void ScrapeMetrics::UpdateGroups(const cluster::Node& node) {

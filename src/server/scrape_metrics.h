@@ -3,6 +3,9 @@
 #pragma once
 
 #include <chrono>
+#include <set>
+#include <string>
+#include <utility>
 
 #include "base/mutex.h"
 #include "cluster/node.h"
@@ -22,12 +25,14 @@ class ScrapeMetrics {
 
  private:
   void UpdateProcess() QUORATE_REQUIRES(mutex_);
+  void UpdatePeers(const cluster::Node& node) QUORATE_REQUIRES(mutex_);
   void UpdateGroups(const cluster::Node& node);
   void Set(const char* name, const char* help, double value);
 
   const env::Clock& clock_;
   env::Metrics& metrics_;
   Mutex mutex_;
+  std::set<std::pair<std::string, env::Labels>> peer_gauges_ QUORATE_GUARDED_BY(mutex_);
   double cpu_seconds_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::chrono::nanoseconds groups_due_ QUORATE_GUARDED_BY(mutex_) = std::chrono::nanoseconds::min();
 };

@@ -76,7 +76,7 @@ test_expect_success 'promtool accepts the rules, the queries of the dashboard, a
 
 is_calm() {
   scrape "$@" && (($(value "$1" quorate_ready) == $# - 1)) &&
-    ! grep -E '^quorate_(nodes_unreachable|partitions_(unavailable|without_leader|short_of_replicas)|replicas_behind) [^0]' "$1"/*
+    ! grep -E '^quorate_(nodes_unreachable|partitions_(unavailable|without_leader|short_of_replicas)|replicas_behind|node_handicap.*slow.*|peer_ports_unreachable.*) [^0]' "$1"/*
 }
 
 # The nodes of the next two tests need many seconds to notice their faults. Later tests check them.
@@ -109,7 +109,7 @@ test_expect_success 'packs are damaged, and an archive is taken away' '
   eventually shows archived quorate_archive_segments_total 1 backup &&
   mv archive unmounted && touch archive && test_commit w third && push backup project'
 
-has_all_gauges() { is_calm "$@" && [[ -z $(grep --files-without-match ^quorate_scrub_age_seconds "$1"/*) ]]; }
+has_all_gauges() { is_calm "$@" && grep --quiet ^quorate_peer_ports_unreachable "$1/$2" && [[ -z $(grep --files-without-match ^quorate_scrub_age_seconds "$1"/*) ]]; }
 test_expect_success 'no alert fires on a healthy cluster' '
   start_cluster a b c && push a project && eventually is_calm healthy a b c &&
   push b other && git clone --quiet "${url_of[c]}/project.git" clone && eventually has_all_gauges used a b c &&
@@ -208,6 +208,10 @@ fi
 
 test_expect_success 'derived: the oldest check of a pack is 22 days old' '
   derive used unchecked a "s/^(quorate_scrub_age_seconds) .*/\1 $((22 * 86400))/" && check healthy unchecked --after 1 --fire QuorateScrubbingBehind'
+
+test_expect_success 'derived: a node is slow, has lost contact three times, and misses a port' '
+  derive used grey a "s/^(quorate_(node_handicap|peer_ports_unreachable).*) .*/\1 1/; s/^(quorate_peer_recent_losses.*) .*/\1 3/" &&
+  check healthy grey --after 15 --fire QuorateNodeSlow QuorateLinkFlaps QuoratePortUnreachable'
 
 test_expect_success 'derived: the second witness has refused a removal' '
   derive used disputed a "s/^(quorate_removals_disputed) .*/\1 1/" && check healthy disputed --after 1 --fire QuorateRemovalDisputed'

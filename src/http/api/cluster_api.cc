@@ -24,11 +24,33 @@ Json OrNull(const std::optional<T>& value) {
   return value ? Json(*value) : Json();
 }
 
+Json DescribeLinks(const std::vector<cluster::LinkDescription>& links) {
+  Json list = Json::array();
+  for (const cluster::LinkDescription& link : links) {
+    Json ports = Json::array();
+    for (const cluster::PortDescription& port : link.ports) {
+      ports.push_back(
+          {{"protocol", port.protocol}, {"address", port.address}, {"reachable", port.reachable}});
+    }
+    list.push_back(
+        {{"node", link.node.value},
+         {"round_trip_micros", link.round_trip ? Json(link.round_trip->count()) : Json()},
+         {"losses", link.losses},
+         {"flapping", link.flapping},
+         {"ports", std::move(ports)}});
+  }
+  return list;
+}
+
 Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node) {
   const bool own = node.id == frontend.services.deps.node.id();
   Json events = Json::array();
   for (const cluster::NodeEvent& event : node.events) {
     events.push_back({{"time_unix_micros", event.time}, {"what", event.what}});
+  }
+  Json handicaps = Json::array();
+  for (const cluster::Handicap& handicap : node.handicaps) {
+    handicaps.push_back({{"kind", handicap.kind}, {"what", handicap.what}});
   }
   const cluster::ReplicaFindings findings = node.findings.value_or(cluster::ReplicaFindings());
   return {{"id", node.id.value},
@@ -41,6 +63,9 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"leaving", node.leaving},
           {"drained", node.drained},
           {"problems", node.problems},
+          {"handicaps", std::move(handicaps)},
+          {"sync_micros", node.sync_time ? Json(node.sync_time->count()) : Json()},
+          {"links", DescribeLinks(node.links)},
           {"join", OrNull(node.joins)},
           {"spare_bytes", OrNull(node.spare_bytes)},
           {"fenced_partitions", IdsJson(node.fenced)},

@@ -246,6 +246,10 @@ function troubles(partitions) {
   ];
 }
 
+function milliseconds(micros) {
+  return micros === null ? 'unknown' : `${(micros / 1000).toFixed(1)} ms`;
+}
+
 async function showCluster() {
   const cluster = await ask('cluster');
   const repositories = cluster.partitions.filter((partition) => partition.repositories.length > 0);
@@ -253,12 +257,14 @@ async function showCluster() {
   const fenced = repositories.filter((partition) => partition.fenced).length;
   show('Cluster',
     ...cluster.advice.map((advice) => element('p', {class: 'warning', role: 'alert'}, ...withCode(advice))),
-    table(['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Free space', 'Release'], cluster.nodes.map((node) => [
+    table(['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Sync', 'Round trips', 'Free space', 'Release'], cluster.nodes.map((node) => [
       String(node.id), node.http,
-      node.alive ? [node.drained ? 'drained' : node.leaving ? 'leaving' : 'running', ...node.problems].join(', ')
+      node.alive ? [node.drained ? 'drained' : node.leaving ? 'leaving' : 'running', ...node.problems, ...node.handicaps.map(({what}) => what)].join(', ')
                  : element('span', {class: 'warning'}, 'does not answer'),
       String(repositories.filter(({leader}) => leader === node.id).length),
       String(cluster.partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0)).length),
+      milliseconds(node.sync_micros),
+      node.links.map((link) => `${milliseconds(link.round_trip_micros)} to node ${link.node}`).join(', '),
       node.spare_bytes === null ? 'unknown' : size(node.spare_bytes),
       node.release ?? 'unknown',
     ])),

@@ -129,8 +129,14 @@ Awaitable<Result<NodeId>> Referrals::FindReplica(const std::string& name,
                                                  const cluster::NoLocalReplica& elsewhere,
                                                  const std::vector<NodeId>& failed) {
   constexpr std::size_t kKnownMax = 20'000;
+  // The best replica changes when a node becomes slow or far.
+  constexpr std::chrono::seconds kKnownFor(5);
   {
     const MutexLock lock(mutex_);
+    if (const auto now = deps_.clock.Monotonic(); now >= replicas_expire_) {
+      replicas_.clear();
+      replicas_expire_ = now + kKnownFor;
+    }
     if (const auto known = replicas_.find(name); !name.empty() && known != replicas_.end() &&
                                                  elsewhere.IsAlive(known->second) &&
                                                  std::ranges::count(failed, known->second) == 0) {

@@ -1,6 +1,7 @@
 // Passes calls on to the node that has a replica or a quarantine.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <optional>
@@ -40,6 +41,7 @@ class Referrals {
   const service::ServiceDeps& deps_;
   Mutex mutex_;
   std::map<std::string, NodeId> replicas_ QUORATE_GUARDED_BY(mutex_);
+  std::chrono::nanoseconds replicas_expire_ QUORATE_GUARDED_BY(mutex_){0};
   std::map<NodeId, grpc::Endpoint> endpoints_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -77,9 +77,29 @@ Result<bool> WriteWholeBundle(Repo& repo, const Sink& sink) {
   return true;
 }
 
-Status PartialBundle::Add(std::string_view revision) {
-  constexpr std::size_t kBytesMax = 256 << 20;
+void PartialBundle::AddName(const Ref& ref) {
   constexpr std::size_t kBytesPerRef = 128;
+  bytes_ += kBytesPerRef + ref.name.size();
+  refs_.emplace(ref.name, ref.id);
+}
+
+// The limit has room for a million references that are named after ids of SHA-256, and as many exclusions.
+Status PartialBundle::CheckSize() {
+  constexpr std::size_t kBytesMax = 288 << 20;
+  return bytes_ > kBytesMax ? Error(Code::kResourceExhausted, "the bundle has too many revisions")
+                            : repo_.Step();
+}
+
+Status PartialBundle::AddAll() {
+  return ForEachRefAndHead(repo_, [this](const Ref& ref) {
+    included_.push_back(ref.id);
+    bytes_ += sizeof(ObjectId);
+    AddName(ref);
+    return CheckSize();
+  });
+}
+
+Status PartialBundle::Add(std::string_view revision) {
   const Result<RevisionSet> set = ParseRevisions(repo_, {std::string(revision)});
   if (!set) {
     return IsUnknownRevision(set.error()) ? repo_.Step() : set.error();
@@ -88,15 +108,16 @@ Status PartialBundle::Add(std::string_view revision) {
     (tip.excluded ? excluded_ : included_).push_back(tip.id);
     bytes_ += sizeof(ObjectId);
   }
+  if (revision.starts_with('^')) {
+    return CheckSize();
+  }
   // Of a range, the bundle names the end.
   const std::size_t dots = revision.rfind("..");
-  if (std::optional<Ref> ref = QUORATE_TRY(FindRefNamed(
+  if (const std::optional<Ref> ref = QUORATE_TRY(FindRefNamed(
           repo_, dots == std::string_view::npos ? revision : revision.substr(dots + 2)))) {
-    bytes_ += kBytesPerRef + ref->name.size();
-    refs_.emplace(std::move(ref->name), ref->id);
+    AddName(*ref);
   }
-  return bytes_ > kBytesMax ? Error(Code::kResourceExhausted, "the bundle has too many revisions")
-                            : repo_.Step();
+  return CheckSize();
 }
 
 Status PartialBundle::FeedTips(const Sink& input) const {
@@ -114,7 +135,8 @@ Result<std::vector<ObjectId>> PartialBundle::ApplyExclusions() {
   std::set<ObjectId> left_out(excluded_.begin(), excluded_.end());
   for (const auto& ref : refs_) {
     QUORATE_TRY(repo_.Step());
-    if (QUORATE_TRY(repo_.ReadInfo(ref.second)).type == ObjectType::kCommit) {
+    if (!left_out.contains(ref.second) &&
+        QUORATE_TRY(repo_.ReadInfo(ref.second)).type == ObjectType::kCommit) {
       left_out.insert(ref.second);
     }
   }
@@ -144,9 +166,6 @@ Result<std::vector<ObjectId>> PartialBundle::ApplyExclusions() {
 Result<bool> PartialBundle::Write(const Sink& sink) {
   const std::vector<ObjectId> prerequisites =
       excluded_.empty() ? std::vector<ObjectId>() : QUORATE_TRY(ApplyExclusions());
-  if (refs_.empty()) {
-    return false;
-  }
   HeaderWriter header(repo_.format(), sink);
   for (const ObjectId& id : prerequisites) {
     QUORATE_TRY(header.Add("-", id, ""));
@@ -155,6 +174,9 @@ Result<bool> PartialBundle::Write(const Sink& sink) {
     QUORATE_TRY(header.Add("", id, name));
   }
   QUORATE_TRY(header.Finish());
+  if (refs_.empty()) {
+    return false;
+  }
   QUORATE_TRY(WriteBundlePack(
       repo_, [this](const Sink& input) { return FeedTips(input); }, sink));
   return true;

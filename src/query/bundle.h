@@ -24,10 +24,14 @@ class PartialBundle {
   // Takes a revision, ^REVISION or a range, and ignores one that names nothing. REQUIRES: it is not an option.
   // kResourceExhausted: there are too many.
   Status Add(std::string_view revision);
-  // Returns false, and writes nothing, if the exclusions leave no reference.
+  // Takes all references and HEAD, like --all. Fails like Add().
+  Status AddAll();
+  // Returns false if the exclusions leave no reference. As in Git, the bundle is then only a header.
   Result<bool> Write(const Sink& sink);
 
  private:
+  void AddName(const Ref& ref);
+  Status CheckSize();
   Status FeedTips(const Sink& input) const;
   Result<std::vector<ObjectId>> ApplyExclusions();
 

@@ -47,14 +47,14 @@ class Context {
 
   // Pauses while the client lags behind.
   Status Send(const google::protobuf::MessageLite& message);
+  // Passes on what Send() has gathered. A handler that fails drops it otherwise.
+  Status Flush();
   // The next message of the client. Returns false after the last one.
   Result<bool> Receive(google::protobuf::MessageLite& message);
   // What Send() has not passed on yet.
   std::string TakeUnsent() { return std::exchange(unsent_, {}); }
 
  private:
-  Status Flush();
-
   Request& request_;
   service::Worker& worker_;
   service::RepositoryReader* const reader_;

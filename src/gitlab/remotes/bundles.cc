@@ -25,14 +25,19 @@ Status CreateBundleFromRefList(Context& context,
   gitaly::CreateBundleFromRefListRequest request = first;
   do {
     for (const std::string& pattern : request.patterns()) {
-      QUORATE_TRY(pattern.starts_with('-') ? Invalid("a pattern cannot be an option")
-                                           : bundle.Add(pattern));
+      QUORATE_TRY(pattern == "--all" ? bundle.AddAll()
+                  : pattern.starts_with('-')
+                      ? Invalid("a pattern cannot be an option other than --all")
+                      : bundle.Add(pattern));
     }
   } while (QUORATE_TRY(context.Receive(request)));
   gitaly::CreateBundleFromRefListResponse response;
-  return QUORATE_TRY(bundle.Write(DataSink(context, response)))
-             ? Ok()
-             : Refusal(StatusCode::kFailedPrecondition, std::string(kEmptyBundle));
+  if (QUORATE_TRY(bundle.Write(DataSink(context, response)))) {
+    return Ok();
+  }
+  // GitLab's backup creates a step's file only when bytes arrive, and cannot restore without it.
+  QUORATE_TRY(context.Flush());
+  return Refusal(StatusCode::kFailedPrecondition, std::string(kEmptyBundle));
 }
 
 Status CreateRepositoryFromBundle(Context& context,

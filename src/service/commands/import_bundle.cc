@@ -70,6 +70,12 @@ Status ImportBundle(Worker& worker, const RequestContext& context,
       QUORATE_TRY(piece.empty() ? Error(Code::kInvalidArgument, "the bundle ends within its header")
                                 : parser.Feed(piece));
     }
+    piece = piece.empty() ? QUORATE_TRY(read()) : piece;
+    if (piece.empty()) {  // An incremental backup without changes is only a header.
+      return parser.header().refs.empty()
+                 ? Ok()
+                 : Error(Code::kInvalidArgument, "the bundle is cut off after its header");
+    }
     do {
       QUORATE_TRY(pack(piece));
       piece = QUORATE_TRY(read());

@@ -96,7 +96,7 @@ def bundles
     end
     same stored(target), refs('origin', 'refs/heads/topic', 'refs/heads/trunk', 'refs/tags/v1')
     fails_with(GRPC::FailedPrecondition) { data('CreateBundleFromRefList', repository, patterns: %w[old ^trunk]) }
-    fails_with(GRPC::InvalidArgument) { data('CreateBundleFromRefList', repository, patterns: %w[--all]) }
+    fails_with(GRPC::InvalidArgument) { data('CreateBundleFromRefList', repository, patterns: %w[--stdin]) }
   end
 end
 

@@ -1,6 +1,7 @@
 #include "service/commands/import_bundle.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -42,6 +43,18 @@ Result<std::optional<std::string>> GuessHead(query::Repo& repo, const git::Bundl
   return std::optional(branches.begin()->first);
 }
 
+// Whether one of `refs` is a folder of `name`, or is below it.
+bool CollidesWithBundle(const std::string& name, const std::map<std::string, git::ObjectId>& refs) {
+  for (std::size_t end = name.find('/', name.find('/') + 1); end != std::string::npos;
+       end = name.find('/', end + 1)) {
+    if (refs.contains(name.substr(0, end))) {
+      return true;
+    }
+  }
+  const auto below = refs.lower_bound(name + '/');
+  return below != refs.end() && below->first.starts_with(name + '/');
+}
+
 Result<RefPlan> PlanOf(query::Repo& repo, const git::BundleHeader& header, bool moves_head) {
   for (const git::ObjectId& id : header.prerequisites) {
     if (!QUORATE_TRY(repo.FindInfo(id))) {
@@ -49,8 +62,16 @@ Result<RefPlan> PlanOf(query::Repo& repo, const git::BundleHeader& header, bool 
     }
   }
   RefPlan plan{.head = moves_head ? QUORATE_TRY(GuessHead(repo, header)) : std::nullopt};
-  for (const auto& [name, id] :
-       std::map<std::string, git::ObjectId>(header.refs.begin(), header.refs.end())) {
+  const std::map<std::string, git::ObjectId> refs(header.refs.begin(), header.refs.end());
+  // A bundle records no deletion, so the branch "a" of one backup would block "a/b" of the next.
+  const auto make_room = [&](const query::Ref& ref) {
+    if (!refs.contains(ref.name) && CollidesWithBundle(ref.name, refs)) {
+      plan.moves.push_back({.name = ref.name, .value = repo.zero()});
+    }
+    return repo.Step();
+  };
+  QUORATE_TRY(refs.empty() ? Ok() : repo.host().ForEachRef("refs/", "", make_room));
+  for (const auto& [name, id] : refs) {
     if (name.starts_with("refs/")) {
       plan.moves.push_back({.name = name, .value = id});
     }

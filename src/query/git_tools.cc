@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/digest.h"
+#include "git/object/parsed_object.h"
 #include "query/attributes.h"
 #include "query/mailmap.h"
 #include "query/patch.h"
@@ -164,6 +166,30 @@ Result<std::string> FindPatchId(Repo& repo, std::string_view before, std::string
   command.then = {"patch-id", "--verbatim"};
   const std::string line = QUORATE_TRY(repo.AskGit(command));
   return line.substr(0, line.find(' '));
+}
+
+Result<std::string> HashWholeDiff(Repo& repo, std::string_view before, std::string_view after,
+                                  bool with_context) {
+  const GitCommand command = QUORATE_TRY(DiffOf(repo, before, after, with_context ? 3 : 0));
+  Sha256Hasher hasher;
+  std::string blobs;
+  bool differs = false;
+  // Each line of a file's content begins with a mark, so it never looks like a header.
+  const Sink take = [&](std::string_view line) {
+    differs = true;
+    if (git::TakePrefix(line, "index ")) {  // "OLD..NEW MODE"
+      blobs = TakeLine(line, ' ');
+      std::erase(blobs, '.');
+    } else if (line.starts_with("Binary files ")) {
+      hasher.Update(blobs);
+    } else if (!line.starts_with("@@ ")) {
+      hasher.Update(line);
+      hasher.Update("\n");
+    }
+    return Ok();
+  };
+  QUORATE_TRY(repo.RunGit(command, RecordSplitter('\n', take)));
+  return differs ? hasher.Finish().ToHex() : std::string();
 }
 
 Result<std::uint64_t> MeasureObjects(Repo& repo, const RevisionSet& set) {

@@ -48,6 +48,9 @@ Status WriteMailbox(Repo& repo, const RevisionSet& set, std::string_view signatu
 // `git patch-id --verbatim` of the diff. Empty if nothing differs.
 Result<std::string> FindPatchId(Repo& repo, std::string_view before, std::string_view after,
                                 bool with_context);
+// The same as one SHA-256 of the diff without its "index" and "@@" lines. A binary file counts with the ids of its blobs.
+Result<std::string> HashWholeDiff(Repo& repo, std::string_view before, std::string_view after,
+                                  bool with_context);
 
 // The bytes that the objects of the set take on this node's disk.
 Result<std::uint64_t> MeasureObjects(Repo& repo, const RevisionSet& set);

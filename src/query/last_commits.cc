@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <numeric>
 #include <optional>
 #include <string>
@@ -18,19 +19,24 @@
 namespace quorate::query {
 namespace {
 
+std::string_view FolderOfEntry(const Entry& entry) {
+  return std::string_view(entry.path).substr(0, entry.path.rfind('/') + 1);
+}
+
 // Each name moves from a commit to its first parent that has the same entry. If there is none, the commit is the answer.
 // The newest commit goes first, so that names which took different ways travel together again.
 class LastCommitWalk {
  public:
-  LastCommitWalk(Repo& repo, const std::vector<Entry>& entries)
+  // `members` are the indexes of the entries of one folder.
+  LastCommitWalk(Repo& repo, const std::vector<Entry>& entries,
+                 const std::vector<std::size_t>& members)
       : repo_(repo),
-        folder_(
-            std::string_view(entries.front().path).substr(0, entries.front().path.rfind('/') + 1)),
+        folder_(FolderOfEntry(entries[members.front()])),
         table_(CommitsOf(repo)),
-        found_(entries.size()),
-        changed_(entries.size()) {
-    for (std::uint32_t i = 0; i < entries.size(); ++i) {
-      numbers_.emplace(entries[i].name(), i);
+        found_(members.size()),
+        changed_(members.size()) {
+    for (std::uint32_t i = 0; i < members.size(); ++i) {
+      numbers_.emplace(entries[members[i]].name(), i);
     }
   }
 
@@ -123,7 +129,19 @@ class LastCommitWalk {
 
 Result<std::vector<ObjectId>> FindLastCommits(Repo& repo, const ObjectId& commit,
                                               const std::vector<Entry>& entries) {
-  return entries.empty() ? std::vector<ObjectId>() : LastCommitWalk(repo, entries).Run(commit);
+  std::map<std::string_view, std::vector<std::size_t>> folders;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    folders[FolderOfEntry(entries[i])].push_back(i);
+  }
+  std::vector<ObjectId> last(entries.size());
+  for (const auto& [folder, members] : folders) {
+    const std::vector<ObjectId> found =
+        QUORATE_TRY(LastCommitWalk(repo, entries, members).Run(commit));
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      last[members[i]] = found[i];
+    }
+  }
+  return last;
 }
 
 }  // namespace quorate::query

@@ -10,7 +10,7 @@
 
 namespace quorate::query {
 
-// For each entry, the commit that `git log -1 COMMIT -- PATH` shows. REQUIRES: they are in one folder of `commit`.
+// For each entry, the commit that `git log -1 COMMIT -- PATH` shows. Each folder costs one walk.
 Result<std::vector<ObjectId>> FindLastCommits(Repo& repo, const ObjectId& commit,
                                               const std::vector<Entry>& entries);
 

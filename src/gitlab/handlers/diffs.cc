@@ -277,8 +277,9 @@ Status RawPatch(Context& context, const gitaly::RawPatchRequest& request) {
 Status GetPatchID(Context& context, const gitaly::GetPatchIDRequest& request) {
   QUORATE_TRY(CheckSides(request.old_revision(), request.new_revision()));
   gitaly::GetPatchIDResponse response;
-  response.set_patch_id(QUORATE_TRY(query::FindPatchId(
-      context.repo(), request.old_revision(), request.new_revision(), !request.context_free())));
+  const auto find = request.whole_diff_hash() ? query::HashWholeDiff : query::FindPatchId;
+  response.set_patch_id(QUORATE_TRY(find(context.repo(), request.old_revision(),
+                                         request.new_revision(), !request.context_free())));
   return response.patch_id().empty() ? Refusal(StatusCode::kFailedPrecondition,
                                                "no difference between old and new revision")
                                      : context.Send(response);

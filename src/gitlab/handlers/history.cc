@@ -101,8 +101,7 @@ Status SendWalk(Context& context, const std::vector<std::string>& revisions,
   return batch.Flush();
 }
 
-Status ListCommits(Context& context, const gitaly::ListCommitsRequest& request) {
-  QUORATE_TRY(CheckRevisions(request.revisions(), {.pseudo = true}));
+query::WalkOptions OptionsOf(const gitaly::ListCommitsRequest& request) {
   query::WalkOptions options = DatesOf(request);
   options.order = request.order() == gitaly::ListCommitsRequest::TOPO   ? Order::kTopological
                   : request.order() == gitaly::ListCommitsRequest::DATE ? Order::kDate
@@ -115,11 +114,21 @@ Status ListCommits(Context& context, const gitaly::ListCommitsRequest& request) 
   options.author = request.author().empty() ? std::nullopt : std::optional(request.author());
   options.messages = ListOf(request.commit_message_patterns());
   options.ignore_case = request.ignore_case();
+  options.follows_renames = request.follow();
+  return options;
+}
+
+Status ListCommits(Context& context, const gitaly::ListCommitsRequest& request) {
+  QUORATE_TRY(CheckRevisions(request.revisions(), {.pseudo = true}));
+  if (request.follow() && (request.paths_size() != 1 || request.reverse() || request.skip() > 0)) {
+    return Invalid("follow needs exactly one path, and excludes reverse and skip");
+  }
+  const query::WalkOptions options = OptionsOf(request);
   const gitaly::PaginationParameter& page = request.pagination_params();
   bool begun = page.page_token().empty();
   int count = 0;
   ObjectId last;
-  CommitFiller filler(context.repo());
+  CommitFiller filler(context.repo(), request.trailers());
   Batch<gitaly::ListCommitsResponse> batch(context);
   QUORATE_TRY(query::UntilEnough(
       WalkFromToken(context, ListOf(request.revisions()), options, page,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
+#include "query/last_commits.h"
 #include "query/listing.h"
 #include "query/revision.h"
 #include "query/tree.h"
@@ -71,13 +72,17 @@ Status VisitSorted(query::Repo& repo, const TreeRequest& request, const ObjectId
     }
     return Ok();
   }
-  if (request.sort() != TreeRequest::FILESYSTEM) {
+  if (request.sort() != TreeRequest::FILESYSTEM &&
+      request.sort() != TreeRequest::TREES_FIRST_FILESYSTEM) {
     return walk(visit);
   }
   std::vector<Entry> all;
   query::GrowingCharge charge;
   QUORATE_TRY(walk([&](const Entry& entry) { return Hold(repo, charge, all, entry); }));
   std::ranges::stable_sort(all, {}, &Entry::path);
+  if (request.sort() == TreeRequest::TREES_FIRST_FILESYSTEM) {
+    std::ranges::stable_sort(all, {}, RankByType);
+  }
   for (const Entry& entry : all) {
     QUORATE_TRY(visit(entry));
   }
@@ -123,7 +128,8 @@ Result<std::string> FlatPathOf(query::Repo& repo, Entry entry) {
 }
 
 Status AddEntry(query::Repo& repo, const TreeRequest& request, const Entry& entry,
-                Batch<gitaly::GetTreeEntriesResponse>& batch) {
+                Batch<gitaly::GetTreeEntriesResponse>& batch,
+                gitaly::GitCommit* last_commit = nullptr) {
   gitaly::TreeEntry& item = *batch->add_entries();
   item.set_oid(entry.id.ToHex());
   item.set_path(entry.path);
@@ -135,7 +141,30 @@ Status AddEntry(query::Repo& repo, const TreeRequest& request, const Entry& entr
   if (!request.recursive() && !request.skip_flat_paths()) {
     item.set_flat_path(QUORATE_TRY(FlatPathOf(repo, entry)));
   }
+  if (last_commit != nullptr) {
+    item.mutable_last_commit()->Swap(last_commit);
+    return batch.Added(item);
+  }
   return batch.Added(2 * entry.path.size() + item.oid().size() + item.commit_oid().size());
+}
+
+Status AddHeldEntries(query::Repo& repo, const TreeRequest& request,
+                      const std::vector<Entry>& entries,
+                      Batch<gitaly::GetTreeEntriesResponse>& batch) {
+  std::vector<ObjectId> last;
+  if (request.with_last_commit()) {
+    const ObjectId tip =
+        QUORATE_TRY(Blamed(query::Require(repo, request.revision(), ObjectType::kCommit),
+                           StatusCode::kInvalidArgument));
+    last = QUORATE_TRY(query::FindLastCommits(repo, tip, entries));
+  }
+  CommitFiller filler(repo);
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    gitaly::GitCommit commit;
+    QUORATE_TRY(last.empty() ? Ok() : filler.Fill(last[i], commit));
+    QUORATE_TRY(AddEntry(repo, request, entries[i], batch, last.empty() ? nullptr : &commit));
+  }
+  return Ok();
 }
 
 Status GetTreeEntries(Context& context, const TreeRequest& request) {
@@ -169,15 +198,14 @@ Status GetTreeEntries(Context& context, const TreeRequest& request) {
               : EncodePageToken({{"file_name", page.back().path}, {"tree_oid", tree.ToHex()}}));
       return query::Enough();
     }
-    return limit < 0 ? AddEntry(context.repo(), request, entry, batch)
-                     : Hold(context.repo(), charge, page, entry);
+    return limit < 0 && !request.with_last_commit()
+               ? AddEntry(context.repo(), request, entry, batch)
+               : Hold(context.repo(), charge, page, entry);
   };
   QUORATE_TRY(query::UntilEnough(members && !begun
                                      ? ResumeEntries(context.repo(), request, tree, after, add)
                                      : VisitSorted(context.repo(), request, tree, add)));
-  for (const Entry& entry : page) {
-    QUORATE_TRY(AddEntry(context.repo(), request, entry, batch));
-  }
+  QUORATE_TRY(AddHeldEntries(context.repo(), request, page, batch));
   return begun ? batch.Flush() : Error(Code::kInternal, "could not find starting OID: " + after);
 }
 

@@ -89,9 +89,10 @@ Status CreateRepositoryFromUrl(Context& context,
 
 Status FindRemoteRepository(Context& context, const gitaly::FindRemoteRepositoryRequest& request) {
   QUORATE_TRY(CheckSet(request.remote(), "remote"));
+  const service::Remote remote{.url = request.remote(),
+                               .resolved_address = request.resolved_address()};
   gitaly::FindRemoteRepositoryResponse response;
-  response.set_exists(
-      QUORATE_TRY(service::HasRemoteHead(context.worker(), {.url = request.remote()})));
+  response.set_exists(QUORATE_TRY(service::HasRemoteHead(context.worker(), remote)));
   return context.Send(response);
 }
 

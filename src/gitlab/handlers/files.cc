@@ -115,15 +115,32 @@ Result<std::string> ArchivePath(std::string_view path) {
   return clean ? Result<std::string>(*clean) : Invalid("relative path escapes root directory");
 }
 
-Result<ObjectId> ObjectAtPath(query::Repo& repo, const std::string& revision,
+Result<ObjectId> ObjectAtPath(query::Repo& repo, const gitaly::GetArchiveRequest& request,
                               const std::string& path) {
+  const std::string& revision = request.commit_id();
   const ObjectId id = path.empty()
                           ? QUORATE_TRY(query::Require(repo, revision, ObjectType::kTree))
                           : QUORATE_TRY(EntryAt(repo, revision, path))
                                 .value_or(query::Entry{.path = "", .id = repo.empty_tree()})
                                 .id;
-  return id != repo.empty_tree() ? Result<ObjectId>(id)
-                                 : Refusal(StatusCode::kFailedPrecondition, "path doesn't exist");
+  if (id != repo.empty_tree()) {
+    return id;
+  }
+  gitaly::GetArchiveError detail;
+  if (path.empty()) {
+    detail.mutable_empty_root_tree();
+  } else {
+    detail.mutable_archive_path_not_found()->set_path(request.path());
+  }
+  return Refusal(StatusCode::kFailedPrecondition, "path doesn't exist", detail);
+}
+
+Error MissingExclusion(const gitaly::GetArchiveRequest& request, int index) {
+  gitaly::GetArchiveError detail;
+  detail.mutable_exclude_path_not_found()->set_index(static_cast<std::uint32_t>(index));
+  detail.mutable_exclude_path_not_found()->set_path(request.exclude(index));
+  return Refusal(StatusCode::kFailedPrecondition,
+                 "exclude doesn't exist: " + request.exclude(index), detail);
 }
 
 Status GetArchive(Context& context, const gitaly::GetArchiveRequest& request) {
@@ -140,17 +157,17 @@ Status GetArchive(Context& context, const gitaly::GetArchiveRequest& request) {
                   ? Ok()
                   : Invalid("invalid format"));
   query::Repo& repo = context.repo();
-  const ObjectId below = QUORATE_TRY(ObjectAtPath(repo, request.commit_id(), path));
+  const ObjectId below = QUORATE_TRY(ObjectAtPath(repo, request, path));
   query::ArchiveOptions options{.format = kFormats.at(static_cast<std::size_t>(request.format())),
                                 .prefix = request.prefix() + "/",
                                 .with_attributes_of_head = true};
   if (!request.elide_path()) {
     options.pathspecs.push_back(path.empty() ? "." : ":(literal)" + path);
   }
-  for (const std::string& one : excluded) {
-    QUORATE_TRY(QUORATE_TRY(EntryAt(repo, request.commit_id(), one))
-                    ? Ok()
-                    : Refusal(StatusCode::kFailedPrecondition, "exclude doesn't exist: " + one));
+  for (int i = 0; i < request.exclude_size(); ++i) {
+    const std::string& one = excluded[static_cast<std::size_t>(i)];
+    QUORATE_TRY(
+        QUORATE_TRY(EntryAt(repo, request.commit_id(), one)) ? Ok() : MissingExclusion(request, i));
     if (request.elide_path() && !one.starts_with(path + "/")) {
       return Invalid(fmt::format("invalid exclude: '{}' is not a subdirectory of '{}'", one, path));
     }

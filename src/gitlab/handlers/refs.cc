@@ -199,8 +199,16 @@ Status FindDefaultBranchName(Context& context,
 
 Status RefExists(Context& context, const gitaly::RefExistsRequest& request) {
   QUORATE_TRY(request.ref().starts_with("refs/") ? Ok() : Invalid("invalid refname"));
+  const std::optional<query::Ref> ref = QUORATE_TRY(context.repo().host().FindRef(request.ref()));
+  if (ref && context.request().read.with_store && !QUORATE_TRY(context.repo().FindInfo(ref->id))) {
+    gitaly::RefExistsError detail;
+    detail.mutable_unresolvable_reference()->set_reference_name(request.ref());
+    detail.mutable_unresolvable_reference()->set_oid(ref->id.ToHex());
+    return Refusal(StatusCode::kFailedPrecondition,
+                   "the reference points to the missing object " + ref->id.ToHex(), detail);
+  }
   gitaly::RefExistsResponse response;
-  response.set_value(QUORATE_TRY(context.repo().host().FindRef(request.ref())).has_value());
+  response.set_value(ref.has_value());
   return context.Send(response);
 }
 

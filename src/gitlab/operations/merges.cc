@@ -178,13 +178,16 @@ Status UserMergeToRef(Context& context, const gitaly::UserMergeToRefRequest& req
     const query::CommitOrConflict merged =
         QUORATE_TRY(MakeMerge(operation, {first, source, user, user, request.message(),
                                           /*squashes=*/false, request.sign()}));
-    return merged.commit
-               ? Result<ObjectId>(*merged.commit)
-               : Refusal(
-                     StatusCode::kFailedPrecondition,
-                     fmt::format(
-                         "Failed to create merge commit for source_sha {} and target_sha {} at {}",
-                         source.ToHex(), first.ToHex(), request.target_ref()));
+    if (merged.commit) {
+      return *merged.commit;
+    }
+    gitaly::UserMergeToRefError detail;
+    *detail.mutable_merge_conflict() = ConflictOf(merged.conflicts, {first, source});
+    return Refusal(
+        StatusCode::kFailedPrecondition,
+        fmt::format("Failed to create merge commit for source_sha {} and target_sha {} at {}",
+                    source.ToHex(), first.ToHex(), request.target_ref()),
+        detail);
   };
   return WriteToRef<gitaly::UserMergeToRefResponse>(
       context, request,

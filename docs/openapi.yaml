@@ -1299,6 +1299,8 @@ paths:
                         answered: {type: boolean}
                         listens: {type: boolean, nullable: true}
                         gitlab_version: {type: string, nullable: true}
+                        newest_known_version: {type: string}
+                        gitlab_is_newer: {type: boolean}
                         clock_ahead_seconds: {type: integer, nullable: true}
                         problems: {type: array, items: {type: string}}
                         settings: {type: object, nullable: true, additionalProperties: {type: string}}

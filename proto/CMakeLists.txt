@@ -39,9 +39,12 @@ list(TRANSFORM gitaly_sources REPLACE ".+" "#include \"\\0\"\n" OUTPUT_VARIABLE 
 list(JOIN includes "" includes)
 file(CONFIGURE OUTPUT ${made}/all.cc CONTENT "${includes}")
 list(TRANSFORM gitaly_sources PREPEND ${made}/)
+list(APPEND gitaly_made ${made}/gitaly/schema.inc)  # The descriptors as data, to find unknown fields.
 add_custom_command(
   OUTPUT ${gitaly_sources} ${gitaly_made}
-  COMMAND protobuf::protoc --proto_path=. --proto_path=${Protobuf_INCLUDE_DIR} --cpp_out=lite:${made} ${gitaly_protos}
+  COMMAND protobuf::protoc --proto_path=. --proto_path=${Protobuf_INCLUDE_DIR} --cpp_out=lite:${made}
+          --include_imports --descriptor_set_out=${made}/schema.pb ${gitaly_protos}
+  COMMAND ${CMAKE_COMMAND} -DIN=${made}/schema.pb -DOUT=${made}/gitaly/schema.inc -P ${PROJECT_SOURCE_DIR}/cmake/ListBytes.cmake
   DEPENDS ${gitaly_protos}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   VERBATIM)

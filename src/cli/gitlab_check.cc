@@ -49,6 +49,24 @@ void PrintAnsweredNodes(const Json& answer) {
   }
 }
 
+// A node of an earlier release names no version.
+void PrintKnownVersions(const Json& answer) {
+  NodesByText texts;
+  for (const Json& node : answer.value("nodes", Json::array())) {
+    if (node.contains("newest_known_version")) {
+      const std::string text = fmt::format(
+          "the newest GitLab that this release knows is {}{}", Text(node, "newest_known_version"),
+          node.value("gitlab_is_newer", false)
+              ? "; warning: yours is newer, and may need an upgrade of Quorate"
+              : "");
+      texts[text].push_back(Text(node, "id"));
+    }
+  }
+  for (const auto& [text, ids] : texts) {
+    Print("{}: {}\n", NameNodes(ids), text);
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> FindGitLabProblems(const Json& answer) {
@@ -89,6 +107,7 @@ Status GitLabCheck(ApiClient& client, bool json) {
     PrintJson(*answer);
   } else {
     PrintAnsweredNodes(*answer);
+    PrintKnownVersions(*answer);
     for (const std::string& problem : problems) {
       Print("problem: {}\n", problem);
     }

@@ -34,6 +34,7 @@ quorate_module(gitlab
     rails.h
     rails_route.h
     relay.h
+    schema.h
     self_check.h
     server.h
     signer.h
@@ -44,6 +45,7 @@ quorate_module(gitlab
     traffic/git_traffic.h
     traffic/rails_gate.h
     housekeeping/replica_checksums.h
+    unknown_fields.h
   SOURCES
     checksum.cc
     connection_gate.cc
@@ -94,6 +96,7 @@ quorate_module(gitlab
     remotes/cleanups.cc
     remotes/range_diffs.cc
     remotes/urls.cc
+    schema.cc
     self_check.cc
     server.cc
     signer.cc
@@ -109,6 +112,7 @@ quorate_module(gitlab
     traffic/rails_gate.cc
     housekeeping/housekeeping.cc
     housekeeping/replica_checksums.cc
+    unknown_fields.cc
   TESTS
     failover_test.cc
     hooks/hook_tar_test.cc

@@ -13,6 +13,7 @@
 #include "gitlab/quarantines.h"
 #include "gitlab/rails.h"
 #include "gitlab/relay.h"
+#include "gitlab/unknown_fields.h"
 #include "service/services.h"
 
 namespace quorate::gitlab {
@@ -48,6 +49,8 @@ struct Backend {
   std::atomic<std::size_t> calls{0};
   std::atomic<std::size_t> writes{0};   // That began before the stop.
   std::atomic<std::size_t> watches{0};  // Of the health.
+
+  UnknownFields unknown_fields{services.deps.logger, services.deps.metrics};
 
   Mutex mutex{};
   std::string git_version QUORATE_GUARDED_BY(mutex){};  // Empty until ServerInfo has asked Git.

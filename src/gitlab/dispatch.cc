@@ -71,7 +71,7 @@ class Dispatcher {
         deps_(backend.services.deps),
         served_(served),
         rpc_(rpc),
-        exchange_(served.call, rpc.has_sidechannel()) {}
+        exchange_(served.call, rpc, backend.unknown_fields) {}
 
   Awaitable<CallStatus> Run();
   const std::string& name() const { return name_; }

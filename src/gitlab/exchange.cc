@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "gitlab/errors.h"
+#include "gitlab/internal/rpc.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -19,6 +20,20 @@ constexpr std::string_view kSideTag = "s";
 constexpr std::string_view kMessageTag = "m";
 
 }  // namespace
+
+Exchange::Exchange(grpc::Call& call, const Rpc& rpc, UnknownFields& unknown_fields)
+    : call_(call),
+      rpc_(rpc),
+      unknown_fields_(unknown_fields),
+      has_sidechannel_(rpc.has_sidechannel()) {
+}
+
+// Once for each message, whether this node serves the call or relays it.
+void Exchange::OnMessage(std::string_view message) {
+  if (!has_request_ || !has_sidechannel_) {
+    unknown_fields_.Examine(rpc_.name, message);
+  }
+}
 
 Awaitable<Result<std::optional<std::string_view>>> Exchange::Read() {
   constexpr std::size_t kKeptBytesMax = 1 << 20;
@@ -31,6 +46,7 @@ Awaitable<Result<std::optional<std::string_view>>> Exchange::Read() {
     if (!*message) {
       co_return std::optional<std::string_view>();
     }
+    OnMessage(**message);
     kept_bytes_ += (*message)->size() + sizeof(std::string);
     may_rewind_ = may_rewind_ && (!has_request_ || kept_bytes_ <= kKeptBytesMax);
     if (!may_rewind_) {

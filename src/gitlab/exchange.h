@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "git/protocol/pkt_line.h"
+#include "gitlab/unknown_fields.h"
 #include "grpc/call.h"
 
 namespace quorate::gitlab {
@@ -24,11 +25,13 @@ inline constexpr std::string_view kTransactionKey = "quorate-transaction";  // I
 inline constexpr std::string_view kRepeatedKey =
     "quorate-repeated";  // It may be committed already.
 
+struct Rpc;
+
 // Belongs to the strand of its call, but any thread may read the metadata.
 class Exchange {
  public:
-  Exchange(grpc::Call& call, bool has_sidechannel)
-      : call_(call), has_sidechannel_(has_sidechannel) {}
+  // All outlive it.
+  Exchange(grpc::Call& call, const Rpc& rpc, UnknownFields& unknown_fields);
 
   grpc::Call& call() { return call_; }
   std::string_view Metadata(std::string_view name) const {
@@ -52,11 +55,14 @@ class Exchange {
   Awaitable<void> EndSide();
 
  private:
+  void OnMessage(std::string_view message);
   Status OpenSide();
   Awaitable<Result<std::optional<std::string>>> ReadSide();
   Awaitable<Status> WriteTagged(std::string_view tag, std::string_view bytes);
 
   grpc::Call& call_;
+  const Rpc& rpc_;
+  UnknownFields& unknown_fields_;
   const bool has_sidechannel_;
   const bool is_relayed_ = !Metadata(kRelayedKey).empty();
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -13,11 +14,13 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/hmac.h"
 #include "gitlab/rails_route.h"
+#include "gitlab/schema.h"
 #include "gitlab/signing/signing_key.h"
 #include "http_client/http_client.h"
 
@@ -124,10 +127,19 @@ RailsFindings ExamineRails(const RailsOptions& options, const env::Clock& clock)
   return findings;
 }
 
+// `version` is like "19.5.2-ee".
+bool IsNewerThanKnown(std::string_view version) {
+  const char* const end = version.data() + version.size();
+  std::pair<int, int> release;
+  const char* const dot = std::from_chars(version.data(), end, release.first).ptr;
+  std::from_chars(dot == end ? end : dot + 1, end, release.second);
+  return release > std::pair(kKnownMajorVersion, kKnownMinorVersion);
+}
+
 }  // namespace
 
-std::string CheckSelf(const GitLabOptions* options, const env::Clock& clock,
-                      std::string_view salt) {
+std::string CheckSelf(const GitLabOptions* options, const env::Clock& clock, std::string_view salt,
+                      std::vector<std::string> problems) {
   using nlohmann::json;
   const RailsFindings findings =
       options != nullptr
@@ -135,12 +147,15 @@ std::string CheckSelf(const GitLabOptions* options, const env::Clock& clock,
           : RailsFindings{
                 .problems = {
                     "GitLab is not served here; set gitlab.listen and the other keys of [gitlab]"}};
+  problems.insert(problems.begin(), findings.problems.begin(), findings.problems.end());
   const json answer = {
       {"settings", options != nullptr ? DescribeSettings(*options, salt) : json()},
       {"listens", options != nullptr && !options->host.empty()},
       {"gitlab_version", findings.version ? json(*findings.version) : json()},
       {"clock_ahead_seconds", findings.seconds_ahead ? json(*findings.seconds_ahead) : json()},
-      {"problems", findings.problems}};
+      {"newest_known_version", fmt::format("{}.{}", kKnownMajorVersion, kKnownMinorVersion)},
+      {"gitlab_is_newer", findings.version && IsNewerThanKnown(*findings.version)},
+      {"problems", problems}};
   return answer.dump(-1, ' ', /*ensure_ascii=*/false, json::error_handler_t::replace);
 }
 

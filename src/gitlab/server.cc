@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/host_port.h"
 #include "env/wait.h"
@@ -34,6 +35,7 @@ class GitLabServer::Impl {
   Status Open();
   std::uint16_t port() const { return listener_->port(); }
   void Describe(cluster::ProcessDescription& process);
+  const UnknownFields& unknown_fields() const { return backend_.unknown_fields; }
   void ReadCertificate() {
     if (certificate_ != nullptr) {
       certificate_->ReadAgain();
@@ -165,6 +167,10 @@ std::uint16_t GitLabServer::port() const {
 
 void GitLabServer::Describe(cluster::ProcessDescription& process) const {
   impl_->Describe(process);
+}
+
+std::vector<std::string> GitLabServer::DescribeUnknownFields() const {
+  return impl_->unknown_fields().Describe();
 }
 
 void GitLabServer::ReadCertificate() {

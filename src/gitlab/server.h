@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "cluster/common/descriptions.h"
@@ -36,6 +38,8 @@ class GitLabServer {
   std::uint16_t port() const;
   // Adds what other nodes and `cluster status` must know.
   void Describe(cluster::ProcessDescription& process) const;
+  // For `quorate gitlab check`: what this node has not understood in requests.
+  std::vector<std::string> DescribeUnknownFields() const;
   // Reads the files of the certificate now.
   void ReadCertificate();
 

@@ -322,8 +322,15 @@ Status Server::StartGitLab() {
     deps_.logger.Warn(
         "GitLab cannot be asked about pushes without gitlab.url and gitlab.secret_file");
   }
-  node_->admin().SetProbe(cluster::ProbeTopic::kGitLab, [options, &clock](const std::string& salt) {
-    return gitlab::CheckSelf(&options, clock, salt);
+  node_->admin().SetProbe(cluster::ProbeTopic::kGitLab, [this, options](const std::string& salt) {
+    std::vector<std::string> problems;
+    {
+      const MutexLock lock(gitlab_mutex_);
+      if (gitlab_ != nullptr) {
+        problems = gitlab_->DescribeUnknownFields();
+      }
+    }
+    return gitlab::CheckSelf(&options, deps_.clock, salt, std::move(problems));
   });
   const std::string host = options.host;
   const auto ready = [this] {

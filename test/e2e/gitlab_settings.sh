@@ -34,7 +34,8 @@ is_refused() { fails_with InvalidArgument set_hooks "$outsider" && grep -- "$1" 
 test_expect_success 'the check passes on nodes with the same settings' '
   mkdir "$work/archive" && start_rails && start_front && for node in 1 2 3 4; do start_gitaly $node "$on" || return 1; done &&
   gitaly 1 RepositoryService/CreateRepository $project && eventually find_follower && eventually check &&
-  same "$(grep --count "GitLab 18.9.0 accepts the secret$" report)" 4 && grep "have the same settings" report'
+  same "$(grep --count "GitLab 18.9.0 accepts the secret$" report)" 4 && grep "have the same settings" report &&
+  grep "the newest GitLab that this release knows is [0-9.]*$" report'
 
 test_expect_success 'hooks come back as they were set, from each format of tar and through every node' '
   long=lib/$(printf %090d 1)/$(printf %090d 2) &&

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -32,6 +33,12 @@ Exchange::Exchange(grpc::Call& call, const Rpc& rpc, UnknownFields& unknown_fiel
 void Exchange::OnMessage(std::string_view message) {
   if (!has_request_ || !has_sidechannel_) {
     unknown_fields_.Examine(rpc_.name, message);
+  }
+  // Git runs its pre-push hook between the advertisement and its first command. Git LFS uploads there.
+  if (!has_request_ && rpc_.name == "SSHService/SSHReceivePack") {
+    call_.AllowPause(std::chrono::hours(12),
+                     "the push has sent no command for 12 hours; if its pre-push hook uploads "
+                     "files of Git LFS, run `git lfs push` first");
   }
 }
 

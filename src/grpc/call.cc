@@ -64,6 +64,7 @@ void Call::OnChange() {
 void Call::Cancel(Error why) {
   if (!failure_) {
     failure_ = std::move(why);
+    failed_with_backlog_ = !stream_->out.empty();
     cancel_.request_stop();
     reading_.changed.Notify();
     writing_.changed.Notify();
@@ -77,9 +78,18 @@ void Call::CheckTime() {
   }
   // A client that still reads a long answer need not send, and the other way round.
   const auto since = std::max(reading_.waits_since, writing_.waits_since);
-  if (since && now - *since > limits_.stall_max) {
-    Cancel(Error(Code::kDeadlineExceeded, "the client has not sent or read anything for too long"));
+  if (!since || now - *since <= limits_.stall_max) {
+    return;
   }
+  if (!pause_ || writing_.waits_since) {
+    Cancel(Error(Code::kDeadlineExceeded, "the client has not sent or read anything for too long"));
+  } else if (now - *since > pause_->limit) {
+    Cancel(Error(Code::kDeadlineExceeded, pause_->reason));
+  }
+}
+
+void Call::AllowPause(std::chrono::nanoseconds limit, std::string reason) {
+  pause_ = Pause{limit, std::move(reason)};
 }
 
 Awaitable<void> Call::WaitFor(Direction& direction) {
@@ -109,6 +119,7 @@ Awaitable<Result<std::optional<std::string>>> Call::Read() {
       link_->Flush();
     }
     if (!message || *message) {
+      pause_.reset();
       co_return message;
     }
     if (stream_->in_ended || stream_->closed) {
@@ -141,7 +152,7 @@ Awaitable<Status> Call::Drain() {
 
 void Call::Finish(const CallStatus& status) {
   // Trailers cannot pass bytes that the client does not read. The destructor resets the stream then.
-  finished_ = !failure_ || stream_->out.empty();
+  finished_ = !failed_with_backlog_ || stream_->out.empty();
   if (finished_) {
     link_->http2().End(*stream_, TrailersOf(status));
     link_->Flush();

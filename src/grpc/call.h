@@ -47,6 +47,9 @@ class Call : public std::enable_shared_from_this<Call> {
   Awaitable<Result<std::optional<std::string>>> Read();
   // For a caller who is not trusted with large ones.
   void LimitMessages(std::size_t bytes_max) { messages_ = MessageReader(bytes_max); }
+  // Lets the other side take up to `limit` for its next message, whatever CallLimits::stall_max is. Then the call is
+  // cancelled with `reason`.
+  void AllowPause(std::chrono::nanoseconds limit, std::string reason);
   // Makes a read that waits fail with kCancelled. No byte is lost.
   void InterruptRead();
   // Takes messages with their FrameHead(), without waiting.
@@ -86,6 +89,11 @@ class Call : public std::enable_shared_from_this<Call> {
     std::optional<std::chrono::nanoseconds> waits_since{};
   };
 
+  struct Pause {
+    std::chrono::nanoseconds limit;
+    std::string reason;
+  };
+
   void OnChange();
   Awaitable<void> WaitFor(Direction& direction);
   Awaitable<Status> WaitToRead();
@@ -103,6 +111,8 @@ class Call : public std::enable_shared_from_this<Call> {
   std::shared_ptr<YamuxStream> pipe_;
   Direction reading_{net::Client::Side::kSends};
   Direction writing_{net::Client::Side::kReads};
+  std::optional<Pause> pause_;
+  bool failed_with_backlog_ = false;  // Bytes were unsent when the call was cancelled.
   bool interrupted_ = false;
   bool finished_ = false;
   std::optional<Error> failure_;

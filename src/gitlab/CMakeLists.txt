@@ -22,6 +22,7 @@ quorate_module(gitlab
     hooks/custom_hooks.h
     hooks/hook_runs.h
     hooks/hook_tar.h
+    housekeeping/fsck_answer.h
     internal/gitaly.h
     internal/rpc.h
     lfs_filter.h
@@ -76,6 +77,7 @@ quorate_module(gitlab
     hooks/hook_rpcs.cc
     hooks/hook_runs.cc
     hooks/hook_tar.cc
+    housekeeping/fsck_answer.cc
     internal/rpc.cc
     lfs_filter.cc
     names.cc

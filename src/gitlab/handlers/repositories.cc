@@ -12,6 +12,7 @@
 
 #include "gitlab/copies/pools.h"
 #include "gitlab/handlers/messages.h"
+#include "gitlab/housekeeping/fsck_answer.h"
 #include "query/git_tools.h"
 #include "service/commands/repository_commands.h"
 #include "service/read/long_job.h"
@@ -148,22 +149,11 @@ Result<cluster::CheckReport> Check(Context& context) {
   });
 }
 
+// `repo_only` leaves out the pool. No repository reads through one, so that always holds.
 Status Fsck(Context& context, const gitaly::FsckRequest& /*request*/) {
   gitaly::FsckResponse response;
-  for (const cluster::CheckedReplica& replica : QUORATE_TRY(Check(context)).replicas) {
-    for (std::size_t i = 0; !replica.replaced && i < replica.found.damages.size(); ++i) {
-      *response.mutable_error() +=
-          fmt::format("node {}: {}: {}\n", replica.node.value, replica.found.damages[i].name,
-                      replica.found.damages[i].reason);
-    }
-    // An empty answer says that all is intact.
-    const std::string& gap =
-        replica.not_checked.empty() ? replica.found.incomplete : replica.not_checked;
-    if (!gap.empty() && !replica.replaced) {
-      *response.mutable_error() +=
-          fmt::format("node {}: not fully checked: {}\n", replica.node.value, gap);
-    }
-  }
+  const cluster::CheckReport report = QUORATE_TRY(Check(context));
+  response.set_error(QUORATE_TRY(FsckAnswerOf(report)));
   return context.Send(response);
 }
 

@@ -50,7 +50,7 @@ std::string AuthorityFor(const std::string& url) {
   if (file.empty()) {
     file = AuthorityOfGit(url);
   }
-  return file.empty() ? Variable("SSL_CERT_FILE") : file;
+  return file;
 }
 
 // A token that was read from a file has its line end. Any other control character would begin a new header.

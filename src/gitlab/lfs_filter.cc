@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/authorities.h"
 #include "base/percent.h"
 #include "gitlab/rails_route.h"
 #include "query/blob.h"
@@ -77,9 +78,11 @@ Status Filter() {
 void UseLfsFilter(const RailsOptions& rails, std::string_view gl_repository,
                   query::ArchiveOptions& archive) {
   archive.lfs_filter = fmt::format("/proc/{}/exe {}", getpid(), kLfsFilterArgument);
-  archive.filter_environment = {fmt::format("{}={}", kUrlVariable, rails.url),
-                                fmt::format("{}={}", kSecretVariable, rails.secret),
-                                fmt::format("{}={}", kProjectVariable, gl_repository)};
+  archive.filter_environment = Authorities::OfProcess().AsVariables();
+  archive.filter_environment.insert(archive.filter_environment.end(),
+                                    {fmt::format("{}={}", kUrlVariable, rails.url),
+                                     fmt::format("{}={}", kSecretVariable, rails.secret),
+                                     fmt::format("{}={}", kProjectVariable, gl_repository)});
 }
 
 int RunLfsFilter() {

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/authorities.h"
 #include "base/catch_exceptions.h"
 #include "http_client/http_client.h"
 #include "http_client/internal/address_text.h"
@@ -29,6 +30,7 @@ class Transfer {
   Transfer(CURL* curl, const ClientOptions& options, const Request& request)
       : curl_(curl), options_(options), request_(request) {
     SetLimits();
+    SetAuthorities();
     SetRoute();
     SetRequest();
     SetCallbacks();
@@ -71,11 +73,19 @@ class Transfer {
     Set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(options_.idle_timeout.count()));
   }
 
+  void SetAuthorities() {
+    const Authorities trusted =
+        options_.ca_file.empty() ? Authorities::OfProcess() : Authorities{options_.ca_file, ""};
+    if (!trusted.file.empty()) {
+      Set(CURLOPT_CAINFO, trusted.file.c_str());
+    }
+    if (!trusted.directory.empty()) {
+      Set(CURLOPT_CAPATH, trusted.directory.c_str());
+    }
+  }
+
   void SetRoute() {
     Set(CURLOPT_PROTOCOLS_STR, options_.https_only ? "https" : "http,https");
-    if (!options_.ca_file.empty()) {
-      Set(CURLOPT_CAINFO, options_.ca_file.c_str());
-    }
     if (!options_.unix_socket.empty()) {
       Set(CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
     }

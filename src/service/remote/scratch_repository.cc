@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/authorities.h"
 #include "git/command.h"
 #include "git/view.h"
 #include "service/read/query_child.h"
@@ -36,16 +37,24 @@ void Conceal(std::string& text, std::string_view secret, std::string_view shown)
 
 // The checks of objects are those of Gitaly, which accepts three flaws of old histories.
 RemoteAccess::Config ScratchConfig(const Services& services) {
-  return {{"core.alternateRefsCommand", "true"},
-          {"core.fsync", "none"},
-          {"core.hooksPath", "/dev/null"},
-          {"fetch.fsck.badTimezone", "ignore"},
-          {"fetch.fsck.missingSpaceBeforeDate", "ignore"},
-          {"fetch.fsck.zeroPaddedFilemode", "ignore"},
-          {"fetch.fsckObjects", "true"},
-          {"fetch.unpackLimit", "1"},
-          {"init.defaultBranch", "main"},
-          {"pack.threads", std::to_string(services.options.pack_threads)}};
+  RemoteAccess::Config config = {{"core.alternateRefsCommand", "true"},
+                                 {"core.fsync", "none"},
+                                 {"core.hooksPath", "/dev/null"},
+                                 {"fetch.fsck.badTimezone", "ignore"},
+                                 {"fetch.fsck.missingSpaceBeforeDate", "ignore"},
+                                 {"fetch.fsck.zeroPaddedFilemode", "ignore"},
+                                 {"fetch.fsckObjects", "true"},
+                                 {"fetch.unpackLimit", "1"},
+                                 {"init.defaultBranch", "main"},
+                                 {"pack.threads", std::to_string(services.options.pack_threads)}};
+  const Authorities trusted = Authorities::OfProcess();
+  if (!trusted.file.empty()) {
+    config.emplace_back("http.sslCAInfo", trusted.file);
+  }
+  if (!trusted.directory.empty()) {
+    config.emplace_back("http.sslCAPath", trusted.directory);
+  }
+  return config;
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ inline constexpr std::string_view kLfsFilterArgument = "--gitlab-lfs-filter";
 void UseLfsFilter(const RailsOptions& rails, std::string_view gl_repository,
                   query::ArchiveOptions& archive);
 
-// Copies standard input to standard output, or the file if the input is a pointer that GitLab knows. Returns the exit code.
+// Filters all files of one archive: it replaces the pointers that GitLab knows. Returns the exit code.
 int RunLfsFilter();
 
 }  // namespace quorate::gitlab

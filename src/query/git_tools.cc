@@ -107,7 +107,7 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
   if (!options.lfs_filter.empty()) {
     command.arguments.insert(
         command.arguments.begin(),
-        {"-c", "filter.lfs.smudge=" + options.lfs_filter, "-c", "filter.lfs.required=true"});
+        {"-c", "filter.lfs.process=" + options.lfs_filter, "-c", "filter.lfs.required=true"});
     command.environment = options.filter_environment;
   }
   command.arguments.insert(command.arguments.end(), options.pathspecs.begin(),

@@ -27,7 +27,7 @@ struct ArchiveOptions {
   std::string prefix{};
   std::vector<std::string> pathspecs{};
   bool with_attributes_of_head = false;  // Otherwise those of the archived tree count.
-  // A shell command that turns a pointer of Git LFS into its file, and its variables. Empty: pointers stay.
+  // The command of a long-running filter that turns pointers of Git LFS into files, and its variables. Empty: pointers stay.
   std::string lfs_filter{};
   std::vector<std::string> filter_environment{};
 };

@@ -44,7 +44,7 @@ std::string ServerOfUser() {
 }
 
 // The file of a certificate authority that this machine does not know, or nothing. As in Git, its
-// variable overrides its setting. OpenSSL's variable comes last.
+// variable overrides its setting.
 std::string AuthorityFor(const std::string& url) {
   std::string file = Variable("GIT_SSL_CAINFO");
   if (file.empty()) {

@@ -14,10 +14,10 @@
 #include <string_view>
 #include <utility>
 
-#include "base/authorities.h"
 #include "base/percent.h"
 #include "git/protocol/pkt_line.h"
 #include "gitlab/rails_route.h"
+#include "http_client/authorities.h"
 #include "query/blob.h"
 
 namespace quorate::gitlab {
@@ -144,7 +144,7 @@ class LfsFilter {
 void UseLfsFilter(const RailsOptions& rails, std::string_view gl_repository,
                   query::ArchiveOptions& archive) {
   archive.lfs_filter = fmt::format("/proc/{}/exe {}", getpid(), kLfsFilterArgument);
-  archive.filter_environment = Authorities::OfProcess().AsVariables();
+  archive.filter_environment = http_client::Authorities::OfProcess().AsVariables();
   archive.filter_environment.insert(archive.filter_environment.end(),
                                     {fmt::format("{}={}", kUrlVariable, rails.url),
                                      fmt::format("{}={}", kSecretVariable, rails.secret),

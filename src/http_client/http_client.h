@@ -27,7 +27,7 @@ struct ClientOptions {
   // The body of the answer does not matter: it is read, and dropped whatever its size.
   bool drop_body = false;
   bool https_only = false;
-  std::string ca_file{};      // Empty: those of base/authorities.h.
+  std::string ca_file{};      // Empty: those of http_client/authorities.h.
   std::string unix_socket{};  // Empty: TCP.
   bool use_proxy = false;     // The one that the environment names, as in `https_proxy`.
   std::string

@@ -12,8 +12,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/authorities.h"
 #include "base/catch_exceptions.h"
+#include "http_client/authorities.h"
 #include "http_client/http_client.h"
 #include "http_client/internal/address_text.h"
 

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/authorities.h"
 #include "git/command.h"
 #include "git/view.h"
+#include "http_client/authorities.h"
 #include "service/read/query_child.h"
 
 namespace quorate::service {
@@ -47,7 +47,7 @@ RemoteAccess::Config ScratchConfig(const Services& services) {
                                  {"fetch.unpackLimit", "1"},
                                  {"init.defaultBranch", "main"},
                                  {"pack.threads", std::to_string(services.options.pack_threads)}};
-  const Authorities trusted = Authorities::OfProcess();
+  const http_client::Authorities trusted = http_client::Authorities::OfProcess();
   if (!trusted.file.empty()) {
     config.emplace_back("http.sslCAInfo", trusted.file);
   }

@@ -1,4 +1,4 @@
-#include "base/authorities.h"
+#include "http_client/authorities.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -6,7 +6,7 @@
 #include <system_error>
 #include <vector>
 
-namespace quorate {
+namespace quorate::http_client {
 namespace {
 
 // Like OpenSSL, it ignores a path that does not exist. libcurl would refuse every connection.
@@ -38,4 +38,4 @@ std::vector<std::string> Authorities::AsVariables() const {
   return variables;
 }
 
-}  // namespace quorate
+}  // namespace quorate::http_client

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace quorate {
+namespace quorate::http_client {
 
 // The paths are absolute. Empty: the default of the system.
 struct Authorities {
@@ -18,4 +18,4 @@ struct Authorities {
   std::vector<std::string> AsVariables() const;
 };
 
-}  // namespace quorate
+}  // namespace quorate::http_client

@@ -116,14 +116,20 @@ quorate_module(gitlab
     housekeeping/replica_checksums.cc
     unknown_fields.cc
   TESTS
+    backup_test.cc
+    exchange_test.cc
     failover_test.cc
     hooks/hook_tar_test.cc
+    housekeeping/fsck_answer_test.cc
     names_test.cc
+    new_fields_test.cc
+    outgoing_test.cc
     token_test.cc
+    unknown_fields_test.cc
   TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client peer net grpc git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)
 if(BUILD_TESTING)
-  target_link_libraries(gitlab_test PRIVATE nlohmann_json::nlohmann_json quorate_gitaly_proto)
+  target_link_libraries(gitlab_test PRIVATE nlohmann_json::nlohmann_json OpenSSL::SSL quorate_gitaly_proto)
 endif()

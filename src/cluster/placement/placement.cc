@@ -74,8 +74,11 @@ void Placement::PlaceMembers() {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   std::erase_if(next_attempts_, [now](const auto& one) { return one.second <= now; });
   const NodeSpaceMap rooms = deps_.rooms.List();
+  // A replica can win an election and never begin to lead, because its disk keeps it from applying.
+  const bool stalls = !leads && deps_.health.Here().slow_log;
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
-    if (!partition->transactions().status().leading) {
+    if (!partition->transactions().status().leading &&
+        !(stalls && partition->DescribeGroup().elected)) {
       const MutexLock lock(mutex_);
       complete_.erase(partition->id());  // Another leader may change the group.
       deleted_.erase(partition->id());

@@ -268,6 +268,7 @@ quorate_module(cluster
     cluster_lfs_test.cc
     cluster_members_test.cc
     cluster_names_test.cc
+    cluster_pace_test.cc
     cluster_quota_test.cc
     cluster_rename_test.cc
     cluster_sleep_test.cc

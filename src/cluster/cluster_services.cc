@@ -238,6 +238,7 @@ void ClusterServices::AddTasks() {
   const PeriodicTasks::Schedule soon{.period =
                                          std::min<std::chrono::nanoseconds>(round.period, 1s)};
   watching_.Add("end_if_disk_hangs", {DiskStallDetector::kPeriod}, [this] { EndIfDiskHangs(); });
+  watching_.Add("follow_delays", {txn::Pace::kPeriod}, [this] { FollowDelays(); });
   watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
 
   watching_.Add("check_contact", {.period = 100ms, .first = 0ms},
@@ -341,6 +342,24 @@ void ClusterServices::PublishPorts() {
   health_.SetPorts(process.stopping
                        ? ClientPorts()
                        : ClientPorts{network_.identity.ForRequests().http_address, grpc});
+}
+
+void ClusterServices::FollowDelays() {
+  const auto rounded = [](std::chrono::microseconds time) {
+    return std::chrono::ceil<txn::Pace::Duration>(time);
+  };
+  const std::vector<LinkDescription> links = health_.table().ListLinks();
+  std::vector<txn::Pace::OtherNode> others;
+  for (const peer::PeerState& peer : network_.links.Peers()) {
+    const auto link = std::ranges::find(links, peer.node, &LinkDescription::node);
+    const bool is_measured = link != links.end() && link->round_trip;
+    const HealthReport report = health_.Of(peer.node);
+    others.push_back(
+        {.alive = peer.alive && !report.hung_disk,
+         .round_trip = is_measured ? rounded(*link->round_trip) : txn::Pace::Duration(0),
+         .sync = rounded(report.sync_time)});
+  }
+  network_.pace.Follow(rounded(network_.disk_stalls.SyncTime()), others);
 }
 
 // No group writes to a removed node, so its requests would wait for ever, and keep it from stopping.

@@ -125,6 +125,7 @@ class ClusterServices {
   void RegisterCalls();
   void AddTasks();
   void EndIfDiskHangs();
+  void FollowDelays();
   void PublishPorts();
   void GiveUpIfRemoved();
   bool ReachesLeader() const;

@@ -129,6 +129,7 @@ std::shared_ptr<NodeLife> SimulatedNode::TakeLife() {
 Status SimulatedNode::Start(const std::vector<std::string>& join) {
   auto life = std::make_shared<NodeLife>(data(), name_, log_);
   cluster::NodeOptions& options = life->world().options;
+  options.transactions.window = {};  // Jumps of the clock have their real effect.
   wants_restart_ = false;
   options.peer_address = address_;
   options.on_old_directory = [this, &process = *life] {

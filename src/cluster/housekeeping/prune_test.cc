@@ -131,7 +131,9 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   ASSERT_TRUE(world_.Open());
 
   EXPECT_TRUE(WaitForLog("objects removed"));
-  EXPECT_FALSE(world_.Find("quiet").value()->objects().Contains(left_.blob).value());
+  const std::shared_ptr<Repository> repository = world_.Find("quiet").value();
+  ASSERT_TRUE(World::Read(*repository, "any"));  // The event is logged before the entry is applied.
+  EXPECT_FALSE(repository->objects().Contains(left_.blob).value());
 }
 
 TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {

@@ -138,12 +138,18 @@ class ClusterTest : public ::testing::Test {
     return World::Write(*repository, key, value);
   }
   static std::string Read(World& node, const std::string& name, const std::string& key) {
-    const std::shared_ptr<Repository> repository = Open(node, name);
-    if (repository == nullptr) {
-      return "no repository";
-    }
-    const auto value = World::Read(*repository, key);
-    return value ? value->value_or("nothing") : value.error().ToString();
+    std::string answer = "no repository";
+    // A replica that lacks entries closes, to be replaced by a copy.
+    Eventually([&] {
+      const std::shared_ptr<Repository> repository = Open(node, name);
+      if (repository == nullptr) {
+        return true;
+      }
+      const auto value = World::Read(*repository, key);
+      answer = value ? value->value_or("nothing") : value.error().ToString();
+      return value || value.error().message() != "the partition is closing";
+    });
+    return answer;
   }
 
   // Commits one file, without a reference to it.

@@ -3,7 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
+#include "archive/write/contest.h"
+#include "archive/write/positions.h"
 #include "archive/write/renew.h"
 
 namespace quorate::archive {
@@ -48,6 +51,28 @@ TEST_F(TimelinesTest, OneThatHasNotCaughtUpHidesNoPush) {
   EXPECT_THAT(Restore()["a"].end.error().message(),
               ::testing::HasSubstr("timeline 2 is unfinished"));
   EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(TimelinesTest, OneThatBeganBeforeASecondWriterWasKnownIsReplaced) {
+  const git::ObjectId first = PushAndArchive("first");
+  const std::int64_t from = Now();
+  RollBack([&] { Push(*world_.Find("a").value(), "foreign", {first}); });
+  const git::ObjectId second = PushAndArchive("second", {first});
+  ASSERT_EQ(ListTimelines(files_, partition_)->size(), 2U);
+
+  Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  txn::TransactionManager& meta = world_.node->meta();
+  const Contest contest{.state = Contest::State::kOver, .from = from, .until = Now() + 600'000'000};
+  const std::string key = ContestKeyOf(FindArchiveId(*meta.LocalSnapshot()).value());
+  ASSERT_TRUE(CommitKeys(meta, {{key, contest.Encode()}}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(meta));
+  Finish();
+
+  const Timelines timelines = ListTimelines(files_, partition_).value();
+  ASSERT_EQ(timelines.size(), 3U);
+  EXPECT_EQ(ReadSegment(files_, partition_, timelines.at(3).back())->segment.since, from);
+  ExpectRestored({}, second);
 }
 
 TEST_F(TimelinesTest, TheFormerOneKeepsAMomentThatWasPrunedSince) {

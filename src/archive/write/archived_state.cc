@@ -137,6 +137,10 @@ Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId
   archived_state.contest_ = contest;
   archived_state.contested_ = QUORATE_TRY(ReadContested(files, partition, segments, contest));
   archived_state.is_all_contested_ = archived_state.contested_.size() == segments.size();
+  // A repository may meet foreign changes, and begin a timeline, before the second writer is known.
+  archived_state.begins_too_late_ = contest && !archived_state.contested_.empty() &&
+                                    archived_state.newest_ &&
+                                    archived_state.newest_->head.since > contest->from;
   if (chain.size() > 0) {
     const std::optional<Tip> start =
         chain.size() == 1 ? archived_state.tip_
@@ -188,7 +192,7 @@ Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const 
       return false;
     }
   }
-  return !is_damaged_ && newest_->head.IsOf(stored.name, stored.identity) &&
+  return !is_damaged_ && !begins_too_late_ && newest_->head.IsOf(stored.name, stored.identity) &&
          QUORATE_TRY(newest_->mark().IsIn(stored));
 }
 

@@ -96,6 +96,8 @@ class ArchivedState {
       contested_;  // The ends of the segments that another server may have written.
   bool is_damaged_ = false;
   bool is_all_contested_ = false;
+  bool begins_too_late_ =
+      false;  // A restore to an earlier moment may get a second writer's changes.
   std::size_t chain_length_ = 0;
   // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
   std::int64_t based_ = 0;

@@ -10,8 +10,8 @@
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forwarded_caller.h"
 #include "http/common/relay.h"
-#include "net/hop.h"
 #include "net/side_tasks.h"
+#include "service/forwarder.h"
 #include "service/push/transaction_name.h"
 #include "service/retry_policy.h"
 
@@ -33,33 +33,44 @@ void Count(const service::Services& services, const std::string& outcome) {
       .Add();
 }
 
+bool OnlyReads(Exchange& exchange) {
+  return exchange.head().method() == "GET" || exchange.notes().service == "git-upload-pack" ||
+         exchange.notes().service == "lfs batch" || exchange.notes().service == "lfs verify";
+}
+
+bool HasTransactionId(Exchange& exchange, bool is_write) {
+  return is_write || exchange.notes().service == "git-receive-pack";
+}
+
+service::Effect EffectOfRequest(Exchange& exchange, bool is_write) {
+  return OnlyReads(exchange)                    ? service::Effect::kReads
+         : HasTransactionId(exchange, is_write) ? service::Effect::kWritesOnce
+                                                : service::Effect::kWrites;
+}
+
 // One request on its way to a node that answers it.
-class Forwarding {
+class Forwarding final : public service::Forwarder {
  public:
   Forwarding(const service::Services& services, Exchange& exchange,
              const service::RequestContext& context, const cluster::NoLocalReplica& elsewhere,
              bool is_write)
-      : services_(services),
+      : Forwarder(elsewhere, {.actor = context.actor, .caller = FormatCaller(context.caller)},
+                  EffectOfRequest(exchange, is_write), services.deps.logger),
+        services_(services),
         exchange_(exchange),
-        elsewhere_(elsewhere),
-        client_{.actor = context.actor, .caller = FormatCaller(context.caller)},
-        is_write_(is_write || exchange.notes().service == "git-receive-pack") {}
+        is_write_(HasTransactionId(exchange, is_write)) {}
 
   // This node has read the body, and could do the work itself.
   void FromReplica(const service::RequestContext& context, const std::string& body) {
     kept_ = KeptBody::Whole(body);
     id_ = HexEncode(*context.forwarded_transaction);
     if (context.may_be_committed) {
-      policy_.NoteFailure(Code::kOutcomeUnknown);
+      policy().NoteFailure(Code::kOutcomeUnknown);
     }
     to_leader_ = true;
   }
   void AddHeaders(std::vector<Header> headers) { added_ = std::move(headers); }
 
-  // Tries one node after the other.
-  Awaitable<Status> Run();
-  // A node has got the request, or a part of it.
-  bool begun() const { return begun_; }
   // Of the write, as the client can ask for it. Empty for other requests.
   std::string transaction() const {
     const std::string_view own = exchange_.head().Find(kTransactionHeader);
@@ -67,62 +78,19 @@ class Forwarding {
   }
 
  private:
-  Awaitable<Result<cluster::Referral>> Refer();
-  Awaitable<Status> SendTo(cluster::Referral referral);
+  Awaitable<Status> SendTo(cluster::Referral referral) override;
   Awaitable<Status> RunWatched(Relay& relay, NodeId node, std::vector<Header> headers);
-  bool CanResend() const;
-  bool OnlyReads() const;
+  bool CanResend() const override;
 
   const service::Services& services_;
   Exchange& exchange_;
-  const cluster::NoLocalReplica& elsewhere_;
-  const cluster::ReferredClient client_;
   const bool is_write_;
   bool to_leader_ = false;
 
   std::vector<Header> added_;
   KeptBody kept_;
-  std::vector<NodeId> failed_;
   std::string id_;  // Of the push, for all attempts.
-  bool begun_ = false;
-  service::RetryPolicy policy_{OnlyReads() ? service::Effect::kReads
-                               : is_write_ ? service::Effect::kWritesOnce
-                                           : service::Effect::kWrites};
 };
-
-Awaitable<Status> Forwarding::Run() {
-  Status last = Ok();
-  for (;;) {
-    Result<cluster::Referral> referral = co_await Refer();
-    if (!referral) {
-      co_return begun_ ? last : Status(std::move(referral).error());
-    }
-    const NodeId node = referral->node;
-    Status answered = co_await SendTo(std::move(*referral));
-    if (answered) {
-      co_return answered;
-    }
-    const Code code = answered.error().code();
-    policy_.NoteFailure(code);
-    // The client hears of the attempt that may have committed.
-    if (last || last.error().code() != Code::kOutcomeUnknown) {
-      last = Error(policy_.Outcome(code), answered.error().message());
-    }
-    if (!policy_.MayRepeat(code) || !CanResend()) {
-      co_return last;
-    }
-    services_.deps.logger.Warn("request not answered by another node",
-                               {{"node", node.value}, {"reason", answered.error().message()}});
-    failed_.push_back(node);
-  }
-}
-
-Awaitable<Result<cluster::Referral>> Forwarding::Refer() {
-  auto start = [this](Callback<Result<cluster::Referral>> done) {
-    elsewhere_.Refer(client_, failed_, std::move(done));
-  };
-  co_return co_await net::AwaitCallback<Result<cluster::Referral>>(std::move(start));
-}
 
 Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   Relay relay(exchange_, kept_, co_await asio::this_coro::executor);
@@ -133,17 +101,17 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
     Count(services_, "not_connected");
     co_return connected;
   }
-  begun_ = true;
+  NoteBegun();
   exchange_.notes().by = fmt::format("node {}", referral.node.value);
   if (id_.empty()) {
     id_ = services_.deps.node.meta().NewTransactionId().ToHex();
   }
   std::vector<Header> headers = {{std::string(kForwardedHeader), std::move(referral.ticket)},
                                  {std::string(kIdHeader), id_},
-                                 {std::string(kCallerHeader), client_.caller}};
+                                 {std::string(kCallerHeader), client().caller}};
   headers.emplace_back(kOriginHeader, HexEncode(exchange_.client().origin().caller));
   headers.insert(headers.end(), added_.begin(), added_.end());
-  if (policy_.may_be_committed()) {
+  if (policy().may_be_committed()) {
     headers.emplace_back(kAgainHeader, "1");
   }
   if (to_leader_) {
@@ -168,7 +136,7 @@ Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<
       error_code ignored;  // The end of the answer cancels the timer.
       tick.expires_after(kWatchTick);
       co_await tick.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
-      missed = elsewhere_.IsAlive(node) ? 0 : missed + 1;
+      missed = elsewhere().IsAlive(node) ? 0 : missed + 1;
     }
     if (!ended) {
       relay.Abandon();
@@ -183,12 +151,7 @@ Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<
 
 bool Forwarding::CanResend() const {
   return !exchange_.response().started() &&
-         (!begun_ || ((OnlyReads() || is_write_) && kept_.whole()));
-}
-
-bool Forwarding::OnlyReads() const {
-  return exchange_.head().method() == "GET" || exchange_.notes().service == "git-upload-pack" ||
-         exchange_.notes().service == "lfs batch" || exchange_.notes().service == "lfs verify";
+         (!begun() || ((OnlyReads(exchange_) || is_write_) && kept_.whole()));
 }
 
 }  // namespace

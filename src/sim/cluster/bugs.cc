@@ -199,6 +199,37 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.often = "replace";
        injected_bugs.wake_only_among_usable = true;
      }},
+    {"late-read-answer", "a read drops an answer that took longer than it waited", 40,
+ [](ClusterRunOptions& options) {
+ options.grey = true;
+ options.often = "far-node";
+injected_bugs.drop_late_read_answers = true;
+}},
+    {"behind-syncs", "heartbeat answers wait for slow syncs, and elections do not", 40,
+ [](ClusterRunOptions& options) {
+ options.grey = true;
+ options.often = "slow-volumes";
+injected_bugs.answer_behind_syncs = true;
+injected_bugs.fixed_timeouts = true;
+}},
+    {"fixed-timeouts", "nothing waits longer for slow links", 40,
+ [](ClusterRunOptions& options) {
+ options.grey = true;
+ options.often = "slow-links";
+injected_bugs.fixed_timeouts = true;
+}},
+    {"no-detour", "a node without a link to the leader fails its clients", 40,
+ [](ClusterRunOptions& options) {
+ options.grey = true;
+ options.often = "cut-link";
+injected_bugs.take_no_detour = true;
+}},
+    {"far-leader", "a far node goes on leading", 40,
+ [](ClusterRunOptions& options) {
+ options.grey = true;
+ options.often = "far-node";
+injected_bugs.lead_when_unwell = true;
+}},
 });
 
 }  // namespace

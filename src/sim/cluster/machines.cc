@@ -69,9 +69,13 @@ void SimulationRun::Hang(const SimulatedNode& node, Volumes volumes, millisecond
 
 void SimulationRun::Stall(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
-    const milliseconds time(2000 + prng_.Below(4000));
-    Tell(fmt::format("the disk of {} stands still for {} ms", node.name(), time.count()));
-    life->world().log.Post([time] { Pause(time); });
+    const milliseconds time(3500 + prng_.Below(4000));
+    const Volumes volumes = AnyVolumes();
+    Hang(node, volumes, time);
+    // RocksDB writes past the simulated volume.
+    if (store_ == SimulatedNode::Store::kRocksDb && volumes != Volumes::kObjects) {
+      life->world().log.Post([time] { Pause(time); });
+    }
   }
 }
 

@@ -157,7 +157,8 @@ Status SimulatedNode::Start(const std::vector<std::string>& join) {
       std::this_thread::sleep_for(kSyncTime);
       volume.Sync();
     });
-    options.open_store = [store = store_] {
+    options.open_store = [store = store_, folder = data() + "/db"] {
+      std::filesystem::create_directory(folder);  // The node probes the volume of its log there.
       return cluster::OpenedStore{.store = std::make_unique<LentStore>(store),
                                   .writes = store.get()};
     };

@@ -152,9 +152,6 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
     if (others_ != nullptr && others_->services().health().Here().hung_disk) {
       others_->services().AddHealth(cluster.nodes.back());
     }
-    if (others_ != nullptr && !others_->disk_stalls().Check()) {
-      cluster.nodes.back().problems = {others_->disk_stalls().Problem()};
-    }
   }
   std::vector<PartitionId> not_here;
   for (const PartitionDescription& partition : cluster.partitions) {

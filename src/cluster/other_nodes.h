@@ -37,7 +37,6 @@ class OtherNodes {
   // the cluster of one of the `join` addresses, and waits until it has; then it has one. Blocks.
   Status Open();
   peer::Links* links() { return links_.get(); }
-  const DiskStallDetector& disk_stalls() const { return disk_stalls_; }
   MetaCopier& meta_copier() { return *meta_copier_; }
   // After the meta partition was opened: connects to the nodes that it lists. Blocks for some seconds at most.
   Status FindOthers(Partition& meta);

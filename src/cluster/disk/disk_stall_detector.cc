@@ -43,7 +43,7 @@ void DiskStallDetector::Tick() {
     const bool slow = volume.oldest_store > kStoreSlowAfter || volume.oldest > kFileSlowAfter;
     std::chrono::milliseconds& slow_for = slow_for_[volume.name];
     slow_for = slow ? kVolumeSlowFor : slow_for - std::min(slow_for, kPeriod);
-    if (std::min(volume.oldest, volume.silent) > kVolumeSilentAfter ||
+    if ((!excused && std::min(volume.oldest, volume.silent) > kVolumeSilentAfter) ||
         volume.oldest > kOperationStuckAfter) {
       AppendClause(verdict.unanswered, NameVolume(volume.name));
       AppendClause(verdict.problem,

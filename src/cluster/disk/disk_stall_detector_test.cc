@@ -107,7 +107,10 @@ TEST_F(DiskStallDetectorTest, AProbeThatWaitsForMuchDataEndsTheProcessLater) {
   Begin("partitions/2/pack", DiskWork::kWrite, 200 << 20);
   const auto all = Begin("", DiskWork::kSyncOfAll);
   const auto probe = Begin("db", DiskWork::kProbe);
-  Pass(seconds(99));
+  Pass(seconds(14));
+  EXPECT_TRUE(watch_.Check());
+  Pass(seconds(85));
+  EXPECT_FALSE(watch_.Check());
   EXPECT_FALSE(watch_.Hangs());
   Pass(seconds(2));
   EXPECT_TRUE(watch_.Hangs());

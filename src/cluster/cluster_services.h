@@ -110,7 +110,6 @@ class ClusterServices {
   const ManualMoves& orders() const { return orders_; }
 
   std::vector<NodeDescription> ListNodes() const;
-  bool HasSlowDisk(NodeId other) const { return health_.Of(other).slow_log; }
   // Sets the members that come from the node's health report.
   void AddHealth(NodeDescription& node) const;
   FaultReport Faults() const;

@@ -337,13 +337,15 @@ Status Node::Impl::OpenRepositories() {
                             .is_alive = [this](NodeId node) {
                               return others_ != nullptr && others_->links()->Reaches(node);
                             }});
-  object_tasks_ = std::make_unique<ObjectTasks>(ObjectTasks::Deps{
-      .env = env_,
-      .store = *stores_->store,
-      .repositories = *repositories_,
-      .self = id(),
-      .links = others_ == nullptr ? nullptr : others_->links(),
-      .has_slow_disk = [this](NodeId node) { return others_->services().HasSlowDisk(node); }});
+  object_tasks_ = std::make_unique<ObjectTasks>(
+      ObjectTasks::Deps{.env = env_,
+                        .store = *stores_->store,
+                        .repositories = *repositories_,
+                        .self = id(),
+                        .links = others_ == nullptr ? nullptr : others_->links(),
+                        .has_slow_disk = [this](NodeId node) {
+                          return others_->services().health().Of(node).HasBadDisk();
+                        }});
   archive_wait_ = std::make_unique<ArchiveWait>(
       ArchiveWait::Deps{.archive = archive_,
                         .catalog = *catalog_,

@@ -21,7 +21,7 @@ namespace {
 constexpr std::chrono::seconds kCurrentTimeout(10);
 constexpr std::chrono::minutes kTimeout(30);
 // A member that a fork leaves out must copy all its objects, so a short wait is cheaper.
-constexpr std::chrono::nanoseconds kLateMemberWait = std::chrono::seconds(6);
+constexpr std::chrono::seconds kLateMemberWait(6);
 
 std::size_t CountDispensable(const txn::TransactionManager::Members& group) {
   return (std::max<std::size_t>(group.voters.size(), 1) - 1) / 2;
@@ -71,9 +71,9 @@ std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
                [&] { return EraseHere(repository.partition(), entry); });
 }
 
-std::vector<NodeId> ObjectTasks::OnAll(const Repository& repository,
-                                       const std::vector<NodeId>& others, std::string_view method,
-                                       const std::string& request, std::size_t dispensable,
+std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector<NodeId>& others,
+                                       std::string_view method, const std::string& request,
+                                       std::size_t dispensable,
                                        const std::function<Status()>& here) {
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   internal::Answers answers;
@@ -93,7 +93,10 @@ std::vector<NodeId> ObjectTasks::OnAll(const Repository& repository,
   note(deps_.self, here());
   // The others have the same work, so they get at least as much time again.
   const std::chrono::nanoseconds took = deps_.env.clock.Monotonic() - begun;
-  const std::chrono::nanoseconds late_at = begun + took + std::max(took, kLateMemberWait);
+  const std::chrono::nanoseconds late_at =
+      begun + took +
+      std::max<std::chrono::nanoseconds>(
+          took, repository.transactions().pace().ExtendCall(kLateMemberWait));
   const auto is_late = [&](const auto& one) {
     return deps_.env.clock.Monotonic() > late_at || deps_.has_slow_disk(one.first);
   };

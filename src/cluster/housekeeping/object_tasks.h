@@ -61,7 +61,7 @@ class ObjectTasks {
   Status EraseWithoutReplica(PartitionId partition);
   // Does `here`, and has `others` do the same. Returns those that failed. As long as these are at most
   // `dispensable`, nodes that are late count as failed.
-  std::vector<NodeId> OnAll(const Repository& repository, const std::vector<NodeId>& others,
+  std::vector<NodeId> OnAll(Repository& repository, const std::vector<NodeId>& others,
                             std::string_view method, const std::string& request,
                             std::size_t dispensable, const std::function<Status()>& here);
 

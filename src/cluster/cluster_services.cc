@@ -187,6 +187,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .meta = local_.meta,
                 .catalog = local_.catalog,
                 .nodes = network_.nodes,
+                .health = health_,
                 .provisioner = provisioner_,
                 .links = network_.links,
                 .tasks = network_.rpc.tasks()}),

@@ -40,7 +40,7 @@ void CatalogNotices::BootstrapOnPeers(const std::string& name, const CatalogReco
 void CatalogNotices::DeletedElsewhere(const std::string& name, Callback<> done) {
   std::vector<NodeId> others;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
-    if (deps_.links.Reaches(peer.node)) {
+    if (deps_.links.Reaches(peer.node) && !deps_.health.Of(peer.node).hung_disk) {
       others.push_back(peer.node);
     }
   }

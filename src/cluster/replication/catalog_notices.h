@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/common/node_env.h"
+#include "cluster/liveness/node_health.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/replication/replica_provisioner.h"
@@ -24,6 +25,7 @@ class CatalogNotices {
     txn::TransactionManager& meta;
     const Catalog& catalog;
     const NodeTable& nodes;
+    const NodeHealth& health;
     ReplicaProvisioner& provisioner;
     peer::Links& links;
     TaskGroup& tasks;
@@ -39,7 +41,7 @@ class CatalogNotices {
   // Has the other first members of a new group create their replicas. Runs `done` when a majority has one.
   void BootstrapOnPeers(const std::string& name, const CatalogRecord& record, Callback<> done);
   // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
-  // none of them serves it any more.
+  // none of them serves it any more. A node whose disk does not answer is left out.
   void DeletedElsewhere(const std::string& name, Callback<> done);
   // Returns once all nodes that can be reached have applied what was committed to the meta partition
   // before this call. Returns the others. Blocks.

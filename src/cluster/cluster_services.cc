@@ -389,6 +389,7 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
                         .nodes = network_.nodes,
                         .catalog_voters = NodesOf(local_.meta.members().voters),
                         .capacity = capacity_,
+                        .peers = health_.table(),
                         .links = network_.links},
                        base_.env.random);
 }

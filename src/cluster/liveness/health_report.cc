@@ -55,7 +55,7 @@ Fitness HealthReport::fitness() const {
   if (!MayLead()) {
     return Fitness::kUnfit;
   }
-  if (handicaps.empty()) {
+  if (handicaps.empty() || QUORATE_INJECTED(injected_bugs, lead_when_unwell)) {
     return Fitness::kFit;
   }
   return HasHandicap(handicaps, Handicap::kRecovering) ? Fitness::kUnproven : Fitness::kHandicapped;

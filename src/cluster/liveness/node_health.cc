@@ -54,7 +54,7 @@ void NodeHealth::AskOthers() {
     judge_.Judge(deps_.self, here, others);
   }
   for (const peer::PeerState& peer : peers) {
-    if (peer.alive) {
+    if (deps_.links.Reaches(peer.node)) {
       Ask(peer.node, internal::kReportHealth);
     }
   }
@@ -83,9 +83,11 @@ void NodeHealth::Ask(NodeId node, std::string_view method) {
     // The answer was written at some moment of the call. Only what no such moment explains is a difference of clocks.
     const microseconds written(report->wall);
     const microseconds ahead = std::clamp(written, wall, wall + took) - written;
-    table_->NoteAnswer(
-        node,
-        {.report = *std::move(report), .asked_at = began, .round_trip = took, .ahead = ahead});
+    table_->NoteAnswer(node, {.report = *std::move(report),
+                              .asked_at = began,
+                              .round_trip = took,
+                              .ahead = ahead,
+                              .direct = deps_.links.IsAlive(node)});
   };
   deps_.links.Call(node, peer::Channel::kControl, std::string(method), "", kHealthTimeout, note);
 }

@@ -66,8 +66,11 @@ void PeerTable::NoteAnswer(NodeId node, Answer answer) {
     row.proven = round_ + kProvenAfter;
   } else if (answer.asked_at < row.last.asked_at) {
     return;
-  } else if (row.lost || answer.report.run != row.last.report.run) {
+  } else if (answer.direct && (row.lost || answer.report.run != row.run)) {
     NoteReturn(row, answer.report.run);
+  }
+  if (answer.direct) {
+    row.run = answer.report.run;
   }
   row.round_trips.push_back(answer.round_trip);
   if (row.round_trips.size() > kRoundTripsKept) {
@@ -91,7 +94,7 @@ void PeerTable::NoteAnswer(NodeId node, Answer answer) {
 // A restart is no loss. An earlier release names no run, so it may always have restarted.
 void PeerTable::NoteReturn(Row& row, std::uint64_t run) const {
   if (!row.own_fault) {
-    if (run != 0 && run == row.last.report.run) {
+    if (run != 0 && run == row.run) {
       row.losses.push_back(round_);
     }
     const bool again = row.returned != 0 && round_ - row.returned < kLossesKeptFor;

@@ -40,6 +40,8 @@ class PeerTable {
     std::chrono::nanoseconds asked_at{0};  // By the monotonic clock.
     std::chrono::microseconds round_trip{0};
     std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
+    bool direct =
+        true;  // Otherwise it came through a third node, and the link still counts as lost.
   };
   struct Probe {
     NodeId node;
@@ -81,9 +83,10 @@ class PeerTable {
   struct Row {
     Answer last;
     Round answered = 0;
+    std::uint64_t run = 0;                   // Of the last direct answer.
     std::chrono::nanoseconds full_since{0};  // Only if the report says that it is.
     std::deque<std::chrono::microseconds> round_trips;
-    bool lost = false;       // Until the next answer.
+    bool lost = false;       // Until the next direct answer.
     bool own_fault = false;  // This node has lost all others at the same time.
     Round returned = 0;
     Round proven = 0;          // From then on it counts as steady.

@@ -168,6 +168,19 @@ TEST_F(PeerTableTest, AFlappingLinkIsReportedAndBlamesNoNode) {
   EXPECT_EQ(Handicaps(), "");
 }
 
+TEST_F(PeerTableTest, ADetourBringsReportsAndIsNoFlapping) {
+  cut_ = {1, 3};
+  for (int round = 0; round < 10; ++round) {
+    Pass(1);
+    nodes_[1].table.NoteAnswer(NodeId{3},
+                               {.report = {.full_disk = true, .run = 1}, .direct = false});
+  }
+  EXPECT_TRUE(nodes_[1].table.IsAnyFull());
+  cut_.clear();
+  Pass(1);
+  EXPECT_EQ(LastLink().losses, 1U);
+}
+
 TEST_F(PeerTableTest, RollingRestartsAreNoFlapping) {
   for (Id turn = 0; turn < 12; ++turn) {
     Interrupt(turn % 3 + 1, /*restarts=*/true);

@@ -41,8 +41,14 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
     away.insert(away.end(), removed.begin(), removed.end());
   }
   if (others.size() + away.size() + 1 >= kVoters) {
+    Weights weights = WeighRooms(view.capacity.List(), /*bytes=*/0);
+    for (const NodeId node : others) {
+      if (view.peers.FitnessOf(node) >= Fitness::kHandicapped) {
+        weights[node] = 0;
+      }
+    }
     return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
-                              WeighRooms(view.capacity.List(), /*bytes=*/0));
+                              weights);
   }
   // The node that creates a group is a member. Placement soon leaves the only vote to that of the catalog.
   std::set<ReplicaId> members = {FirstReplicaId(view.self)};

@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "cluster/liveness/node_capacity.h"
+#include "cluster/liveness/peer_table.h"
 #include "cluster/meta/node_table.h"
 #include "env/random.h"
 #include "peer/links.h"
@@ -18,11 +19,13 @@ struct ClusterView {
   const NodeTable& nodes;
   std::vector<NodeId> catalog_voters;
   const NodeCapacity& capacity;
+  const PeerTable& peers;
   peer::Links& links;
 };
 
 // A group begins with as many voters as the catalog has, up to three, even if some of them are away. If the catalog
 // has one voter, that node is among them. None: the group is that of a node without a cluster.
+// Nodes with a problem or a handicap are the last choice.
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
 
 }  // namespace quorate::cluster

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::chrono::seconds kMoveOrdered(60);  // Balancer repeats the order long before that.
 constexpr std::chrono::seconds kOrderTimeout(10);
-// A far or slow leader needs time to hand over. Another attempt meanwhile would start a second election.
+// For a far or slow leader. The pace leaves out a single such node.
 constexpr std::chrono::seconds kHandOverTakes(3);
 
 }  // namespace
@@ -83,11 +83,16 @@ void Placement::PlaceMembers() {
       complete_.erase(partition->id());  // Another leader may change the group.
       deleted_.erase(partition->id());
       asked_.erase(partition->id());
+      next_attempts_.erase(partition->id());
       continue;
     }
     const PartitionId id = partition->id();
     const bool may_go = !fitter.empty() && !IsUnfinishedFork(id);
+    if (next_attempts_.contains(id)) {
+      continue;
+    }
     if (may_go && !leads && HandOver(*partition, fitter)) {
+      AwaitSuccessor(id, {});
       continue;
     }
     // A handicap waits for a change of members: the former leader may have handed over to be removed.
@@ -95,10 +100,16 @@ void Placement::PlaceMembers() {
         NeedsPlacing(id) &&
         PlaceMembersOf(*partition, id == kMetaPartition ? for_meta : nodes, may_lead, rooms);
     if (may_go && leads && !changes && !deps_.chosen.StaysHere(id, fitness) &&
-        !next_attempts_.contains(id) && HandOver(*partition, fitter)) {
-      next_attempts_.emplace(id, now + kHandOverTakes);
+        HandOver(*partition, fitter)) {
+      AwaitSuccessor(id, kHandOverTakes);
     }
   }
+}
+
+// Another attempt during a hand-over would start a second election.
+void Placement::AwaitSuccessor(PartitionId partition, std::chrono::nanoseconds at_least) {
+  next_attempts_[partition] =
+      deps_.env.clock.Monotonic() + at_least + 2 * deps_.meta.pace().round();
 }
 
 void Placement::LogFitness(Fitness fitness) {
@@ -177,6 +188,7 @@ Status Placement::HandOverToLeave(Partition& partition, const GroupState& group,
   if (group.move && group.move->from == deps_.roles.self()) {
     OrderMoveAt(NodeOf(*next), group.partition, *group.move);
   }
+  AwaitSuccessor(group.partition, {});
   return partition.TransferLeadership(*next);
 }
 
@@ -286,6 +298,10 @@ Status Placement::MoveLeader(PartitionId id, NodeId to) {
   if (deps_.chosen.IsChosen(id,
                             deps_.roles.self())) {  // The balancer's node may have restarted since.
     return Error(Code::kUnavailable, "this node was chosen to lead the group");
+  }
+  // The balancer of an earlier release knows no handicaps.
+  if (deps_.roles.FitnessOf(to) > Fitness::kUnproven || !deps_.health.Of(to).handicaps.empty()) {
+    return Error(Code::kUnavailable, "the other node would hand the group back");
   }
   return HandOver(*partition, {{Fitness::kFit, std::vector{to}}})
              ? Ok()

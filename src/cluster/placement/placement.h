@@ -96,12 +96,13 @@ class Placement {
   bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
   bool NeedsPlacing(PartitionId partition) const;
+  void AwaitSuccessor(PartitionId partition, std::chrono::nanoseconds at_least);
   void LogFitness(Fitness fitness);
   bool IsUnfinishedFork(PartitionId partition) const;
 
   const Deps deps_;
   std::atomic<bool> led_{true};
-  // When a handicap may hand a group over again. Only PlaceMembers() uses it.
+  // Until then a hand-over is under way. Used on the thread of PlaceMembers().
   std::map<PartitionId, std::chrono::nanoseconds> next_attempts_;
 
   mutable Mutex mutex_;                                     // Guards what follows.

@@ -243,6 +243,7 @@ pub unsafe extern "C" fn qr_request_snapshot(node: *mut Node) -> c_int {
 #[no_mangle]
 pub unsafe extern "C" fn qr_ping(node: *mut Node) -> c_int {
     with(node, |node| {
+        node.resumed.clear();
         node.raw.ping();
         OK
     })

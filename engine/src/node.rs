@@ -27,6 +27,8 @@ pub struct Node {
     /// The members whose answers completed the majority for the last read.
     pub confirmers: Vec<u64>,
     pub large_probes: Vec<LargeProbe>,
+    /// Members whose pause a heartbeat has ended since the last tick or ping.
+    pub resumed: Vec<u64>,
     pub timeouts: SeededTimeouts,
     /// The configuration is a joint one. Kept, because the engine copies all members to tell.
     pub joint: bool,
@@ -80,6 +82,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         trust_any_follower: config.trust_any_follower != 0,
         confirmers: Vec::new(),
         large_probes: Vec::new(),
+        resumed: Vec::new(),
         timeouts,
         joint,
     }))

@@ -2,6 +2,9 @@
 //!
 //! While a leader probes a member, the library repeats the append for each answer to a heartbeat.
 //! Copying a large entry takes longer than a heartbeat, so the leader would never catch up.
+//!
+//! It also sends one append beyond a full window for each such answer. Every read may cause a
+//! heartbeat, so only one answer of a member in each tick ends its pause.
 
 use raft::eraftpb::{Message, MessageType};
 use raft::ProgressState;
@@ -21,6 +24,7 @@ pub struct LargeProbe {
 }
 
 pub fn tick(node: &mut Node) {
+    node.resumed.clear();
     node.large_probes.retain_mut(|probe| {
         probe.ticks_left -= 1;
         probe.ticks_left > 0
@@ -29,11 +33,12 @@ pub fn tick(node: &mut Node) {
 
 pub fn step(node: &mut Node, message: Message) -> raft::Result<()> {
     let from = message.from;
-    if would_repeat(node, &message) {
+    if would_repeat(node, &message) || resumes_again(node, &message) {
+        let state = node.raw.raft.prs().get(from).map_or(ProgressState::Probe, |m| m.state);
         // The library sends no entries to a member in this state, and counts its answer as usual.
         set_paused_state(node, from, ProgressState::Snapshot);
         let stepped = node.raw.step(message);
-        set_paused_state(node, from, ProgressState::Probe);
+        set_paused_state(node, from, state);
         return stepped;
     }
     let queued = node.raw.raft.msgs.len();
@@ -50,6 +55,18 @@ pub fn step(node: &mut Node, message: Message) -> raft::Result<()> {
         }
     }
     stepped
+}
+
+fn resumes_again(node: &mut Node, message: &Message) -> bool {
+    let raft = &node.raw.raft;
+    let resumes = message.get_msg_type() == MessageType::MsgHeartbeatResponse
+        && message.term == raft.term
+        && raft.prs().get(message.from).map_or(false, |member| member.is_paused());
+    let again = resumes && node.resumed.contains(&message.from);
+    if resumes && !again {
+        node.resumed.push(message.from);
+    }
+    again
 }
 
 fn would_repeat(node: &Node, message: &Message) -> bool {
@@ -69,6 +86,6 @@ fn would_repeat(node: &Node, message: &Message) -> bool {
 fn set_paused_state(node: &mut Node, member: u64, state: ProgressState) {
     if let Some(progress) = node.raw.raft.mut_prs().get_mut(member) {
         progress.state = state;
-        progress.pause();
+        progress.paused = state == ProgressState::Probe;
     }
 }

@@ -152,6 +152,24 @@ INSTANTIATE_TEST_SUITE_P(Delays, SlowGroupTest,
                                          Slowness{.round_trip = 20, .sync = 20}),
                          testing::PrintToStringParamName());
 
+TEST(SlowFollowerTest, ReadsDoNotWidenItsWindow) {
+  SlowGroup group;
+  Cluster& cluster = group.cluster();
+  cluster.Settle();
+  cluster.disk(SlowGroup::kThird).Shut();
+  for (int i = 0; i < 100; ++i) {
+    cluster.Run(SlowGroup::kFirst, [&] {
+      EXPECT_TRUE(cluster.replica(SlowGroup::kFirst)->Append("entry").has_value());
+    });
+    cluster.Run(SlowGroup::kThird, [&] {
+      cluster.replica(SlowGroup::kThird)->ReadBarrier([](const Result<Lsn>&) {});
+    });
+    cluster.Settle();
+  }
+  const log::LogStatus slow = cluster.StatusOf(SlowGroup::kThird);
+  EXPECT_LE(slow.last.value - slow.durable.value, ReplicaOptions().inflight_messages_max + 1);
+}
+
 TEST(LostGroupTest, ALeaderWithoutLinksStepsDownWithinTwoTimeouts) {
   SlowGroup group;
   group.cluster().Crash(SlowGroup::kSecond, 0);

@@ -85,7 +85,7 @@ class Storm final : public MachineObserver {
   std::map<std::string, Lsn> places_;      // LSNs of those entries.
   std::map<Position, Proposal> open_;      // Appended, fate unknown.
   std::map<Lsn, std::string> acknowledged_;
-  Position answer_;  // The entry of the last one.
+  std::map<Lsn, Position> answers_;  // Their entries.
   std::map<Term, ReplicaId> leaders_;
   std::map<ReplicaId, Term> stated_;  // The highest term in which each replica has answered.
   Lsn handed_out_;                    // The highest in truth_.
@@ -112,7 +112,7 @@ void Storm::OnCommitted(ReplicaId at, const consensus::Entry& entry) {
   }
   if (open->second.proposer == at) {
     Acknowledge(entry.lsn, entry.data);
-    answer_ = entry.position();
+    answers_[entry.lsn] = entry.position();
     open_.erase(open);
   }
 }
@@ -184,11 +184,17 @@ void Storm::Read(ReplicaId id) {
   });
 }
 
-// A client that has the last answer comes to this replica.
+// A client that has an answer comes to this replica. Just after its commit, the replica may have other entries.
 void Storm::Learn(ReplicaId id) {
-  const std::optional<Lsn> known = cluster_.replica(id)->DeliverKnown(answer_);
+  if (answers_.empty()) {
+    return;
+  }
+  const auto next = answers_.upper_bound(cluster_.replica(id)->status().committed);
+  const Position answer =
+      next != answers_.end() && prng_.OneIn(2) ? next->second : answers_.rbegin()->second;
+  const std::optional<Lsn> known = cluster_.replica(id)->DeliverKnown(answer);
   result_.learned += known ? 1 : 0;
-  if (known && *known < answer_.lsn) {
+  if (known && *known < answer.lsn) {
     Violate("replica " + std::to_string(id.value) + " knows less than it was told");
   }
 }

@@ -262,7 +262,7 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
   raft::Transport& transport =
       link_ != nullptr ? static_cast<raft::Transport&>(*link_) : *transport_;
   const auto is_connected = [this](ReplicaId member) {
-    return options_.links != nullptr && options_.links->IsAlive(NodeOf(member));
+    return options_.links != nullptr && options_.links->Reaches(NodeOf(member));
   };
   return std::make_unique<raft::Replica>(
       stored_as(),

@@ -18,6 +18,8 @@ struct HandicapRule {
   int factor;
   std::chrono::milliseconds excess;
   int rounds;  // Longer than a change on all nodes needs to show in all reports.
+  // Beyond this excess a hand-over itself takes seconds, so the rounds after the first count twice.
+  std::optional<std::chrono::milliseconds> urgent{};
 };
 
 Measured SyncTimeOf(const HealthReport& report) {
@@ -36,7 +38,8 @@ Measured RoundTripToMajority(const HealthReport& report) {
 }
 
 constexpr HandicapRule kSlowRule{SyncTimeOf, 8, std::chrono::milliseconds(20), 4};
-constexpr HandicapRule kFarRule{RoundTripToMajority, 3, std::chrono::milliseconds(30), 5};
+constexpr HandicapRule kFarRule{RoundTripToMajority, 3, std::chrono::milliseconds(30), 5,
+                                std::chrono::milliseconds(800)};
 constexpr int kRecoveryRounds = 30;
 // With such syncs, one of more than a second is no surprise.
 constexpr std::chrono::milliseconds kNearlySlow(500);
@@ -59,7 +62,8 @@ std::optional<std::string> ApplyRule(const HandicapRule& rule, const HealthRepor
   // Of two nodes, every commit needs both.
   const bool holds =
       times.size() > 2 && scale * own > rule.factor * usual && scale * (own - usual) > rule.excess;
-  since = holds ? std::min(since + 1, rule.rounds) : 0;
+  const int step = since > 0 && rule.urgent && own - usual > *rule.urgent ? 2 : 1;
+  since = holds ? std::min(since + step, rule.rounds) : 0;
   if (since < rule.rounds) {
     return std::nullopt;
   }

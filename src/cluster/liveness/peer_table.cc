@@ -21,6 +21,8 @@ constexpr int kProbeEvery = 3;
 constexpr std::size_t kLossesOfFlapping = 3;
 // The least of them counts: a busy processor delays some answers, and distance delays all.
 constexpr std::size_t kRoundTripsKept = 3;
+// Two in a row of this length are enough, because they take so long to measure.
+constexpr std::chrono::milliseconds kLongRoundTrip(1200);
 constexpr int kProbeFailuresMax = 3;
 constexpr std::chrono::seconds kProbeTimeout(2);  // And four round trips.
 constexpr std::chrono::milliseconds kNoticeableDelay(20);
@@ -73,7 +75,8 @@ void PeerTable::NoteAnswer(NodeId node, Answer answer) {
     row.run = answer.report.run;
   }
   row.round_trips.push_back(answer.round_trip);
-  if (row.round_trips.size() > kRoundTripsKept) {
+  const bool long_twice = std::min(answer.round_trip, row.last.round_trip) > kLongRoundTrip;
+  while (row.round_trips.size() > (long_twice ? 2 : kRoundTripsKept)) {
     row.round_trips.pop_front();
   }
   for (const std::size_t index : {kHttpPort, kGrpcPort}) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/partition/removal_witness.h"
 #include "cluster/placement/first_members.h"
@@ -346,6 +347,9 @@ void ClusterServices::PublishPorts() {
 }
 
 void ClusterServices::FollowDelays() {
+  if (QUORATE_INJECTED(injected_bugs, fixed_timeouts)) {
+    return;
+  }
   const auto rounded = [](std::chrono::microseconds time) {
     return std::chrono::ceil<txn::Pace::Duration>(time);
   };

@@ -78,7 +78,7 @@ if(QUORATE_SANITIZE)
   set(runs 24)  # Their time is real.
 else()
   set(threads runtime/scheduler_libc.cc)
-  set(runs 300)
+  set(runs 200)
 endif()
 add_executable(cluster_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
@@ -104,7 +104,7 @@ if(NOT QUORATE_SANITIZE)
 endif()
 add_test(NAME cluster_sim.two_histories COMMAND cluster_seeds --seeds 1..300 --often two-histories --jobs 2)
 set_tests_properties(cluster_sim.two_histories PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
-add_test(NAME cluster_sim.seeds COMMAND cluster_seeds --seeds 301..5000 --jobs 2)
+add_test(NAME cluster_sim.seeds COMMAND cluster_seeds --seeds 201..5000 --jobs 2)
 set_tests_properties(cluster_sim.seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 28800)
 add_test(NAME cluster_sim.bugs COMMAND cluster_seeds --bugs --jobs 2)
 set_tests_properties(cluster_sim.bugs PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)

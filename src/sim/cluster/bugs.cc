@@ -212,10 +212,10 @@ injected_bugs.drop_late_read_answers = true;
 injected_bugs.answer_behind_syncs = true;
 injected_bugs.fixed_timeouts = true;
 }},
-    {"fixed-timeouts", "nothing waits longer for slow links", 40,
+    {"fixed-timeouts", "nothing waits longer for slow nodes", 40,
  [](ClusterRunOptions& options) {
  options.grey = true;
- options.often = "slow-links";
+ options.often = "slow-failover";
 injected_bugs.fixed_timeouts = true;
 }},
     {"no-detour", "a node without a link to the leader fails its clients", 40,

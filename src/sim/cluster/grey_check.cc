@@ -38,8 +38,10 @@ GreyCheck::Complaint GreyCheck::OnAnswer(NodeLife& through, Time begun,
   const Time settled = begun_ + kGreyGrace;
   const bool bad = IsBad(through.node().id());
   const bool may_fail = fault_.kind != GreyFault::Kind::kSlow &&
-                        (begun < settled || (bad && fault_.kind == GreyFault::Kind::kUnserved));
-  const bool is_late = !bad && now > std::max(begun, settled) + kUnhinderedMax;
+                        (begun < settled || (bad && fault_.kind != GreyFault::Kind::kRelayed));
+  // An early request may have been forwarded to the bad node, and then waits like a client of that node.
+  const bool is_late =
+      !bad && !(forwards_ && begun < settled) && now > std::max(begun, settled) + kUnhinderedMax;
   if ((IsServed(answer) || may_fail) && !is_late) {
     return std::nullopt;
   }
@@ -54,7 +56,7 @@ GreyCheck::Complaint GreyCheck::CheckReadiness(NodeLife& life) const {
   if (bad && fault_.kind == GreyFault::Kind::kUnserved) {
     return ready ? Complaint(life.name() + " cannot serve, and is ready") : std::nullopt;
   }
-  if (ready || (bad && fault_.kind == GreyFault::Kind::kRelayed)) {
+  if (ready || (bad && fault_.kind != GreyFault::Kind::kSlow)) {
     return std::nullopt;
   }
   return fmt::format("{} is unready: {}", life.name(), ready.error().message());
@@ -72,7 +74,8 @@ GreyCheck::Complaint GreyCheck::CheckStatus(NodeLife& life) const {
     return IsBad(node.id) && ShowsTrouble(node) &&
            (fault_.volume.empty() || std::ranges::any_of(node.problems, names_volume));
   };
-  if (fault_.kind == GreyFault::Kind::kSlow || std::ranges::any_of(status->nodes, names_fault)) {
+  if (fault_.kind == GreyFault::Kind::kSlow || fault_.kind == GreyFault::Kind::kFlapping ||
+      std::ranges::any_of(status->nodes, names_fault)) {
     return std::nullopt;
   }
   return fmt::format("the status of {} does not name the fault", life.name());

@@ -24,6 +24,7 @@ struct GreyFault {
     kSlow,      // No request may fail.
     kRelayed,   // After the grace no request may fail.
     kUnserved,  // As before, except through a bad node that says that it is unready.
+    kFlapping,  // As before, but the bad node is sound at times.
   };
 
   Kind kind = Kind::kSlow;
@@ -37,7 +38,7 @@ class GreyCheck {
   using Time = std::chrono::steady_clock::time_point;
 
   // The fault begins now.
-  explicit GreyCheck(GreyFault fault) : fault_(std::move(fault)) {}
+  GreyCheck(GreyFault fault, std::size_t nodes) : fault_(std::move(fault)), forwards_(nodes > 3) {}
 
   // A request through this node has ended now.
   Complaint OnAnswer(NodeLife& through, Time begun, const Status& answer) const;
@@ -49,6 +50,7 @@ class GreyCheck {
   bool IsBad(NodeId node) const;
 
   const GreyFault fault_;
+  const bool forwards_;  // Some nodes lack replicas.
   const Time begun_ = std::chrono::steady_clock::now();
 };
 

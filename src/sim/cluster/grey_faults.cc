@@ -24,6 +24,8 @@ std::span<const SimulationRun::Event> SimulationRun::GreyEvents() {
       {"full-node", 1, 3, &SimulationRun::WatchFullNode},
       {"cut-link", 3, 3, &SimulationRun::WatchCutLink},
       {"cut-node", 1, 3, &SimulationRun::WatchCutNode},
+      {"flapping-node", 1, 3, &SimulationRun::WatchFlappingNode},
+      {"slow-failover", 2, 3, &SimulationRun::WatchSlowFailover},
   });
   return kEvents;
 }
@@ -35,13 +37,17 @@ void SimulationRun::WatchFarNode() {
 }
 
 void SimulationRun::WatchSlowLinks() {
+  Watch(SlowAllLinks());
+}
+
+GreyFault SimulationRun::SlowAllLinks() {
   const milliseconds round_trip = AnySlowness();
   GreyFault fault;
   for (const auto& node : place_.nodes()) {
     Delay(*node, round_trip);
     fault.bad.push_back(node->id());
   }
-  Watch(fault);
+  return fault;
 }
 
 void SimulationRun::WatchSlowVolume() {
@@ -52,6 +58,10 @@ void SimulationRun::WatchSlowVolume() {
 }
 
 void SimulationRun::WatchSlowVolumes() {
+  Watch(SlowAllVolumes());
+}
+
+GreyFault SimulationRun::SlowAllVolumes() {
   const Volumes volumes = AnyVolumes();
   const milliseconds time = AnySlowness();
   GreyFault fault;
@@ -59,7 +69,7 @@ void SimulationRun::WatchSlowVolumes() {
     SlowSyncs(*node, volumes, time);
     fault.bad.push_back(node->id());
   }
-  Watch(fault);
+  return fault;
 }
 
 void SimulationRun::WatchHungVolume() {
@@ -93,9 +103,38 @@ void SimulationRun::WatchCutNode() {
   Watch({.kind = GreyFault::Kind::kUnserved, .bad = {node.id()}});
 }
 
+void SimulationRun::WatchFlappingNode() {
+  if (size() > 3) {  // Each loss could break a write that was forwarded to the node.
+    WatchCutNode();
+    return;
+  }
+  const SimulatedNode& node = AnyNode();
+  errands_.emplace_back([this, &node, phase = milliseconds(2500 + prng_.Below(2000))] {
+    for (milliseconds time(0); time < kGreyWatched; time += 2 * phase) {
+      Isolate(node);
+      Pause(phase);
+      network_.Heal();
+      Pause(phase);
+    }
+  });
+  Watch({.kind = GreyFault::Kind::kFlapping, .bad = {node.id()}});
+}
+
+// The elections are slow, too.
+void SimulationRun::WatchSlowFailover() {
+  const GreyFault fault = prng_.OneIn(2) ? SlowAllLinks() : SlowAllVolumes();
+  Work(milliseconds(prng_.Below(8000)));
+  SimulatedNode& node = AnyNode();
+  Tell(node.name() + " loses power");
+  node.CutPower(prng_);
+  Watch(fault);
+}
+
 // The fault has just begun. It ends after the last request.
 void SimulationRun::Watch(const GreyFault& fault) {
-  const GreyCheck check(fault);
+  const GreyCheck check(fault, size());
+  RunFolder::Nodes running = place_.nodes();
+  std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   const auto end = std::chrono::steady_clock::now() + kGreyWatched;
   const auto use = [this, &check, end](NodeLife& life, Prng prng) {
     SimulatedClient client(place_, prng.Next());
@@ -107,7 +146,7 @@ void SimulationRun::Watch(const GreyFault& fault) {
   };
   // The first client may still wait for an early request.
   const auto start_clients = [&] {
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : running) {
       errands_.emplace_back([use, node, seed = prng_.Next()] { use(*node->life(), Prng(seed)); });
     }
   };
@@ -115,7 +154,7 @@ void SimulationRun::Watch(const GreyFault& fault) {
   start_clients();
   Pause(kGreyGrace);
   start_clients();
-  for (const auto& node : place_.nodes()) {
+  for (const auto& node : running) {
     errands_.emplace_back([this, &check, life = node->life()] {
       for (const GreyCheck::Complaint& found :
            {check.CheckReadiness(*life), check.CheckStatus(*life)}) {

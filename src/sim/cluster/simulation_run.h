@@ -137,6 +137,10 @@ class SimulationRun {
   void WatchFullNode();
   void WatchCutLink();
   void WatchCutNode();
+  void WatchFlappingNode();
+  void WatchSlowFailover();
+  GreyFault SlowAllLinks();
+  GreyFault SlowAllVolumes();
   void Watch(const GreyFault& fault);
 
   // machines.cc

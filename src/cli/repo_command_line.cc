@@ -195,9 +195,12 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       [&arguments](ApiClient& c) {
         return RepoPurge(c, arguments.name, arguments.objects, arguments.json);
       });
-  CLI::App* fork = line.AddClientCommand(
-      repo, "fork", "Create a fork of a repository.",
-      [&arguments](ApiClient& c) { return RepoFork(c, arguments.name, arguments.fork); });
+  const auto make_fork = [&arguments](ApiClient& c) {
+    return RepoFork(c, arguments.name, arguments.fork);
+  };
+  CLI::App* fork = line.AddClientCommand(repo, "fork", "Create a fork of a repository.", make_fork);
+  // A fork takes dozens of syncs and round trips, and the server is silent meanwhile.
+  fork->callback([&line, make_fork] { line.ChooseClient(make_fork, std::chrono::minutes(10)); });
   fork->add_option("NAME", arguments.name)->required();
   fork->add_option("NEW", arguments.fork)->required()->check(RepositoryName());
   CLI::App* fsck = line.AddClientCommand(

@@ -17,6 +17,8 @@ namespace {
 
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::size_t kFullVoters = 3;
+constexpr std::uint64_t kWorkingSyncMicrosMax =
+    3'000'000;  // A sync that hangs counts with its age.
 
 // The member of an object, without a copy. Null counts as an empty list.
 const Json& MemberOf(const Json& object, const char* name) {
@@ -71,7 +73,8 @@ std::string HindranceOf(const Json& node) {
 std::map<std::uint64_t, std::set<std::uint64_t>> FindLinks(const Json& status) {
   std::set<std::uint64_t> usable;
   for (const Json& node : MemberOf(status, "nodes")) {
-    if (Answers(node) && HindranceOf(node).empty()) {
+    if (Answers(node) && HindranceOf(node).empty() &&
+        NumberOf(node, "sync_micros") <= kWorkingSyncMicrosMax) {
       usable.insert(NumberOf(node, "id"));
     }
   }

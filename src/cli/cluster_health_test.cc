@@ -71,6 +71,12 @@ TEST_F(ClusterHealthTest, ANodeWithAFullDiskDoesNotCount) {
   EXPECT_THAT(MayStop(), ElementsAre(2));
 }
 
+TEST_F(ClusterHealthTest, ANodeWhoseDiskHangsDoesNotCount) {
+  status_["nodes"][0]["sync_micros"] = 2'000'000;
+  status_["nodes"][1]["sync_micros"] = 6'000'000;
+  EXPECT_THAT(MayStop(), ElementsAre(2));
+}
+
 TEST_F(ClusterHealthTest, ANodeThatHasAnnouncedItsStopDoesNotCount) {
   status_["nodes"][2]["stopping"] = true;
   EXPECT_THAT(FindTroubles(status_), ElementsAre("node 3 is stopping"));

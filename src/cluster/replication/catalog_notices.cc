@@ -98,9 +98,10 @@ std::vector<NodeId> CatalogNotices::ShareCatalog() {
 }
 
 bool CatalogNotices::WaitUntilApplied(NodeId node) {
-  const auto call = [&](std::string_view method, std::string request) {
-    return internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, method,
-                                 std::move(request), kFoundTimeout);
+  const auto call = [&](std::string_view method, const std::string& request) {
+    internal::Answers answers =
+        internal::CallAll(deps_.links, {node}, method, request, kFoundTimeout);
+    return internal::AwaitAnswer(answers.at(node), [&] { return deps_.health.Of(node).hung_disk; });
   };
   const Result<std::string> applied = call(internal::kWaitApplied, "");
   if (!internal::IsUnknownCall(applied)) {

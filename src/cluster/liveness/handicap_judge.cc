@@ -37,7 +37,7 @@ Measured RoundTripToMajority(const HealthReport& report) {
   return times.empty() ? std::nullopt : Measured(times[(times.size() - 1) / 2]);
 }
 
-constexpr HandicapRule kSlowRule{SyncTimeOf, 8, std::chrono::milliseconds(20), 4};
+constexpr HandicapRule kSlowRule{SyncTimeOf, 4, std::chrono::milliseconds(20), 4};
 constexpr HandicapRule kFarRule{RoundTripToMajority, 3, std::chrono::milliseconds(30), 5,
                                 std::chrono::milliseconds(800)};
 constexpr int kRecoveryRounds = 30;
@@ -60,8 +60,7 @@ std::optional<std::string> ApplyRule(const HandicapRule& rule, const HealthRepor
   // Half the limits keep a handicap, so that a node near them does not come and go.
   const int scale = since == rule.rounds ? 2 : 1;
   // Of two nodes, every commit needs both.
-  const bool holds =
-      times.size() > 2 && scale * own > rule.factor * usual && scale * (own - usual) > rule.excess;
+  const bool holds = times.size() > 2 && scale * own > rule.factor * usual + rule.excess;
   const int step = since > 0 && rule.urgent && own - usual > *rule.urgent ? 2 : 1;
   since = holds ? std::min(since + step, rule.rounds) : 0;
   if (since < rule.rounds) {

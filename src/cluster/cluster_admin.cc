@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
@@ -10,10 +11,14 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/partition/partition_calls.h"
+#include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_until_current.h"
 
 namespace quorate::cluster {
 namespace {
+
+constexpr std::chrono::seconds kWakeForTransferTimeout(5);
 
 Error StandsAlone() {
   return Error(Code::kInvalidArgument, "this node stands alone");
@@ -22,6 +27,13 @@ Error StandsAlone() {
 }  // namespace
 
 Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
+  // A sleeping group has no leader that could hand over.
+  if (others_ != nullptr && meta_->has_others() && registry_.Find(id) == nullptr &&
+      repositories_->HasReplica(id)) {
+    if (const auto woken = internal::OpenNow(*repositories_, id)) {
+      QUORATE_TRY(internal::WaitUntilCurrent((*woken)->transactions(), kWakeForTransferTimeout));
+    }
+  }
   const std::shared_ptr<Partition> partition = registry_.Find(id);
   if (partition == nullptr && others_ != nullptr) {
     return TransferElsewhere(id, to);

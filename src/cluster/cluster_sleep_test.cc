@@ -34,6 +34,21 @@ TEST_F(ClusterTest, ARestartWakesOnlyTheGroupsThatHaveChanged) {
   EXPECT_EQ(applied(0, 1), before) << "an election would have added an entry";
 }
 
+TEST_F(ClusterTest, ATransferOfTheLeadershipWakesTheGroup) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  const PartitionId partition = Replicate("a");
+  ASSERT_TRUE(Eventually([&] {
+    return VotersOf(*nodes_[2], "a") == 3 && std::ranges::all_of(nodes_, [](const auto& node) {
+             return node->metrics.Value("quorate_partitions_open") == 0;
+           });
+  }));
+  Node& node = *nodes_[2]->node;
+  const NodeId next{node.DescribePartitions()->back().leader.value % 3 + 1};
+
+  EXPECT_TRUE(
+      Eventually([&] { return node.admin().TransferLeadership(partition, next).has_value(); }));
+}
+
 TEST_F(ClusterTest, AnIdleGroupReplacesItsLostLeader) {
   Replicate("a");
   const auto leader = [&] { return nodes_[2]->node->DescribePartitions()->back().leader; };

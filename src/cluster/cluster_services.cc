@@ -444,9 +444,7 @@ ReplicaFindings ClusterServices::Findings() const {
 }
 
 Status ClusterServices::CheckContact() const {
-  if (!network_.links.Peers().empty()) {  // Otherwise clients have no other node to turn to.
-    QUORATE_TRY(network_.disk_stalls.Check());
-  }
+  QUORATE_TRY(locator_.CheckStall());
   if (local_.meta.status().fenced) {
     return Error(Code::kUnavailable,
                  "this node's replica of the directory is fenced; its log has the reason");

@@ -114,7 +114,7 @@ class ClusterServices {
   void AddHealth(NodeDescription& node) const;
   FaultReport Faults() const;
   ReplicaFindings Findings() const;
-  // Whether this node can serve clients: DiskStallDetector::Check() and LeaderContact::Check().
+  // Whether this node can serve clients: ReplicaLocator::CheckStall() and LeaderContact::Check().
   Status CheckContact() const;
   std::vector<ReplicaId> ChooseFirstMembers() const;
   // OwnIdentity has changed.

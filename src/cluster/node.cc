@@ -193,13 +193,6 @@ void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
 
 // A node that meets a deleted group may have missed that the name is in use again.
 void Node::Impl::FindRepository(const std::string& name, FindDone done) {
-  // Both the catalog and the opening of a replica would wait for the disk.
-  if (Status disks =
-          others_ == nullptr ? Ok() : others_->services().locator().CheckDisks(false, name);
-      !disks) {
-    repositories_->Refuse(std::move(done), std::move(disks).error());
-    return;
-  }
   LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
     FindKnown(name, current,
               [this, ticket = lookups_.Enter(), name,
@@ -363,8 +356,7 @@ std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
   std::shared_ptr<Repository> open =
       impl_->catalog().IsUnfinishedFork(name) ? nullptr : impl_->repositories().FindOpen(name);
   if (open != nullptr && impl_->others() != nullptr &&
-      (impl_->others()->services().lagging().Lags(open->partition()) ||
-       !CheckDisksServe(/*creates=*/false, name))) {
+      impl_->others()->services().lagging().Lags(open->partition())) {
     return nullptr;
   }
   return open;

@@ -304,8 +304,11 @@ TEST_F(FailoverTest, ANodeWhoseDiskHangsRelays) {
   ASSERT_TRUE(Eventually([&] { return !node(2).CheckDisksServe(/*creates=*/false); }));
   EXPECT_EQ(Commit(2, "relayed"), "OK");
   EXPECT_EQ(Find(2, "relayed"), "found");
-  const cluster::World::Found found = nodes_[2]->Find(node(0).ListRepositories()->front().name);
-  EXPECT_TRUE(!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) << "for HTTP";
+
+  members_[0]->SetHanging(true);
+  members_[1]->SetHanging(true);
+  EXPECT_TRUE(Eventually([&] { return node(2).CheckContact().has_value(); }))
+      << "no node is better";
 }
 
 }  // namespace

@@ -5,6 +5,10 @@
 namespace quorate::service {
 
 Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name) {
+  // Both the catalog and the opening of a replica would wait for a disk that hangs.
+  if (Status disks = services.deps.node.CheckDisksServe(/*creates=*/false, name); !disks) {
+    co_return std::move(disks).error();
+  }
   if (RepositoryHandle open = services.deps.node.FindOpenRepository(name)) {
     co_return open;
   }

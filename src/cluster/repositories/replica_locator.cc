@@ -139,9 +139,21 @@ Error ReplicaLocator::Elsewhere(Error reason, const std::string& name) {
   return std::move(reason).WithDetail(std::move(detail));
 }
 
+// Nodes may share their storage, or sync the same large pack. Requests then wait, rather than fail everywhere.
+Status ReplicaLocator::CheckStall() const {
+  // The report of a node that stalls as well is a little older.
+  static constexpr int kTimesFaster = 4;
+  const auto is_better = [this](const HealthReport& other) {
+    return !other.hung_disk &&
+           (!other.slow_log || kTimesFaster * other.sync_time < deps_.disk_stalls.SyncTime());
+  };
+  const Status answers = deps_.disk_stalls.Check();
+  return answers || std::ranges::none_of(deps_.peers.ListReports(), is_better) ? Ok() : answers;
+}
+
 // Without another node, the request waits for the disk here, or gets its refusal.
 Status ReplicaLocator::CheckDisks(bool creates, const std::string& name) {
-  Status disks = deps_.disk_stalls.Check();
+  Status disks = CheckStall();
   if (disks && creates) {
     disks = deps_.guard.Check();
   }

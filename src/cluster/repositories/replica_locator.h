@@ -67,6 +67,8 @@ class ReplicaLocator {
 
   // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica that serves.
   FindDone Wrap(const std::string& name, FindDone done);
+  // DiskStallDetector::Check(), but Ok unless another node has better disks.
+  Status CheckStall() const;
   // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
   Error Elsewhere(Error reason, const std::string& name);
   Status CheckDisks(bool creates, const std::string& name);

@@ -31,6 +31,13 @@ class CallFailed(Exception):
     pass
 
 
+class Http2(h2.connection.H2Connection):
+    """The library closes at GOAWAY. gRPC's clients let running calls end, as RFC 9113 allows."""
+
+    def _receive_goaway_frame(self, frame: object) -> tuple[list[object], list[object]]:
+        return [], []
+
+
 def field(number, value):
     """Encodes a field of protobuf that has a length."""
     value = value.encode() if isinstance(value, str) else value
@@ -68,7 +75,7 @@ class Call:
         self.frame(WINDOW, SYN, 1, 0)
         now = str(int(time.time()))
         signature = hmac.new(os.environ["GITALY_TOKEN"].encode(), now.encode(), "sha256")
-        self.http2 = h2.connection.H2Connection()
+        self.http2 = Http2()
         self.http2.initiate_connection()
         headers = {
             ":method": "POST",

@@ -1,6 +1,7 @@
 // Nodes whose links are slow.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -35,6 +36,23 @@ TEST_F(ClusterPaceTest, TimeoutsFollowTheRoundTripUntilTheMajorityIsLost) {
   network_.Cut(AddressOf(2), AddressOf(1));
   EXPECT_TRUE(Eventually([&] { return pace.Extend(kRoundTrip) == kRoundTrip; }));
   network_.Heal();
+  SetRoundTrips({});
+}
+
+TEST_F(ClusterPaceTest, AGroupWithFarMembersFallsAsleep) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  Replicate("a");
+  std::shared_ptr<Repository> in_use = Open(*nodes_[0], "a");
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+  SetRoundTrips(std::chrono::seconds(2));
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "3"));
+  in_use.reset();
+
+  EXPECT_TRUE(Eventually([&] {
+    return std::ranges::all_of(nodes_, [](const auto& node) {
+      return node->metrics.Value("quorate_partitions_open") == 0;
+    });
+  }));
   SetRoundTrips({});
 }
 

@@ -172,6 +172,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // the group may sleep. A group that has a leader keeps it.
   enum class Hurry { kNow, kSoon };
   void FindLeader(Hurry hurry);
+  // Leaves out all ticks until as many calls of ResumeTicks(). Any thread.
+  void SuspendTicks() { ++suspensions_; }
+  void ResumeTicks() { --suspensions_; }
   // The call kQuiesce (partition_quiescence.cc). `done` runs on any thread.
   void Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> done);
   // `node` cannot be reached, or its connection was lost. A quiesced replica that relies on it counts time again.
@@ -307,6 +310,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   int idle_ticks_ = 0;       // In a row, as the leader.
   Lsn idle_at_;
 
+  std::atomic<int> suspensions_{0};
   std::atomic<int> quiesced_ticks_{0};   // So many ticks are left out.
   std::atomic<bool> woke_alone_{false};  // A commit has ended that, and sent no message of Raft.
   std::atomic<bool> disturbed_{false};   // Since the last tick, something has ended that early.

@@ -201,7 +201,7 @@ void Partition::Tick() {
           link_->heartbeats().OnTickRun(raft_->status().leader);
         }
         OpenIfGrown();
-        if (TryToQuiesce()) {
+        if (suspensions_ > 0 || TryToQuiesce()) {
           return;
         }
         if (raft_->WantsTicks()) {

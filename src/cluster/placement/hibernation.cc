@@ -1,5 +1,7 @@
 #include "cluster/placement/hibernation.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -99,8 +101,13 @@ bool Hibernation::TrySleep(PartitionId id, std::chrono::nanoseconds unused_since
       });
   // The members are asked first, so that none is closed only to be opened again.
   if (!group.leading || !group.settled || !everywhere || group.applied != group.last ||
-      !AllAgree(partition->id(), group, method, /*close=*/false) ||
-      !AllAgree(partition->id(), group, method, /*close=*/true)) {
+      !AllAgree(partition->id(), group, method, /*close=*/false)) {
+    return false;
+  }
+  // A group with a far member does not stay quiesced. A heartbeat would open the members that have closed.
+  partition->SuspendTicks();
+  const absl::Cleanup resume = [&partition] { partition->ResumeTicks(); };
+  if (!AllAgree(partition->id(), group, method, /*close=*/true)) {
     return false;
   }
   for (const consensus::PeerProgress& peer : group.progress) {

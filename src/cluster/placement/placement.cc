@@ -21,6 +21,16 @@ constexpr std::chrono::seconds kOrderTimeout(10);
 // For a far or slow leader. The pace leaves out a single such node.
 constexpr std::chrono::seconds kHandOverTakes(3);
 
+std::ptrdiff_t CountVotersAmong(Partition& partition, const NodeRoles::Successors& successors) {
+  std::ptrdiff_t count = 0;
+  for (const NodeId voter : NodesOf(partition.transactions().members().voters)) {
+    for (const auto& [fitness, nodes] : successors) {
+      count += std::ranges::count(nodes, voter);
+    }
+  }
+  return count;
+}
+
 }  // namespace
 
 // A member that comes back after a long absence must find its replica of the catalog in use: nothing
@@ -95,12 +105,16 @@ void Placement::PlaceMembers() {
       AwaitSuccessor(id, {});
       continue;
     }
-    // A handicap waits for a change of members: the former leader may have handed over to be removed.
+    const bool yields = may_go && leads && !deps_.chosen.StaysHere(id, fitness);
+    if (yields && CountVotersAmong(*partition, fitter) > 1 && HandOver(*partition, fitter)) {
+      AwaitSuccessor(id, kHandOverTakes);
+      continue;
+    }
+    // The only fitter voter may have handed over to be removed, so a change of members goes first.
     const bool changes =
         NeedsPlacing(id) &&
         PlaceMembersOf(*partition, id == kMetaPartition ? for_meta : nodes, may_lead, rooms);
-    if (may_go && leads && !changes && !deps_.chosen.StaysHere(id, fitness) &&
-        HandOver(*partition, fitter)) {
+    if (yields && !changes && HandOver(*partition, fitter)) {
       AwaitSuccessor(id, kHandOverTakes);
     }
   }

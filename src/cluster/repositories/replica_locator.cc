@@ -194,6 +194,7 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
     const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record->partition);
     likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
+  const bool may_have_grown = likely.size() == 1;  // Then a slow member is not the only choice.
   {
     const MutexLock lock(mutex_);
     if (const auto found = answered_.find(name); found != answered_.end()) {
@@ -211,9 +212,10 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
   for (const NodeId node : nodes) {
     ranks.emplace(node, deps_.peers.RankOf(node));
   }
-  std::ranges::stable_sort(nodes, {}, [&likely, &ranks](NodeId node) {
+  std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
     const auto place = std::ranges::find(likely, node);
-    return std::tuple(place == likely.end(), ranks.at(node), place - likely.begin());
+    return std::tuple(place == likely.end() && !may_have_grown, ranks.at(node),
+                      place - likely.begin());
   });
   return nodes;
 }

@@ -21,7 +21,7 @@ constexpr int kProbeEvery = 3;
 constexpr std::size_t kLossesOfFlapping = 3;
 // The least of them counts: a busy processor delays some answers, and distance delays all.
 constexpr std::size_t kRoundTripsKept = 3;
-// Two in a row of this length are enough, because they take so long to measure.
+// One of this length counts until the next answer, because three take too long to measure.
 constexpr std::chrono::milliseconds kLongRoundTrip(1200);
 constexpr int kProbeFailuresMax = 3;
 constexpr std::chrono::seconds kProbeTimeout(2);  // And four round trips.
@@ -75,8 +75,7 @@ void PeerTable::NoteAnswer(NodeId node, Answer answer) {
     row.run = answer.report.run;
   }
   row.round_trips.push_back(answer.round_trip);
-  const bool long_twice = std::min(answer.round_trip, row.last.round_trip) > kLongRoundTrip;
-  while (row.round_trips.size() > (long_twice ? 2 : kRoundTripsKept)) {
+  while (row.round_trips.size() > (answer.round_trip > kLongRoundTrip ? 1 : kRoundTripsKept)) {
     row.round_trips.pop_front();
   }
   for (const std::size_t index : {kHttpPort, kGrpcPort}) {

@@ -39,9 +39,10 @@ GreyCheck::Complaint GreyCheck::OnAnswer(NodeLife& through, Time begun,
   const bool bad = IsBad(through.node().id());
   const bool may_fail = fault_.kind != GreyFault::Kind::kSlow &&
                         (begun < settled || (bad && fault_.kind != GreyFault::Kind::kRelayed));
-  // An early request may have been forwarded to the bad node, and then waits like a client of that node.
-  const bool is_late =
-      !bad && !(forwards_ && begun < settled) && now > std::max(begun, settled) + kUnhinderedMax;
+  // An early request may still need one round trip to learn that the bad node has handed over.
+  const Time due = begun < settled ? settled + kSlownessMax : begun + kUnhinderedMax;
+  // It may also have been forwarded to the bad node, and then waits like a client of that node.
+  const bool is_late = !bad && !(forwards_ && begun < settled) && now > due;
   if ((IsServed(answer) || may_fail) && !is_late) {
     return std::nullopt;
   }

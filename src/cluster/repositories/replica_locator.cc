@@ -22,6 +22,9 @@ namespace {
 // The other node may have to open its replica.
 constexpr std::chrono::seconds kTimeout(5);
 constexpr std::size_t kAnsweredMax = 10'000;
+// A disk is better than one that hangs if it is so many times faster. Two that stall together differ a little,
+// because reports take time.
+constexpr int kTimesFaster = 4;
 
 class ReferredRepository final : public NoLocalReplica {
  public:
@@ -141,8 +144,6 @@ Error ReplicaLocator::Elsewhere(Error reason, const std::string& name) {
 
 // Nodes may share their storage, or sync the same large pack. Requests then wait, rather than fail everywhere.
 Status ReplicaLocator::CheckStall() const {
-  // The report of a node that stalls as well is a little older.
-  static constexpr int kTimesFaster = 4;
   const auto is_better = [this](const HealthReport& other) {
     return !other.hung_disk &&
            (!other.slow_log || kTimesFaster * other.sync_time < deps_.disk_stalls.SyncTime());
@@ -169,6 +170,13 @@ std::unique_ptr<const NoLocalReplica> ReplicaLocator::OnlyAt(std::string name, N
     return nullptr;
   }
   return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt, node);
+}
+
+bool ReplicaLocator::IsAlive(NodeId node) const {
+  const std::optional<HealthReport> report = deps_.peers.FindReport(node);
+  const bool hangs = report && report->hung_disk &&
+                     kTimesFaster * deps_.disk_stalls.SyncTime() < report->sync_time;
+  return !hangs && deps_.links.IsAlive(node);
 }
 
 void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,

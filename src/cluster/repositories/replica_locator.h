@@ -80,7 +80,8 @@ class ReplicaLocator {
   // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
            NodeId only, Callback<Result<Referral>> done);
-  bool IsAlive(NodeId node) const { return deps_.links.IsAlive(node); }
+  // NoLocalReplica::IsAlive(). A node whose disk hangs counts as lost, unless this node's disk stalls too.
+  bool IsAlive(NodeId node) const;
 
   // Asks no more nodes. Before the links stop.
   void Stop() { stopping_ = true; }

@@ -136,7 +136,12 @@ Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<
       error_code ignored;  // The end of the answer cancels the timer.
       tick.expires_after(kWatchTick);
       co_await tick.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
-      missed = elsewhere().IsAlive(node) ? 0 : missed + 1;
+      const bool serves = elsewhere().IsAlive(node);
+      const bool is_heard = serves || services_.deps.node.NextHop(node) == node;
+      if (!serves && is_heard && CanResend()) {
+        break;  // Its disk hangs. A request that cannot be repeated waits, because the disk may return.
+      }
+      missed = is_heard ? 0 : missed + 1;
     }
     if (!ended) {
       relay.Abandon();

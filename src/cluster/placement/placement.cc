@@ -164,6 +164,10 @@ bool Placement::IsStillComplete(PartitionId partition) const {
 
 bool Placement::HandOver(Partition& partition, const NodeRoles::Successors& successors) {
   Partition::Group group = partition.DescribeGroup();
+  // An outgoing voter may already know that it has left.
+  std::erase_if(group.progress, [&group](const consensus::PeerProgress& peer) {
+    return std::ranges::count(group.members.voters, peer.id) == 0;
+  });
   const std::optional<ReplicaId> next = ChooseSuccessor({.partition = partition.id(),
                                                          .leader = partition.replica(),
                                                          .last = group.last,

@@ -89,15 +89,20 @@ Result<SimulatedClient::Handle> SimulatedClient::Find(NodeLife& life,
 Status SimulatedClient::Send(NodeLife& life, SimulatedRepository& repository, Effect effect,
                              std::function<Status(const ServedRequest&)> serve) {
   const auto begun = std::chrono::steady_clock::now();
+  std::string route;
   Status answer = SendRequest(place_, life,
                               {.effect = effect,
-                               .find = [&](NodeLife& at) { return Find(at, repository); },
+                               .find =
+                                   [&](NodeLife& at) {
+                                     route += &at == &life ? "" : ", forwarded to " + at.name();
+                                     return Find(at, repository);
+                                   },
                                .serve = std::move(serve)});
   if (grey_ != nullptr) {
-    Validate(
-        life,
-        fmt::format("a {} of {}", effect == Effect::kReads ? "read" : "write", repository.name),
-        grey_->OnAnswer(life, begun, answer));
+    Validate(life,
+             fmt::format("a {} of {}{}", effect == Effect::kReads ? "read" : "write",
+                         repository.name, route),
+             grey_->OnAnswer(life, begun, answer));
   }
   return answer;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -25,6 +26,7 @@ constexpr std::size_t kAnsweredMax = 10'000;
 // A disk is better than one that hangs if it is so many times faster. Two that stall together differ a little,
 // because reports take time.
 constexpr int kTimesFaster = 4;
+constexpr int kAvoidedDelay = 4;  // Of a ForwardingRank: 160 ms.
 
 class ReferredRepository final : public NoLocalReplica {
  public:
@@ -202,7 +204,6 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
     const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record->partition);
     likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
-  const bool may_have_grown = likely.size() == 1;  // Then a slow member is not the only choice.
   {
     const MutexLock lock(mutex_);
     if (const auto found = answered_.find(name); found != answered_.end()) {
@@ -217,12 +218,17 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
     }
   }
   std::map<NodeId, ForwardingRank> ranks;  // The table may change during the sort.
+  std::set<NodeId> avoided;  // Asking the others costs less, and they may have become members.
   for (const NodeId node : nodes) {
     ranks.emplace(node, deps_.peers.RankOf(node));
+    if (ranks.at(node).delay >= kAvoidedDelay &&
+        deps_.peers.FitnessOf(node) >= Fitness::kHandicapped) {
+      avoided.insert(node);
+    }
   }
   std::ranges::stable_sort(nodes, {}, [&](NodeId node) {
     const auto place = std::ranges::find(likely, node);
-    return std::tuple(place == likely.end() && !may_have_grown, ranks.at(node),
+    return std::tuple(place == likely.end() || avoided.contains(node), ranks.at(node),
                       place - likely.begin());
   });
   return nodes;

@@ -12,6 +12,9 @@ namespace {
 // A request on a sound cluster takes milliseconds, but its client may pause, and its group may have to wake.
 constexpr std::chrono::milliseconds kUnhinderedMax(500);
 
+// A node counts as flapping from its third loss on. Until then it may wake a group, lead it and be lost again.
+constexpr std::chrono::milliseconds kFailoverMax(3000);
+
 // Clients race with each other, and some push what must be refused.
 bool IsServed(const Status& answer) {
   return answer || answer.error().code() == Code::kConflict ||
@@ -39,8 +42,9 @@ GreyCheck::Complaint GreyCheck::OnAnswer(NodeLife& through, Time begun,
   const bool bad = IsBad(through.node().id());
   const bool may_fail = fault_.kind != GreyFault::Kind::kSlow &&
                         (begun < settled || (bad && fault_.kind != GreyFault::Kind::kRelayed));
+  const auto allowed = fault_.kind == GreyFault::Kind::kFlapping ? kFailoverMax : kUnhinderedMax;
   // An early request may still need one round trip to learn that the bad node has handed over.
-  const Time due = begun < settled ? settled + kSlownessMax : begun + kUnhinderedMax;
+  const Time due = std::max(begun + allowed, begun < settled ? settled + kSlownessMax : begun);
   // It may also have been forwarded to the bad node, and then waits like a client of that node.
   const bool is_late = !bad && !(forwards_ && begun < settled) && now > due;
   if ((IsServed(answer) || may_fail) && !is_late) {

@@ -12,13 +12,19 @@ namespace {
 
 Status ServeAt(NodeLife& life, const SimulatedRequest& request,
                const service::RequestContext& context) {
-  const Result<service::RepositoryHandle> open = request.find(life);
+  Result<service::RepositoryHandle> open = request.find(life);
   if (!open) {
     const bool unknown =
         context.may_be_committed && cluster::NoLocalReplicaOf(open.error()) == nullptr;
     return unknown ? Error(Code::kOutcomeUnknown, open.error().message()) : open.error();
   }
   const Status served = request.serve({.life = life, .open = *open, .context = context});
+  // As `http` does for references: the replica may have moved away during the read.
+  if (!served && served.error().code() == Code::kUnavailable &&
+      request.effect == service::Effect::kReads && (*open)->closing().stop_requested()) {
+    *open = nullptr;
+    QUORATE_TRY(request.find(life));
+  }
   return life.dead() ? Error(Code::kOutcomeUnknown, "the node is dead") : served;
 }
 

@@ -54,23 +54,23 @@ class CommitRouterTest : public ::testing::Test {
                                   .peers = peers_,
                                   .pace = pace_,
                                   .large = large_},
-        CommitRouter::Ways{.submit_here =
-                               [this](auto state, auto, auto done) {
-                                 here_.emplace_back(state->id.bytes, std::move(done));
-                               },
-                           .find_outcome =
-                               [this](auto, auto done) {
-                                 ++lookups_;
-                                 // Otherwise it would wait for itself.
-                                 EXPECT_FALSE(router_->Has(std::string(kTransactionIdBytes, 'x')));
-                                 if (holds_lookups_) {
-                                   held_lookup_ = std::move(done);
-                                   return;
-                                 }
-                                 std::move(done)(CommitOutcome{.lsn = Lsn{42}, .refs = {}});
-                               },
-                           .discard = [this](LocalPacks packs) { discarded_ += packs.size(); },
-                           .release = [](LocalPacks) {}});
+        CommitRouter::Ways{
+            .submit_here = [this](
+                               auto state, auto,
+                               auto done) { here_.emplace_back(state->id.bytes, std::move(done)); },
+            .find_outcome =
+                [this](auto, auto done) {
+                  ++lookups_;
+                  // Otherwise it would wait for itself.
+                  EXPECT_FALSE(router_->Has(std::string(kTransactionIdBytes, 'x')));
+                  if (holds_lookups_) {
+                    held_lookup_ = std::move(done);
+                    return;
+                  }
+                  std::move(done)(CommitOutcome{.lsn = Lsn{42}, .refs = {}});
+                },
+            .discard = [this](const LocalPacks& packs) { discarded_ += packs.size(); },
+            .release = [](const LocalPacks&) {}});
   }
 
   std::shared_ptr<CommitInterest> Add(bool with_pack = false, std::size_t bytes = 0) {

@@ -14,10 +14,8 @@ set(QUORATE_SANITIZE "" CACHE STRING "Value for -fsanitize=, e.g. address,undefi
 include(QuorateCheckOnly)
 find_program(CCACHE ccache)
 if(CCACHE AND NOT QUORATE_CHECK_ONLY)
-  # ccache's manual: "Precompiled headers" explains the sloppiness, and "Compiling in different directories" the other
-  # two settings. With them and the prefix map below, all clones share one cache.
-  set(cached ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
-             CCACHE_NOHASHDIR=1 ${CCACHE})
+  # With this launcher and the prefix map below, all clones share one cache.
+  set(cached ${CMAKE_CURRENT_LIST_DIR}/cached_compiler.sh ${PROJECT_SOURCE_DIR} ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER ${cached})
   set(CMAKE_C_COMPILER_LAUNCHER ${cached})
 endif()

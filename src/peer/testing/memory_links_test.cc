@@ -18,10 +18,11 @@ class MemoryLinksTest : public testing::Test {
  protected:
   std::unique_ptr<Links> Start(const std::string& name, NodeId id, const std::string& cluster) {
     Handlers handlers;
-    handlers.on_message = [this, name](NodeId from, std::string message) {
+    handlers.on_message = [this, name](NodeId from, const std::string& message) {
       events_.push_back(name + " got " + message + " from " + std::to_string(from.value));
     };
-    handlers.on_call = [this, name](const Identity&, std::string_view method, std::string request,
+    handlers.on_call = [this, name](const Identity&, std::string_view method,
+                                    const std::string& request,
                                     Callback<Result<std::string>> answer) {
       events_.push_back(name + " was asked to " + std::string(method));
       if (method == "hang") {

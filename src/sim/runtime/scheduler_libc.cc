@@ -27,6 +27,7 @@
 #include "base/check.h"
 #include "sim/runtime/scheduler.h"
 
+// NOLINTBEGIN(performance-no-int-to-ptr): the C library passes pointers as numbers.
 namespace {
 
 using quorate::sim::DeterministicScheduler;
@@ -442,3 +443,4 @@ long syscall(long number, ...) noexcept {
 }
 
 }  // extern "C"
+// NOLINTEND(performance-no-int-to-ptr)

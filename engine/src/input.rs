@@ -13,6 +13,7 @@ use crate::guards;
 use crate::node::Node;
 use crate::probes;
 use crate::reads;
+use crate::transfers;
 
 #[no_mangle]
 pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
@@ -22,7 +23,7 @@ pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
         }
         probes::tick(node);
         node.raw.tick();
-        OK
+        status_of_result(transfers::tick(node))
     })
 }
 
@@ -40,6 +41,7 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
         if guards::is_stale_rejection(node, &message) || reads::intercept(node, &message) {
             return OK;
         }
+        transfers::note(node, &message);
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
         let status = status_of_result(probes::step(node, message));
         if may_restore {

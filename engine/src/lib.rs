@@ -23,3 +23,4 @@ mod storage;
 
 #[cfg(test)]
 mod tests;
+mod transfers;

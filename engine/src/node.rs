@@ -14,6 +14,7 @@ use crate::guards;
 use crate::log::logger;
 use crate::probes::LargeProbe;
 use crate::storage::Store;
+use crate::transfers::KeptOrder;
 
 pub struct Node {
     pub raw: RawNode<Store>,
@@ -29,6 +30,7 @@ pub struct Node {
     pub large_probes: Vec<LargeProbe>,
     /// Members whose pause a heartbeat has ended since the last tick or ping.
     pub resumed: Vec<u64>,
+    pub kept_order: Option<KeptOrder>,
     pub timeouts: SeededTimeouts,
     /// The configuration is a joint one. Kept, because the engine copies all members to tell.
     pub joint: bool,
@@ -83,6 +85,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         confirmers: Vec::new(),
         large_probes: Vec::new(),
         resumed: Vec::new(),
+        kept_order: None,
         timeouts,
         joint,
     }))

@@ -96,6 +96,28 @@ TEST(MembershipProbe, OldLeaderIsReplacedInOneStepAfterHandingOver) {
   EXPECT_EQ(net.status(2).role, Role::kLeader);
 }
 
+TEST(MembershipProbe, ASuccessorCampaignsOnceItHasAppliedAChange) {
+  ProbeNet net({1, 2, 3}, kThree);
+  net.Elect(1);
+  net.drop = [](const Envelope& envelope) { return envelope.message.to == ReplicaId{1}; };
+  const auto change = net.Change(1, {AddLearner(3)});
+  ASSERT_TRUE(change);
+  net.Settle();
+  for (const MessageType type : {MessageType::kHeartbeat, MessageType::kTimeoutNow}) {
+    WireMessage message{
+        .type = type, .from = 1, .to = 2, .term = change->term.value, .entries = {}};
+    message.commit = change->lsn.value;
+    ASSERT_TRUE(net.node(2).Step(message.Encode()));
+  }
+  net.drop = nullptr;
+  net.Settle();
+  ASSERT_EQ(net.status(2).role, Role::kFollower);
+
+  net.Ticks(2);
+
+  EXPECT_EQ(net.status(2).role, Role::kLeader);
+}
+
 TEST(MembershipProbe, RawEnginePanicsWhenALeaderRemovesItselfWithEntriesInFlight) {
   ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.unsafe.allow_remove_leader = true; });
   net.Elect(1);

@@ -41,7 +41,8 @@ class NoLocalReplica : public ErrorDetail {
   // REQUIRES: the cluster::Node that returned the error still runs.
   virtual void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
                      Callback<Result<Referral>> done) const = 0;
-  // Whether this node hears from the other one. After a short pause a node counts as lost.
+  // Whether this node hears from the other one. After a short pause a node counts as lost, and so
+  // does one whose disk hangs.
   virtual bool IsAlive(NodeId node) const = 0;
 };
 

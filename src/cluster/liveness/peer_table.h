@@ -40,8 +40,8 @@ class PeerTable {
     std::chrono::nanoseconds asked_at{0};  // By the monotonic clock.
     std::chrono::microseconds round_trip{0};
     std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
-    bool direct =
-        true;  // Otherwise it came through a third node, and the link still counts as lost.
+    // Otherwise it came through a third node, and the link still counts as lost.
+    bool direct = true;
   };
   struct Probe {
     NodeId node;

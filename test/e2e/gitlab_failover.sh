@@ -15,12 +15,11 @@ write() { failover one "${port_of[1]}" "$@"; }
 was_told() { grep --quiet " $1 refs/heads/" "$rails/post_receive"; }
 all_were_told() { ! grep --invert-match --fixed-strings --file <(grep --only-matching -P '\w+(?= refs/heads/)' "$rails/post_receive") landed; }
 openings() { cat "$work"/[1-4].log | grep --count "partition recovered.* partition=$partition\b"; }
-# Uses other repositories until the group has slept, and has woken again.
+others=0
+# crowd_out OPENINGS: uses one more repository, and succeeds once the group has slept and has woken again.
 crowd_out() {
-  local before
-  before=$(openings)
-  for ((others = 0; others < 60 && $(openings) == before; others++)); do admin $((others % 4 + 1)) repo create "other-$others" || return; done
-  (($(openings) > before))
+  others=$((others + 1))
+  admin $((others % 4 + 1)) repo create "other-$others" && (($(openings) > $1))
 }
 
 test_expect_success 'a repository has replicas on three of four nodes' '
@@ -45,12 +44,8 @@ test_expect_success 'an acknowledged write has landed once, and a refused one no
 
 test_expect_success 'Rails is told of each write that has landed' 'eventually all_were_told'
 
-test_expect_success 'a notice that is owed survives the sleep of its group' '
-  echo 503 >"$rails/post_receive.status" && owed=$(write project.git before-sleep) && eventually find_group 1 $name && crowd_out &&
-  ! was_told "$owed" && rm "$rails/post_receive.status" && eventually was_told "$owed"'
-
 # A repository delivers its owed notices in order, so those of the copies come after any that they had inherited.
-test_expect_success 'neither a fork nor a restored repository inherits it' '
+test_expect_success 'neither a fork nor a restored repository inherits a notice that is owed' '
   echo 503 >"$rails/post_receive.status" && owed=$(write project.git before-copies) &&
   gitaly 1 RepositoryService/CreateFork fork.git "{\"source_repository\":{\"storage_name\":\"default\",\"relative_path\":\"project.git\"}}" &&
   eventually admin 1 repo archive $name && admin 1 repo restore $name --as gitlab/default/restored &&
@@ -58,5 +53,10 @@ test_expect_success 'neither a fork nor a restored repository inherits it' '
   for path in fork.git restored.git; do same "$(git ls-remote "$(via http 1 $path)" main | cut -f1)" "$owed" || return 1; done &&
   in_fork=$(write fork.git in-fork) && in_restored=$(write restored.git in-restored) && rm "$rails/post_receive.status" &&
   eventually was_told "$in_fork" && eventually was_told "$in_restored" && ! was_told "$owed"'
+
+# This comes last, because a crowded node may ask any client to try again.
+test_expect_success 'such a notice survives the sleep of its group' '
+  echo 503 >"$rails/post_receive.status" && owed=$(write fork.git before-sleep) && eventually find_group 1 gitlab/default/fork &&
+  eventually crowd_out "$(openings)" && ! was_told "$owed" && rm "$rails/post_receive.status" && eventually was_told "$owed"'
 
 test_done

@@ -44,7 +44,7 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
   return std::ranges::none_of(change.changes, [&](const consensus::ConfChange::Single& step) {
     const NodeId node = NodeOf(step.replica);
     if (partition == kMetaPartition || step.kind != consensus::ConfChangeKind::kRemove ||
-        !deps_.links.IsAlive(node)) {
+        !deps_.links.Reaches(node)) {
       return false;
     }
     // That replica may be the only source for files that the leader has lost.

@@ -172,9 +172,12 @@ void Node::Impl::Stop() {
   }
   meta_.reset();
   // Their parts are destroyed on the storage pool; whoever opens the store again must find it
-  // closed.
-  if (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesTimeout)) {
-    env_.logger.Warn("repositories are still held while the node stops");
+  // closed. A task that holds one may be waiting for a slow disk.
+  while (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesTimeout)) {
+    if (!disk_times_->WasUsedWithin(kHandlesTimeout)) {
+      env_.logger.Warn("repositories are still held while the node stops");
+      break;
+    }
   }
 }
 

@@ -80,6 +80,17 @@ TEST_F(DiskStallDetectorTest, AVolumeThatStandsStillSendsClientsAwayAndThenHangs
   EXPECT_FALSE(watch_.Hangs());
 }
 
+TEST_F(DiskStallDetectorTest, ProbesDoNotCountAsUse) {
+  auto sync = Begin("partitions/7", DiskWork::kSync);
+  Pass(seconds(2));
+  EXPECT_TRUE(times_.WasUsedWithin(seconds(1)));
+  sync.reset();
+  EXPECT_TRUE(times_.WasUsedWithin(seconds(1)));
+  Probe("db", 2);
+  const auto probe = Begin("db", DiskWork::kProbe);
+  EXPECT_FALSE(times_.WasUsedWithin(seconds(1)));
+}
+
 TEST_F(DiskStallDetectorTest, WritesThatWaitForEachOtherAreNotSlow) {
   auto running = Begin("db", DiskWork::kStoreSync);
   for (int i = 0; i < 100; ++i) {

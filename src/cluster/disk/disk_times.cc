@@ -49,7 +49,11 @@ DiskTimes::Operation::~Operation() {
   const MutexLock lock(times_.mutex_);
   const Open ended = *open_;
   volume_->open.erase(open_);
-  volume_->probing = volume_->probing && ended.work != DiskWork::kProbe;
+  if (ended.work == DiskWork::kProbe) {
+    volume_->probing = false;
+  } else {
+    times_.used_at_ = begun_ + took;
+  }
   // The store makes one write at a time, so the others have not had their turn yet.
   if (ended.work == DiskWork::kStoreSync || (ended.is_of_store() && ended.is_large())) {
     for (Open& other : volume_->open) {
@@ -105,6 +109,16 @@ void DiskTimes::NoteMount(const std::string& path) {
     Add(path, path.substr(data_.size() + 1));
   }
   Find(path)->mounted = true;
+}
+
+bool DiskTimes::WasUsedWithin(std::chrono::nanoseconds span) {
+  const auto is_busy = [](const Volume& volume) {
+    return std::ranges::any_of(volume.open,
+                               [](const Open& open) { return open.work != DiskWork::kProbe; });
+  };
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(volumes_, is_busy) ||
+         (used_at_ && clock_.Monotonic() - *used_at_ < span);
 }
 
 // A sync of the file system of DATA covers the folders that are no mounts.

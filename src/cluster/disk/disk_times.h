@@ -88,6 +88,8 @@ class DiskTimes {
   std::vector<State> Tick();
   // The folder that has waited longest for a probe, if one is due. It is not due again before that probe has ended.
   std::optional<std::string> TakeFolderToProbe();
+  // Whether an operation other than a probe is open, or has ended within `span`.
+  bool WasUsedWithin(std::chrono::nanoseconds span);
 
  private:
   struct Sample {
@@ -124,6 +126,7 @@ class DiskTimes {
   Mutex mutex_;
   std::deque<Volume> volumes_ QUORATE_GUARDED_BY(mutex_);  // A folder precedes those inside it.
   std::chrono::milliseconds now_ QUORATE_GUARDED_BY(mutex_){0};
+  std::optional<std::chrono::nanoseconds> used_at_ QUORATE_GUARDED_BY(mutex_);  // By the clock.
 };
 
 }  // namespace quorate::cluster

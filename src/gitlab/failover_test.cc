@@ -16,6 +16,7 @@
 #include "env/wait.h"
 #include "gitlab/exchange.h"
 #include "gitlab/testing/gitlab_world.h"
+#include "net/asio.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -84,6 +85,7 @@ class GitLabMember {
   GitLabMember(const GitLabMember&) = delete;
   GitLabMember& operator=(const GitLabMember&) = delete;
 
+  std::uint16_t port() const { return port_; }
   std::string address() const { return JoinHostPort("127.0.0.1", port_); }
   void SetHanging(bool hangs) { disk_.hangs = hangs; }
   // Returns the handle of the held write's quarantine.
@@ -216,6 +218,21 @@ class FailoverTest : public cluster::ClusterTest {
                ? "serving"
                : "not serving";
   }
+  // A node that stops or becomes unready sends its connections away once. A TestClient that connects just then
+  // loses its call, so tests first wait for one of these two.
+  static bool AwaitEnd(asio::ip::tcp::socket& connection) {
+    connection.non_blocking(true);
+    return Eventually([&] {
+      std::array<char, 256> bytes{};
+      boost::system::error_code failed;
+      connection.read_some(asio::buffer(bytes), failed);
+      return failed && failed != asio::error::would_block;
+    });
+  }
+  bool AwaitSentAway() {
+    return Eventually(
+        [&] { return nodes_[2]->logger.Count("connections of GitLab sent away") > 0; });
+  }
 
   std::array<std::optional<GitLabMember>, 3> members_;
   env::Thread held_;
@@ -253,16 +270,20 @@ TEST_F(FailoverTest, AQuarantineOnAnUnreachableNodeIsUnavailableElsewhere) {
   *request.mutable_repository() = Hold(2);
   CutOff();
   EXPECT_EQ(Call(0, rpc, request).status.code, grpc::StatusCode::kUnavailable);
-  EXPECT_TRUE(
-      Eventually([&] { return nodes_[2]->logger.Count("connections of GitLab sent away") > 0; }));
+  EXPECT_TRUE(AwaitSentAway());
   EXPECT_EQ(Call(2, rpc, request).verdict(), "OK");
   EXPECT_NE(Find(2, "main").find("cut off"), std::string::npos);
 }
 
 TEST_F(FailoverTest, ANodeThatStopsRelaysNewWritesAndFinishesItsOwn) {
   const gitaly::Repository quarantine = Hold(2);
-  const env::Thread stop("stop", [this] { members_[2]->Stop(); });
+  asio::io_context context;
+  asio::ip::tcp::socket idle(context);
+  idle.connect({asio::ip::address_v4::loopback(), members_[2]->port()});
   TestClient kept(members_[2]->address());
+  EXPECT_EQ(Health(kept), "serving");  // So the node has accepted the idle connection too.
+  const env::Thread stop("stop", [this] { members_[2]->Stop(); });
+  EXPECT_TRUE(AwaitEnd(idle));
   EXPECT_TRUE(Eventually([&] { return Health(kept) == "not serving"; }));
   EXPECT_EQ(Commit(2, "late"), "OK");
   EXPECT_EQ(Create(2, "late.git"), "OK");
@@ -302,6 +323,7 @@ TEST_F(FailoverTest, ANodeWhoseDiskHangsRelays) {
   Hold(2);  // Keeps its connections open. Its internal API now answers no other write.
   members_[2]->SetHanging(true);
   ASSERT_TRUE(Eventually([&] { return !node(2).CheckDisksServe(/*creates=*/false); }));
+  ASSERT_TRUE(AwaitSentAway());
   EXPECT_EQ(Commit(2, "relayed"), "OK");
   EXPECT_EQ(Find(2, "relayed"), "found");
 

@@ -39,7 +39,9 @@ test_expect_success 'without a majority, writes with and without a replica are U
   failover each_once minority "${port_of[$last]}" "${port_of[$outsider]}" && start "${dead[0]}" && start "${dead[1]}" &&
   grep ^minority outcomes && same "$(grep --count "^minority-[0-9]* Unavailable" outcomes)" 2'
 
+# The nodes that were left without a majority close GitLab's connections until they have a leader again.
 test_expect_success 'an acknowledged write has landed once, and a refused one not at all' '
+  for node in "$last" "$outsider"; do eventually is_ready "$work/data-$node" "${url_of[$node]}" || return 1; done &&
   git clone --quiet --mirror "$(via http "$outsider" project.git)" all && git -C all fsck && failover judge all >landed && test -s landed'
 
 test_expect_success 'Rails is told of each write that has landed' 'eventually all_were_told'

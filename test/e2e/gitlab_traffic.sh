@@ -131,12 +131,6 @@ test_expect_success 'pushes through all nodes at once succeed, and Rails is told
   done; done && for pusher in "${pushers[@]}"; do wait "$pusher" || return 1; done &&
   same "$(grep --only-matching -E "heads/(http|git)[1-4]" "$rails/post_receive" | sort -u | wc -l)" 8'
 
-test_expect_success 'a handle opens no other repository' '
-  gitaly 1 RepositoryService/CreateRepository other.git && hold_at allowed "$fourth" &&
-  handle=$(last allowed env | grep --only-matching "objects/quarantine-[0-9a-f-]*") &&
-  fails_with FailedPrecondition gitaly "$fourth" CommitService/ListAllCommits other.git "{\"repository\":{\"git_object_directory\":\"$handle\"}}" &&
-  release'
-
 test_expect_success 'a node that stops lets Rails read the quarantine, and finishes the push' '
   echo "${port_of[@]}" >"$rails/callbacks" && hold_at allowed "${replicas[2]}" &&
   kill -TERM "${pid[$serving]}" && eventually is_stopping "$serving" && release && was_told &&
@@ -160,6 +154,13 @@ test_expect_success 'if a node dies before /post_receive, another one tells Rail
 
 test_expect_success 'if it dies just after /post_receive, Rails is told again' '
   crash_at gitlab.after_post_receive && same "$(stored)" "$(tip)" && eventually was_told 2'
+
+# From here on, the second repository may make replicas move.
+test_expect_success 'a handle opens no other repository' '
+  gitaly 1 RepositoryService/CreateRepository other.git && hold_at allowed "$fourth" &&
+  handle=$(last allowed env | grep --only-matching "objects/quarantine-[0-9a-f-]*") &&
+  fails_with FailedPrecondition gitaly "$fourth" CommitService/ListAllCommits other.git "{\"repository\":{\"git_object_directory\":\"$handle\"}}" &&
+  release'
 
 test_expect_success 'a notice that waits survives the death of all nodes' '
   echo 503 >"$rails/post_receive.status" && test_commit w last && push http "$fourth" main &&

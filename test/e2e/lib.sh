@@ -30,7 +30,7 @@ export GIT_COMMITTER_NAME=Committer GIT_COMMITTER_EMAIL=committer@example.org
 export NO_PROXY='*' no_proxy='*'
 # Nor temporary files of a test that runs beside this one.
 export TMPDIR=$work/tmp
-mkdir -p "$HOME" "$TMPDIR"
+mkdir -p "$HOME" "$TMPDIR" "$work/ports"
 git config --global init.defaultBranch main
 git config --global advice.detachedHead false
 git config --global protocol.version 2
@@ -38,6 +38,7 @@ git config --global protocol.version 2
 cleanup() {
   kill -KILL ${server_pid:+"$server_pid"} "${other_pids[@]}" "${pid[@]}" 2>/dev/null
   if ((failed)) || [[ -n ${KEEP:-} ]]; then
+    rm -rf "$work/ports"
     printf 'kept: %s\n' "$work" >&2
   else
     rm -rf "$work"
@@ -101,8 +102,10 @@ start_member() {
 }
 
 # A port that nobody uses, and that the kernel gives to nobody: a node that is restarted finds its own free again.
+# A file in $work/ports reserves it while nothing listens, also against the tests that run beside this one.
 free_port() {
-  python3 -c 'import random, socket
+  python3 -c 'import glob, os, random, socket, sys
+os.chdir(sys.argv[1])
 while True:
     port = random.randrange(15000, 32768)
     with socket.socket() as free:
@@ -110,8 +113,13 @@ while True:
             free.bind(("127.0.0.1", port))
         except OSError:
             continue
-    print(port)
-    break'
+    try:
+        open(str(port), "x").close()
+    except FileExistsError:
+        continue
+    if len(glob.glob(f"../../quorate-e2e.*/ports/{port}")) <= 1:
+        print(port)
+        break' "$work/ports"
 }
 
 # $url stays that of the first node, whose data and log the tests look at.

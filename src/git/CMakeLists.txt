@@ -51,6 +51,7 @@ quorate_module(git
     pack/pack_reader.h
     pack/pack_stream_check.h
     pack/pack_writer.h
+    pack/path_filter.h
     pack/zlib.h
     protocol/advertisement.h
     protocol/archive_request.h
@@ -107,6 +108,7 @@ quorate_module(git
     pack/pack_reader.cc
     pack/pack_stream_check.cc
     pack/pack_writer.cc
+    pack/path_filter.cc
     pack/zlib.cc
     protocol/advertisement.cc
     protocol/archive_request.cc
@@ -143,6 +145,7 @@ quorate_module(git
     pack/pack_end_test.cc
     pack/pack_reader_test.cc
     pack/pack_stream_check_test.cc
+    pack/path_filter_test.cc
     protocol/advertisement_test.cc
     protocol/archive_request_test.cc
     protocol/client_interop_test.cc

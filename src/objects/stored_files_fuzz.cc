@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "git/pack/commit_graph.h"
+#include "git/pack/path_filter.h"
 #include "objects/internal/read/pack_view.h"
 
 namespace quorate::objects::internal {
@@ -34,11 +35,15 @@ void ReadStoredPack(git::ObjectFormat format, std::string_view index_bytes, std:
 // Any bytes of the file may be the name of a commit.
 void ReadStoredGraph(git::ObjectFormat format, std::string_view file) {
   git::CommitGraph graph(format);
+  const git::PathKey key("caf\xc3\xa9");
+  const auto may_change = [&key](const git::PathFilter& filter) { return filter.MayHave(key); };
   for (std::size_t at = graph.Add(file) ? 0 : file.size(); at + git::RawSize(format) <= file.size();
        ++at) {
-    const std::optional<git::CommitLinks> commit =
-        graph.Find(*git::ObjectId::FromRaw(format, file.substr(at, git::RawSize(format))));
+    const git::ObjectId id = *git::ObjectId::FromRaw(format, file.substr(at, git::RawSize(format)));
+    const std::optional<git::CommitLinks> commit = graph.Find(id);
     QUORATE_CHECK(!commit || commit->parents.size() <= file.size());
+    const git::ObjectId reached = graph.SkipUnchanged(id, may_change, 0, ~std::uint32_t{0});
+    QUORATE_CHECK(reached == id || file.find(reached.raw()) != std::string_view::npos);
   }
 }
 

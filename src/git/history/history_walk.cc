@@ -62,6 +62,11 @@ void HistoryWalk::AddTip(CommitNode& node, bool excluded) {
     node.Set(kExcluded | kExcludedTip);
     ExcludeAncestors(node);
   }
+  has_sides_ = has_sides_ || node.Has(kLeft);
+  Queue(node);
+}
+
+void HistoryWalk::Queue(CommitNode& node) {
   if (!node.Has(kQueued)) {
     node.Set(kQueued);
     queue_.Push(node);
@@ -82,12 +87,30 @@ Status HistoryWalk::Run(const std::function<Status(const CommitNode&)>& visit) {
     return Ok();
   }
   while (!queue_.empty()) {
-    if (CommitNode& node = queue_.Pop(); !IsTooOld(node)) {
+    if (CommitNode& node = queue_.Pop(); !IsTooOld(node) && !QUORATE_TRY(SkipFrom(node))) {
       QUORATE_TRY(QueueParents(node));
       QUORATE_TRY(visit(node));
     }
   }
   return Ok();
+}
+
+// A commit that is newer than the whole queue would leave it at once, so skipping it keeps the order. Skipped commits
+// get no flags. Another line that reaches one follows the same parents, and ends at a commit that was queued.
+Result<bool> HistoryWalk::SkipFrom(const CommitNode& node) {
+  if (!options_.skip || options_.only_tips || has_sides_ ||
+      (!queue_.empty() && queue_.top().date >= node.date)) {
+    return false;
+  }
+  const auto since =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(options_.since.value_or(0), 0));
+  const ObjectId reached = QUORATE_TRY(
+      options_.skip(node.id, std::max(since, queue_.empty() ? 0 : queue_.top().date + 1)));
+  if (reached == node.id) {
+    return false;
+  }
+  Queue(*QUORATE_TRY(table_.Get(reached)));
+  return true;
 }
 
 Status HistoryWalk::ListAll(Nodes& nodes) {
@@ -120,10 +143,7 @@ Status HistoryWalk::QueueParents(CommitNode& node) {
     if (excluded) {
       ExcludeAncestors(*parent);
     }
-    if (!parent->Has(kQueued)) {
-      parent->Set(kQueued);
-      queue_.Push(*parent);
-    }
+    Queue(*parent);
     if (options_.first_parent && !excluded) {
       break;
     }

@@ -22,6 +22,9 @@ struct HistoryOptions {
   // Whether a commit changes the paths of interest; `parent` is null for a root. With it, the walk
   // simplifies the history, and removes parents from the table's nodes.
   std::function<Result<bool>(const CommitNode* parent, const CommitNode& commit)> differs{};
+  // Optional with `differs`. Follows first parents past commits that do not differ from them and are not older than
+  // `date_min`. Returns the commit at which it stops, which may be the given one. Run() need not visit the others.
+  std::function<Result<ObjectId>(const ObjectId& commit, std::uint64_t date_min)> skip{};
 };
 
 class HistoryWalk {
@@ -49,6 +52,8 @@ class HistoryWalk {
   static constexpr std::uint16_t kExcludedTip = 8;
   static constexpr std::uint16_t kUnchanged = 16;  // In the paths of the walk.
 
+  void Queue(CommitNode& node);
+  Result<bool> SkipFrom(const CommitNode& node);
   Status QueueParents(CommitNode& node);
   Status Simplify(CommitNode& node);
   bool IsTooOld(const CommitNode& node) const {
@@ -62,6 +67,7 @@ class HistoryWalk {
   HistoryOptions options_;
   DateQueue queue_;
   bool excludes_ = false;
+  bool has_sides_ = false;
 };
 
 }  // namespace quorate::git

@@ -53,6 +53,7 @@ class DraftObjects final : public QuerySource {
   std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     return base_->FindInGraph(id);
   }
+  const git::CommitGraph* commit_graph() override { return base_->commit_graph(); }
   ObjectCache& cache() override { return base_->cache(); }
   // Leaves out the new objects: no caller has seen their names yet, so none abbreviates them.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {

@@ -48,6 +48,9 @@ class QuarantineReader::Source final : public QuerySource {
   std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     return with_store_ ? store_->FindInGraph(id) : std::nullopt;
   }
+  const git::CommitGraph* commit_graph() override {
+    return with_store_ ? store_->commit_graph() : nullptr;
+  }
   ObjectCache& cache() override { return store_->cache(); }
 
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {

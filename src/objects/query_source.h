@@ -32,6 +32,8 @@ class QuerySource : public FetchSource {
   virtual Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) = 0;
   // Whether the object belongs to a push that is not committed, and the store lacks it.
   virtual Result<bool> IsQuarantined(const git::ObjectId& /*id*/) { return false; }
+  // The commit-graph, or null. It may have removed commits, so start only at a commit that exists.
+  virtual const git::CommitGraph* commit_graph() = 0;
 
   // Only DraftObjects keeps new objects. NOLINTNEXTLINE(performance-unnecessary-value-param)
   virtual Result<git::ObjectId> Write(git::ObjectType /*type*/, std::string /*content*/) {

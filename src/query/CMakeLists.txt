@@ -92,6 +92,7 @@ quorate_module(query
     object_text_test.cc
     pages_test.cc
     patch_test.cc
+    path_filters_test.cc
     ref_list_test.cc
     revision_test.cc
     trailers_test.cc

@@ -18,6 +18,7 @@
 #include "query/patch.h"
 #include "query/revision.h"
 #include "query/tree.h"
+#include "query/walk.h"
 
 namespace quorate::query {
 namespace {
@@ -55,6 +56,29 @@ void AppendTips(const RevisionSet& set, GitCommand& command) {
   }
 }
 
+// A commit passes all blame to its first parent if that has the same file. A walk in process passes such commits much
+// faster than Git, so Git starts after them.
+Result<RevisionSet> FindBlameStart(Repo& repo, const RevisionSet& set, const std::string& path) {
+  RevisionSet start = set;
+  if (set.tips.size() != 1 || set.tips.front().excluded || CleanPath(path) != path) {
+    return start;
+  }
+  // Git's refusal of another path names the commit.
+  const ObjectId tree =
+      QUORATE_TRY(repo.Peel(set.tips.front().id, ObjectType::kTree)).value_or(repo.empty_tree());
+  const std::optional<Entry> file = QUORATE_TRY(FindEntry(repo, tree, path));
+  if (!file || file->is_folder() || file->mode == git::kSubmoduleMode) {
+    return start;
+  }
+  const WalkOptions options{
+      .first_parent = true, .paths = {.patterns = {path}, .literal = true}, .count_max = 1};
+  QUORATE_TRY(WalkCommits(repo, set, options, [&start](const Walked& changed) {
+    start.tips.front().id = changed.id;
+    return Ok();
+  }));
+  return start;
+}
+
 }  // namespace
 
 Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
@@ -81,7 +105,7 @@ Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, co
   if (options.ignored) {
     command.arguments.emplace_back("--ignore-revs-file=/dev/stdin");
   }
-  AppendTips(set, command);
+  AppendTips(QUORATE_TRY(FindBlameStart(repo, set, options.path)), command);
   command.arguments.insert(command.arguments.end(), {"--", options.path});
   QUORATE_TRY(UseMailmap(repo, command));
   command.memory_bytes = 24 << 20;  // For a file of some megabytes.

@@ -123,6 +123,14 @@ Result<git::CommitLinks> Repo::ReadLinks(const ObjectId& commit) {
   return git::ParseCommitLinks(format_, object.content);
 }
 
+ObjectId Repo::SkipUnchanged(const ObjectId& commit, const git::CommitGraph::MayChange& may_change,
+                             std::uint64_t date_min, std::uint32_t commits_max) {
+  const git::CommitGraph* const graph = objects_.commit_graph();
+  return graph != nullptr && graph->filters() > 0
+             ? graph->SkipUnchanged(commit, may_change, date_min, commits_max)
+             : commit;
+}
+
 Result<ObjectId> Repo::TargetOf(const ObjectId& tag) {
   const objects::SharedObject object = QUORATE_TRY(Read(tag, ObjectType::kTag));
   return QUORATE_TRY(git::ParseTag(format_, object.content)).target;

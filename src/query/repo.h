@@ -141,6 +141,9 @@ class Repo {
   // A large object is charged for as long as it lives, unless `paid` covers it.
   Result<objects::SharedObject> Read(const ObjectId& id, ObjectType type, MemoryCharge paid = {});
   Result<git::CommitLinks> ReadLinks(const ObjectId& commit);
+  // As git::CommitGraph::SkipUnchanged(), for one Step() of work. REQUIRES: the commit exists.
+  ObjectId SkipUnchanged(const ObjectId& commit, const git::CommitGraph::MayChange& may_change,
+                         std::uint64_t date_min, std::uint32_t commits_max = 1024);
   Result<ObjectId> TargetOf(const ObjectId& tag);
 
   // Follows tags, and a commit to its tree, until it meets this type. Without a type it follows only tags.

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "git/pack/path_filter.h"
 #include "query/ancestry.h"
 #include "query/changes.h"
 #include "query/git_log.h"
@@ -29,6 +30,31 @@ Result<bool> DifferIn(Repo& repo, const ObjectId& before, const ObjectId& after,
         })));
   }
   return differs;
+}
+
+void LimitToPaths(Repo& repo, std::vector<std::string> paths, git::HistoryOptions& history) {
+  std::vector<std::vector<git::PathKey>> keys;
+  keys.reserve(paths.size());
+  for (const std::string& path : paths) {
+    keys.push_back(git::PathKey::WithFolders(path));
+  }
+  const git::CommitGraph::MayChange may_change =
+      [keys = std::move(keys)](const git::PathFilter& filter) {
+        return std::ranges::any_of(keys,
+                                   [&filter](const auto& path) { return filter.MayHaveAll(path); });
+      };
+  history.skip = [&repo, may_change](const ObjectId& commit,
+                                     std::uint64_t date_min) -> Result<ObjectId> {
+    QUORATE_TRY(repo.Step());
+    return repo.SkipUnchanged(commit, may_change, date_min);
+  };
+  history.differs = [&repo, may_change, paths = std::move(paths)](
+                        const CommitNode* parent, const CommitNode& node) -> Result<bool> {
+    if (parent != nullptr && repo.SkipUnchanged(node.id, may_change, 0, 1) == parent->id) {
+      return false;
+    }
+    return DifferIn(repo, parent != nullptr ? parent->tree : repo.empty_tree(), node.tree, paths);
+  };
 }
 
 Status AddTips(Repo& repo, const RevisionSet& set, git::CommitTable& table, HistoryWalk& walk) {
@@ -66,11 +92,7 @@ Status WalkCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
       .since = options.since,
       .until = options.until};
   if (!paths->empty()) {
-    history.differs = [&repo, wanted = *std::move(paths)](const CommitNode* parent,
-                                                          const CommitNode& node) {
-      return DifferIn(repo, parent != nullptr ? parent->tree : repo.empty_tree(), node.tree,
-                      wanted);
-    };
+    LimitToPaths(repo, *std::move(paths), history);
   }
   git::CommitTable table(CommitsOf(repo));
   HistoryWalk walker(table, std::move(history));

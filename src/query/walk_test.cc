@@ -92,6 +92,14 @@ TEST(WalkTest, SimplifiesTheHistoryOfPathsLikeGit) {
   ForEachHistory([](RandomHistory& history) { CompareWalks(history, /*with_paths=*/true); });
 }
 
+TEST(WalkTest, SimplifiesTheHistoryOfPathsLikeGitWithFilters) {
+  ForEachHistory([](RandomHistory& history) {
+    history.test().WriteGraph("--all", {"--split", "--changed-paths"});
+    history.Git({"config", "core.commitGraph", "false"});  // Git would sort by other rules.
+    CompareWalks(history, /*with_paths=*/true);
+  });
+}
+
 TEST(WalkTest, InASymmetricRangeAParentBelowTheMergeBaseDoesNotHideAMerge) {
   RandomHistory history(17);
   const Strings found =

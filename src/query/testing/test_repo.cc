@@ -3,6 +3,8 @@
 #include <fstream>
 #include <utility>
 
+#include "env/posix/file_system.h"
+
 namespace quorate::query {
 
 Strings LinesIn(std::string_view text) {
@@ -50,6 +52,19 @@ void TestRepo::Load() {
     } else {
       refs_.emplace(name, Ref{.name = std::string(name), .id = id});
     }
+  }
+}
+
+void TestRepo::WriteGraph(const std::string& revision, Strings options) {
+  options.insert(options.begin(),
+                 {"-c", "core.fsync=none", "commit-graph", "write", "--stdin-commits"});
+  git_.Output(std::move(options), git_.Output({"rev-parse", revision}) + "\n");
+  env::PosixFileSystem disk;
+  const std::string folder = git_.objects() + "/info/commit-graphs/";
+  git::CommitGraph& graph = graph_.emplace(repo_.format());
+  for (const std::string& hash : LinesIn(disk.ReadFile(folder + "commit-graph-chain").value())) {
+    graph_files_.push_back(disk.ReadFile(folder + "graph-" + hash + ".graph").value());
+    QUORATE_CHECK(graph.Add(graph_files_.back()));
   }
 }
 

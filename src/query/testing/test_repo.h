@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -34,6 +35,8 @@ class TestRepo final : private Host, private objects::QuerySource {
   ObjectId TreeOf(const std::string& branch) {
     return repo_.ReadLinks(Branch(branch)).value().tree;
   }
+  // Has `git commit-graph write OPTIONS...` add a revision to a chain. Queries then use its changed-path filters.
+  void WriteGraph(const std::string& revision, Strings options);
   // How many processes the queries have started.
   int processes() const { return processes_; }
   // How many objects they have read.
@@ -67,6 +70,7 @@ class TestRepo final : private Host, private objects::QuerySource {
   std::optional<git::CommitLinks> FindInGraph(const ObjectId& /*id*/) override {
     return std::nullopt;
   }
+  const git::CommitGraph* commit_graph() override { return graph_ ? &*graph_ : nullptr; }
   objects::ObjectCache& cache() override { return source_.cache(); }
   Status ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) override;
   Result<ObjectId> Write(ObjectType type, std::string content) override;
@@ -79,6 +83,8 @@ class TestRepo final : private Host, private objects::QuerySource {
   std::map<ObjectId, git::Object> objects_;
   std::map<ObjectId, bool> written_;  // By queries. Whether `git` has it too.
   std::map<std::string, Ref, std::less<>> refs_;
+  std::deque<std::string> graph_files_;
+  std::optional<git::CommitGraph> graph_;
   int reads_ = 0;
   int processes_ = 0;
   objects::MemorySource source_{objects_, reads_};

@@ -42,6 +42,7 @@ class CommitQueueSource final : public objects::QuerySource {
   std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     return store_->FindInGraph(id);
   }
+  const git::CommitGraph* commit_graph() override { return store_->commit_graph(); }
   objects::ObjectCache& cache() override { return store_->cache(); }
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     return store_->ForEachId(first, bytes, visit);

@@ -57,6 +57,8 @@ class StoreFetchSource final : public QuerySource {
     });
   }
 
+  const git::CommitGraph* commit_graph() override { return graph_.get(); }
+
   Result<GitPlace> FindPlace() override {
     QUORATE_TRY(context_.indexes.VerifyOnce());
     return context_.ForGit();

@@ -55,6 +55,7 @@ quorate_module(objects
     internal/receive/small_check.h
     internal/receive/unsynced_packs.h
     internal/receive/warning_lines.h
+    internal/repack/graph_writer.h
     internal/repack/merge_plan.h
     internal/repack/share_packs.h
     internal/repack/repacker.h
@@ -121,6 +122,7 @@ quorate_module(objects
     internal/receive/side_packs.cc
     internal/receive/small_check.cc
     internal/receive/unsynced_packs.cc
+    internal/repack/graph_writer.cc
     internal/repack/merge_plan.cc
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
@@ -147,6 +149,7 @@ quorate_module(objects
     internal/read/ancestry_test.cc
     internal/read/object_reader_test.cc
     internal/read/packed_objects_test.cc
+    internal/repack/graph_writer_test.cc
     internal/repack/merge_plan_test.cc
     internal/store_context_test.cc
     lfs_store_test.cc

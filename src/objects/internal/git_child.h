@@ -13,11 +13,12 @@
 namespace quorate::objects::internal {
 
 struct GitPlace {
-  std::string git_dir;                    // An empty repository.
-  std::string objects;                    // The directory in which git reads and writes objects.
-  std::vector<std::string> alternates{};  // More directories in which it reads them.
-  std::uint64_t allocation_max = 0;       // Bytes of one allocation; 0: no limit.
-  std::shared_ptr<const void> hold{};     // Keeps the files of a store: see GitReaders.
+  std::string git_dir;                      // An empty repository.
+  std::string objects;                      // The directory in which git reads and writes objects.
+  std::vector<std::string> alternates{};    // More directories in which it reads them.
+  std::uint64_t allocation_max = 0;         // Bytes of one allocation; 0: no limit.
+  std::shared_ptr<const void> hold{};       // Keeps the files of a store: see GitReaders.
+  std::uint64_t processor_seconds_max = 0;  // 0: no limit.
 };
 
 // Whether git failed because the disk or a quota is full.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <type_traits>
 
 #include "git/pack/pack_format.h"
 
@@ -15,6 +16,8 @@ struct CommitGraphs::Chain {
 };
 
 namespace {
+
+constexpr const char* kUnsignedCharMark = "/unsigned-char";
 
 std::shared_ptr<const env::MappedFile> OpenVerified(const std::string& path,
                                                     git::ObjectFormat format) {
@@ -41,7 +44,8 @@ std::shared_ptr<const git::CommitGraph> CommitGraphs::Current() {
           chain_ != nullptr && chain_->files.contains(hash) && !chain_->files.at(hash)->failed();
       const auto file = is_open ? chain_->files.at(hash)
                                 : OpenVerified(directory_ + "/graph-" + hash + ".graph", format_);
-      if (file == nullptr || chain->files.contains(hash) || !chain->graph.Add(file->bytes())) {
+      if (file == nullptr || chain->files.contains(hash) ||
+          !chain->graph.Add(file->bytes(), [file] { return file->failed(); })) {
         break;
       }
       chain->files.emplace(hash, file);
@@ -49,6 +53,27 @@ std::shared_ptr<const git::CommitGraph> CommitGraphs::Current() {
     chain_ = chain;
   }
   return {chain_, &chain_->graph};
+}
+
+Status CommitGraphs::Remove() {
+  Status removed = files_.RemoveAll(directory_);
+  OnChanged();
+  return removed;
+}
+
+Status CommitGraphs::RecordCharType() {
+  const std::string mark = directory_ + kUnsignedCharMark;
+  if (files_.Exists(mark) == std::is_unsigned_v<char>) {
+    return Ok();
+  }
+  QUORATE_TRY(files_.CreateDirectories(directory_));
+  QUORATE_TRY(std::is_unsigned_v<char> ? files_.WriteFile(mark, "") : files_.RemoveAll(mark));
+  return files_.Sync(directory_);
+}
+
+bool CommitGraphs::HasForeignFilters() {
+  return files_.Exists(directory_ + kUnsignedCharMark) != std::is_unsigned_v<char> &&
+         Current()->filters() > 0;
 }
 
 void CommitGraphs::OnChanged() {

@@ -25,6 +25,12 @@ class CommitGraphs {
   // Verifies the checksum of each file when it opens it. The result keeps its files.
   std::shared_ptr<const git::CommitGraph> Current();
   void OnChanged();
+  Status Remove();
+
+  // Git hashes a path beyond ASCII with the `char` of its machine, and misreads the filters of a machine with the other
+  // signedness. Call the first before Git writes filters. The second reports whether they are from such a machine.
+  Status RecordCharType();
+  bool HasForeignFilters();
 
  private:
   struct Chain;

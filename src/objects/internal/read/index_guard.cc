@@ -53,6 +53,9 @@ Status IndexGuard::FindDamage() const {
        QUORATE_TRY(ListDerivedIndexes(context_.files, context_.objects()))) {
     QUORATE_TRY(VerifyChecksum(context_.files, context_.format, path));
   }
+  if (context_.graphs.HasForeignFilters()) {
+    return Error(Code::kCorruption, "the commit-graph was written on another kind of processor");
+  }
   // An older version of the file has a valid checksum.
   for (const std::string& pack : ReadMultiPackIndex(context_.files, context_.packs()).packs) {
     if (!context_.files.Exists(context_.packs() + "/" + pack + ".pack")) {
@@ -72,8 +75,7 @@ Status IndexGuard::VerifyLocked() {
 
 // A running process keeps the files that it has opened, and does without the others.
 Status IndexGuard::DiscardLocked(const Error& why) {
-  QUORATE_TRY(context_.files.RemoveAll(context_.objects() + "/info/commit-graphs"));
-  context_.graphs.OnChanged();
+  QUORATE_TRY(context_.graphs.Remove());
   for (const std::string& path :
        QUORATE_TRY(ListDerivedIndexes(context_.files, context_.objects()))) {
     QUORATE_TRY(context_.files.RemoveAll(path));

@@ -103,7 +103,7 @@ Result<RepackNeed> Repacker::Need() {
   const bool gains =
       to_join.size() > 1 || IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
                                        context_.options.indexed_objects_min);
-  return gains ? RepackNeed::kWhenIdle : RepackNeed::kNone;
+  return gains || graph_.IsIncomplete() ? RepackNeed::kWhenIdle : RepackNeed::kNone;
 }
 
 Result<bool> Repacker::HasLooseObjects() {
@@ -199,10 +199,12 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   } else {
     packs.clear();
   }
-  QUORATE_TRY(WriteIndexes(packs, request, without_dropped));
+  QUORATE_TRY(WriteIndexes(packs, request));
+  QUORATE_TRY(graph_.Update(request, without_dropped));
   QUORATE_TRY(Retire(packs));
   QUORATE_TRY(RemoveRetired());
   QUORATE_TRY(ForgetDropped(newest_drop, request));
+  QUORATE_TRY(graph_.CompleteFilters(request));
   return report;
 }
 
@@ -380,8 +382,7 @@ Status Repacker::Publish(const std::string& scratch, const std::string& name) {
 }
 
 // A process that starts from now on must not find a `replaced` pack in an index.
-Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request,
-                              bool without_dropped) {
+Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request) {
   std::vector<PackFile> packs = QUORATE_TRY(List());
   std::set<std::string> gone;
   for (const PackFile& pack : replaced) {
@@ -403,12 +404,11 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   Tell(request, "indexing " + std::to_string(CountObjects(packs)) + " objects");
   // The index is durable below, and so are the names of its packs.
   QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
-  return context_.indexes.Renew(
-      [&] { return WriteMultiPackIndex(packs, request, without_dropped); });
+  return context_.indexes.Renew([&] { return WriteMultiPackIndex(packs, request); });
 }
 
 Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
-                                     const RepackRequest& request, bool without_dropped) {
+                                     const RepackRequest& request) {
   const auto largest = std::ranges::max_element(
       packs, [](const PackFile& a, const PackFile& b) { return a.objects < b.objects; });
   std::vector<std::string> names;
@@ -446,13 +446,7 @@ Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
   if (!has_bitmap) {
     QUORATE_TRY(write(arguments));
   }
-  if (!tips.empty()) {
-    QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
-                             {"-c", "core.fsync=all", "commit-graph", "write", "--stdin-commits",
-                              without_dropped ? "--split=replace" : "--split"},
-                             JoinLines(tips), /*background=*/true));
-  }
-  context_.graphs.OnChanged();
+  graph_.MarkDue();
   QUORATE_TRY(context_.files.RemoveAll(snapshot));
   return context_.files.Sync(context_.packs());
 }

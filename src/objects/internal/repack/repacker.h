@@ -23,6 +23,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "objects/internal/read/pack_files.h"
+#include "objects/internal/repack/graph_writer.h"
 #include "objects/repack.h"
 
 namespace quorate::objects::internal {
@@ -69,16 +70,15 @@ class Repacker {
   bool IsDropDurable(const RepackRequest& request) const;
   Status ForgetDropped(Lsn newest, const RepackRequest& request);
   Status Publish(const std::string& scratch, const std::string& name);
-  Status WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request,
-                      bool without_dropped);
-  Status WriteMultiPackIndex(const std::vector<PackFile>& packs, const RepackRequest& request,
-                             bool without_dropped);
+  Status WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request);
+  Status WriteMultiPackIndex(const std::vector<PackFile>& packs, const RepackRequest& request);
   Result<std::vector<PackFile>> List();
   Status Retire(const std::vector<PackFile>& packs);
   Status RemoveRetired();
   Status RemoveReplaced(const std::string& path);  // REQUIRES: mutex_ is held.
 
   StoreContext& context_;
+  GraphWriter graph_{context_};
   Mutex mutex_;                                                      // Guards what follows.
   std::map<std::string, Lsn> installed_ QUORATE_GUARDED_BY(mutex_);  // Packs that the log may name.
   std::set<std::string> retired_ QUORATE_GUARDED_BY(mutex_);  // Packs that wait for their removal.

@@ -69,6 +69,7 @@ Status SharePacks(StoreContext& from, StoreContext& to) {
     }
   }
   ShareIndexes(from, to);
+  to.graphs.OnChanged();
   to.dropped.Add(Lsn{}, from.dropped.Names());
   QUORATE_TRY(to.dropped.Save());
   for (const std::string& folder : {to.packs(), to.objects() + "/info", to.objects(), to.root,

@@ -194,8 +194,9 @@ wait_for_server_death() {
 }
 
 test_expect_success() {
-  local title=$1 commands=$2 log=$work/test.out status=0
+  local title=$1 commands=$2 log=$work/test.out status=0 begun
   ((count++))
+  TZ=UTC printf -v begun '%(%FT%T)T' -1
   mkdir -p "$work/trash"
   # In this shell, so that variables and the server's pid survive.
   pushd "$work/trash" >/dev/null || exit 1
@@ -214,7 +215,16 @@ test_expect_success() {
     ((failed++))
     printf 'not ok %d - %s (exit %d)\n' "$count" "$title" "$status"
     [[ -n ${VERBOSE:-} ]] || sed 's/^/#   /' "$log"
+    warnings_since "$begun" | sed 's/^/#   /'
   fi
+}
+
+# warnings_since TIME: the last warnings and errors of the servers, each event of a server once.
+warnings_since() {
+  (cd "$work" && awk -v since="$1" '$1 >= since && $2 ~ /^(warn|error)$/ {
+    split($0, quoted, "\"")
+    if (!seen[FILENAME, quoted[2]]++) { $1 = substr($1, 12, 12) " " FILENAME; print substr($0, 1, 300) }
+  }' ./*.log 2>/dev/null) | sort | tail -n 8
 }
 
 test_on_one_node() { ((${QUORATE_NODES:-1} > 1)) || test_expect_success "$@"; }

@@ -32,11 +32,12 @@ nothing_left() {
 # But for packs with objects of accepted pushes, which the server writes when it likes.
 other_files() { find "$data/partitions" -type f ! -name 'NODE*' ! -path '*/objects/pack/pack-0*' ! -path '*/git/*' | sort; }
 
+# After `repo gc`, housekeeping has no files to write while the tests look at them.
 test_expect_success 'a repository and a good pack' '
   git init --quiet a && test_commit a one && git -C a push --quiet "$url/r.git" main && test_commit a two &&
   good=$(git -C a rev-parse HEAD) && old=$(git -C a rev-parse HEAD~1) &&
   printf "%s\n^%s\n" "$good" "$old" | git -C a pack-objects --revs --stdout --quiet >good.pack &&
-  other_files >files.before'
+  "$QUORATE" repo gc r --server "$url" && other_files >files.before'
 
 test_expect_success 'truncated packs are refused at every length' '
   size=$(stat --format=%s good.pack) && for ((cut = 0; cut < size; cut += 7)); do

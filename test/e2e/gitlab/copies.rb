@@ -155,7 +155,8 @@ def pools(*servers)
     fails_with(GRPC::FailedPrecondition, &link)
     pool.ask('CreateObjectPool', [{ object_pool: pool.as_pool, origin: origin.to_h }])
     2.times { link.call }
-    same [member.pool, member.size < 1000], [pool.path, true]
+    # The first node keeps its replicas. One that has moved is a copy, and shares no files.
+    same [member.pool, Remote.new(servers.first, member.path).size < 1000], [pool.path, true]
     pool.ask('FetchIntoObjectPool', [{ object_pool: pool.as_pool, origin: origin.to_h }])
     pool.is_copy_of(cloned(format).merge(refs_of(format).transform_keys { |name| name.sub('refs/', 'refs/remotes/origin/') }))
     member.call('DisconnectGitAlternates')

@@ -24,8 +24,9 @@ start() {
   url_of[$name]=$node_url
   url=$node_url
 }
-# leader REPOSITORY: the name of the node that leads it, as NODE knows.
-leader() {
+# leader REPOSITORY NODE: the name of the node that leads it, as NODE knows. There is none during a hand-over.
+leader() { eventually present_leader "$@"; }
+present_leader() {
   local id
   id=$("$QUORATE" cluster status --json --server "${url_of[$2]}" | python3 -c 'import json, sys
 print(next(p["leader"] for p in json.load(sys.stdin)["partitions"] if sys.argv[1] in p["repositories"]))' "$1") &&

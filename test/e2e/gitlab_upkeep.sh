@@ -61,7 +61,7 @@ test_expect_success 'neither Rails, administrators, webhooks, scripts nor consum
 
 for way in with without; do
   test_expect_success "housekeeping at a node $way a replica removes only what was not used lately" '
-    find_group 1 $name && if [[ $way == with ]]; then node=$(follower); else node=$outsider; fi &&
+    eventually find_group 1 $name && if [[ $way == with ]]; then node=$(follower); else node=$outsider; fi &&
     upkeep "$node" housekeeping $way && fetches "$held"'
 done
 
@@ -72,7 +72,7 @@ test_expect_success 'one node has answered each RPC of housekeeping' '
   url=${url_of[$outsider]} && has_called_all_of housekeeping'
 
 test_expect_success 'a replica that cannot be asked fails the report' '
-  find_group 1 $name && victim=$leader && survivor=$(follower) && kill_member "$victim" &&
+  eventually find_group 1 $name && victim=$leader && survivor=$(follower) && kill_member "$victim" &&
   fails_with Internal gitaly "$survivor" PraefectInfoService/RepositoryReplicas project.git && grep "node $victim" "$work/status"'
 
 test_expect_success 'the held commit survives the loss of the leader, and pruning by the next one' '

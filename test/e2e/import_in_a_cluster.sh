@@ -45,7 +45,7 @@ test_expect_success 'an interrupted import cannot be cloned, and the next run se
   same "$(reported "r[\"lfs_files_sent\"], r[\"bytes_sent\"] < 6 * 40000")" "(0, True)" && same "$(lfs_get "$url/first.git" art/a.bin)" 200'
 
 test_expect_success 'an import outlasts the loss of the leader' '
-  prepare second && leader=$(eventually of_group second "p[\"leader\"]") && echo "kill -KILL ${pid[$leader]}" >trap &&
+  prepare second && leader=$(eventually of_group second "p[\"leader\"] or sys.exit(1)") && echo "kill -KILL ${pid[$leader]}" >trap &&
   NAME=second PATH=$work/bin:$PATH quorate repo import long.git --as second && test ! -e trap && arrived long.git second &&
   git clone --quiet --mirror "$url/second.git" copy && git -C copy fsck && same "$(lfs_get "$url/second.git" art/a.bin)" 200'
 

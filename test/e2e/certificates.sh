@@ -27,7 +27,7 @@ test_expect_success 'three nodes with certificates are a cluster, and each takes
 test_expect_success 'a node without a certificate is refused, and says why' '
   { "$QUORATE" serve --data "$work/data-x" --http 127.0.0.1:0 --peer "127.0.0.1:$(free_port)" \
     --join "127.0.0.1:$(<"$work/a.peer")" 2>"$work/x.log" & } && pid[x]=$! &&
-  eventually logged x "only one side uses certificates" && logged a "connection refused" &&
+  eventually logged x "only one side uses certificates" && eventually logged a "connection refused" &&
   "$QUORATE" cluster status --json --server "$url" >status && test_must_fail grep "\"id\": 4" status'
 
 test_expect_success 'a node that cannot join can be stopped' '

@@ -9,6 +9,7 @@ follow() { repo follow r --consumer "$1" --once; }
 refs() { python3 -c 'import json, sys
 for line in sys.stdin:
     for ref in json.loads(line)["refs"]: print(ref["ref"])'; }
+has_acknowledged() { prints_nothing curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=$1"; }
 push() { test_commit a "$1" && git -C a push --quiet "$url/r.git" "HEAD:refs/heads/$1"; }
 
 printf '[limits]\nconsumer_entries = 20\n' >"$work/config.toml"
@@ -30,7 +31,7 @@ test_expect_success 'follow waits for what comes' '
   repo consumer create r waiter && { "$QUORATE" repo follow r --server "$url" --consumer mirror >live & } && follower=$! &&
   { curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=waiter&wait=20" >waited & } && waiter=$! &&
   push four && wait $waiter && same "$(refs <waited)" refs/heads/four &&
-  eventually grep four live && kill $follower && { wait $follower || true; } &&
+  eventually grep four live && eventually has_acknowledged mirror && kill $follower && { wait $follower || true; } &&
   repo consumer remove r waiter'
 
 test_expect_success 'two that read have positions of their own' '

@@ -66,7 +66,7 @@ test_expect_success 'the total counts a fork in full, and a deletion frees a pla
   at 1 repo delete team/third && push 3 team/fourth first'
 
 test_expect_success 'a restored server has its quotas, and the repositories that exceed them' '
-  is_archived() { at 1 cluster status | grep "archive is up to date"; } &&
+  is_archived() { same "$(at 1 cluster status --json | lfs_member archive.behind_seconds)" 0; } &&
   at 1 quota set team/ --each 1k && at 1 repo delete team/fork && eventually is_archived &&
   for node in 1 2 3; do kill -TERM "${pid[$node]}" && wait "${pid[$node]}" && unset "pid[$node]" || return; done &&
   "$QUORATE" restore "$work/archive" --data "$work/data-4" && founder=4 start_member 4 &&

@@ -474,6 +474,9 @@ void Replica::Step(const Message& message) {
   if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote) &&
       header->term > node_->status().term) {
     ForgetLeader(message.from);
+    if (node_->status().leader != ReplicaId{}) {
+      ignored_pre_vote_ = message;
+    }
     if (header->lsn >= node_->status().last) {
       election_.NoteRival();
     }
@@ -487,6 +490,7 @@ void Replica::Step(const Message& message) {
     return;
   }
   if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kHeartbeat)) {
+    ignored_pre_vote_.reset();  // The leader has outlived it.
     // An idle leader announces its last commits this way, and no entry follows to complete a batch.
     window_.DeliverUpTo(node_->status().commit);
   }

@@ -161,8 +161,8 @@ class Replica final : public log::LogManager {
   // Whether Campaign() would disturb an election that may still succeed, or the turn of another voter.
   bool AwaitsElection() const;
   // If `leader` leads, its process is known to have ended: this replica votes for another one at
-  // once.
-  void ForgetLeader(ReplicaId leader);
+  // once. Returns the last pre-vote that it ignored because of that leader, for another Step().
+  std::optional<Message> ForgetLeader(ReplicaId leader);
 
   // On the leader: how far the other members are. Empty on other replicas.
   std::vector<consensus::PeerProgress> Progress();
@@ -307,6 +307,7 @@ class Replica final : public log::LogManager {
   std::uint32_t round_ticks_ QUORATE_GUARDED_BY(strand_) = 0;     // As of the last tick.
   std::uint32_t overtime_ticks_ QUORATE_GUARDED_BY(strand_) = 0;  // Since LeaderWaits() is true.
   internal::ElectionTimer election_ QUORATE_GUARDED_BY(strand_){options_.election_ticks};
+  std::optional<Message> ignored_pre_vote_ QUORATE_GUARDED_BY(strand_);
 
   internal::Leadership leadership_ QUORATE_GUARDED_BY(strand_);
   internal::HandOver hand_over_ QUORATE_GUARDED_BY(strand_);

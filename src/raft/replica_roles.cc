@@ -22,14 +22,15 @@ Status Replica::Campaign() {
   return started;
 }
 
-void Replica::ForgetLeader(ReplicaId leader) {
+std::optional<Message> Replica::ForgetLeader(ReplicaId leader) {
   strand_.AssertCurrent();
   if (!running() || node_->status().leader != leader || leader == identity_.replica ||
       !FenceOnError(FlushBurst())) {
-    return;
+    return std::nullopt;
   }
   FenceOnError(node_->ForgetLeader());
   ScheduleDrain();
+  return std::exchange(ignored_pre_vote_, std::nullopt);
 }
 
 Status Replica::TransferLeadership(ReplicaId to) {

@@ -238,7 +238,10 @@ void Partition::ForgetLeader(NodeId node) {
     if (NodeOf(leader) != node || leader == replica_) {
       return;
     }
-    raft_->ForgetLeader(leader);
+    // The first candidate may have had the news a moment earlier.
+    if (std::optional<raft::Message> pre_vote = raft_->ForgetLeader(leader)) {
+      Step(*std::move(pre_vote));
+    }
     // One after the other, so that they do not divide the votes. The first may lack entries that
     // another one has.
     std::vector<ReplicaId> left = members.voters;

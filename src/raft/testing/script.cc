@@ -112,6 +112,7 @@ class Runner final : public MachineObserver {
 
   Status DoStart(const Words& words);
   Status DoCampaign(const Words& words);
+  Status DoForget(const Words& words);
   Status DoTick(const Words& words);
   Status DoAppend(const Words& words);
   Status DoRead(const Words& words);
@@ -168,27 +169,18 @@ Result<std::string> Runner::Run(std::string_view script) {
 }
 
 Status Runner::Execute(const std::string& line) {
-  static const std::map<std::string, Command> kCommands = {{"start", &Runner::DoStart},
-                                                           {"campaign", &Runner::DoCampaign},
-                                                           {"tick", &Runner::DoTick},
-                                                           {"append", &Runner::DoAppend},
-                                                           {"read", &Runner::DoRead},
-                                                           {"transfer", &Runner::DoTransfer},
-                                                           {"resign", &Runner::DoResign},
-                                                           {"compact", &Runner::DoCompact},
-                                                           {"deliver", &Runner::DoDeliver},
-                                                           {"messages", &Runner::DoMessages},
-                                                           {"cut", &Runner::DoCut},
-                                                           {"heal", &Runner::DoHeal},
-                                                           {"slow-disk", &Runner::DoSlowDisk},
-                                                           {"fast-disk", &Runner::DoFastDisk},
-                                                           {"crash", &Runner::DoCrash},
-                                                           {"restart", &Runner::DoRestart},
-                                                           {"lie", &Runner::DoLie},
-                                                           {"change", &Runner::DoChange},
-                                                           {"members", &Runner::DoMembers},
-                                                           {"print", &Runner::DoPrint},
-                                                           {"state", &Runner::DoState}};
+  static const std::map<std::string, Command> kCommands = {
+      {"start", &Runner::DoStart},        {"campaign", &Runner::DoCampaign},
+      {"forget", &Runner::DoForget},      {"tick", &Runner::DoTick},
+      {"append", &Runner::DoAppend},      {"read", &Runner::DoRead},
+      {"transfer", &Runner::DoTransfer},  {"resign", &Runner::DoResign},
+      {"compact", &Runner::DoCompact},    {"deliver", &Runner::DoDeliver},
+      {"messages", &Runner::DoMessages},  {"cut", &Runner::DoCut},
+      {"heal", &Runner::DoHeal},          {"slow-disk", &Runner::DoSlowDisk},
+      {"fast-disk", &Runner::DoFastDisk}, {"crash", &Runner::DoCrash},
+      {"restart", &Runner::DoRestart},    {"lie", &Runner::DoLie},
+      {"change", &Runner::DoChange},      {"members", &Runner::DoMembers},
+      {"print", &Runner::DoPrint},        {"state", &Runner::DoState}};
   const Words words = Split(line);
   const auto command = kCommands.find(words.front());
   if (command == kCommands.end()) {
@@ -291,6 +283,17 @@ Status Runner::DoTransfer(const Words& words) {
   Status result;
   cluster_->Run(id, [&] { result = cluster_->replica(id)->TransferLeadership(to); });
   return result;
+}
+
+Status Runner::DoForget(const Words& words) {
+  const ReplicaId id = QUORATE_TRY(Running(words));
+  const ReplicaId leader = QUORATE_TRY(Target(words, 2));
+  cluster_->Run(id, [&] {
+    if (const auto pre_vote = cluster_->replica(id)->ForgetLeader(leader)) {
+      cluster_->replica(id)->Step(*pre_vote);
+    }
+  });
+  return Ok();
 }
 
 Status Runner::DoResign(const Words& words) {

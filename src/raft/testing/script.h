@@ -14,6 +14,7 @@
 //
 //   start N               a group of N replicas, all running
 //   campaign R            R starts an election now
+//   forget R LEADER       R learns that the process of LEADER has ended
 //   tick R [N]            N ticks pass at R
 //   append R TEXT...      one burst: each word is an entry
 //   read R                a read barrier at R; the answer is an event

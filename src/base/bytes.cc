@@ -38,6 +38,7 @@ template <class T>
 T ReadBigEndian(std::string_view bytes) {
   QUORATE_CHECK(bytes.size() >= sizeof(T));
   T value = 0;
+#pragma GCC unroll 8  // Then the compiler sees one load. Pack indexes are read this way.
   for (std::size_t i = 0; i < sizeof(T); ++i) {
     value = static_cast<T>(value << 8) | static_cast<unsigned char>(bytes[i]);
   }

@@ -39,11 +39,14 @@ quorate_module(git
     object/parsed_object.h
     object/tree_diff.h
     object/tree_iterator.h
+    pack/bit_set.h
+    pack/bitmap_file.h
     pack/bundle_header.h
     pack/chunk_table.h
     pack/commit_graph.h
     pack/delta.h
     pack/gzip_parts.h
+    pack/multi_pack_file.h
     pack/name_table.h
     pack/pack_end.h
     pack/pack_format.h
@@ -96,11 +99,13 @@ quorate_module(git
     object/parsed_object.cc
     object/tree_diff.cc
     object/tree_iterator.cc
+    pack/bitmap_file.cc
     pack/bundle_header.cc
     pack/chunk_table.cc
     pack/commit_graph.cc
     pack/delta.cc
     pack/gzip_parts.cc
+    pack/multi_pack_file.cc
     pack/name_table.cc
     pack/pack_end.cc
     pack/pack_format.cc

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "git/pack/chunk_table.h"
+#include "git/pack/multi_pack_file.h"
 #include "git/pack/pack_format.h"
 #include "objects/internal/prune/name_set.h"
 
@@ -96,15 +97,8 @@ Result<MultiPackIndex> Parse(env::FileSystem& files, const std::string& path) {
     return Unreadable(path);
   }
   index.objects = ReadBigEndian32(last);
-  const std::string joined =
-      QUORATE_TRY(files.ReadRange(path, names->begin, names->end - names->begin));
-  for (std::size_t at = 0; at < joined.size();) {
-    const std::size_t end = std::min(joined.find('\0', at), joined.size());
-    if (end > at) {  // Zero bytes follow the last name.
-      index.packs.push_back(joined.substr(at, joined.find('.', at) - at));
-    }
-    at = end + 1;
-  }
+  index.packs = git::SplitPackNames(
+      QUORATE_TRY(files.ReadRange(path, names->begin, names->end - names->begin)));
   return index;
 }
 

@@ -86,7 +86,8 @@ TEST_F(InProcessFetchTest, WhatIsRareIsForGit) {
   EXPECT_EQ(AnsweredBy({"want " + second_, "done"}), "memory");
   EXPECT_EQ(AnsweredBy({"want " + second_, "deepen 1", "filter blob:none", "done"}), "memory");
   EXPECT_EQ(AnsweredBy({"want " + second_, "deepen-since 1", "done"}), "process");
-  EXPECT_EQ(AnsweredBy({"want " + second_, "filter tree:0", "done"}), "process");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "filter tree:0", "done"}), "memory");
+  EXPECT_EQ(AnsweredBy({"want " + second_, "filter tree:1", "done"}), "process");
   EXPECT_EQ(AnsweredBy({"want " + std::string(40, '1'), "done"}), "process");
   EXPECT_EQ(AnsweredBy({}), "process");
   EXPECT_THAT(Fetch(Packets({"want " + second_}) + Packets({"done"}, false)),
@@ -106,9 +107,24 @@ TEST_F(InProcessFetchTest, AFetchBeyondTheLimitIsForGit) {
   StartServer();
 
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "process");
+  EXPECT_EQ(metrics_.Value("quorate_fetches_over_limit_total"), 1);
+  EXPECT_EQ(logger_.Count("limits.in_process_fetch_objects"), 1);
   service_options_.in_process_fetch_objects_max = 6;
   StartServer();
   EXPECT_EQ(AnsweredBy({"want " + second_, "have " + first_}), "memory");
+}
+
+TEST_F(InProcessFetchTest, ALongRequestNeedsOnePlaceAndNoProcess) {
+  service_options_.children_max = 1;
+  service_options_.children_waiting_max = 0;
+  StartServer();
+  std::vector<std::string> arguments(20'000, "want " + second_);
+  arguments.insert(arguments.end(), {"have " + first_, "done"});
+
+  EXPECT_EQ(AnsweredBy(arguments), "memory");
+  ServeUntil([this] { return metrics_.Value("quorate_fetch_streams") == 0; });
+  arguments.emplace_back("deepen-since 1");
+  EXPECT_EQ(AnsweredBy(arguments), "process");
 }
 
 TEST_F(InProcessFetchTest, AnnotatedTagsOfWhatIsSentComeAlong) {

@@ -9,13 +9,18 @@ quorate_module(objects
     draft_objects.h
     drop_plan.h
     fetch_answer.h
+    fetch_limits.h
     fetch_source.h
     fsck.h
     internal/fetch/bounded_objects.h
     internal/fetch/commit_walk.h
+    internal/fetch/fetch_items.h
+    internal/fetch/fetch_planner.h
+    internal/fetch/form_encoder.h
     internal/fetch/negotiation.h
     internal/fetch/new_objects.h
     internal/fetch/pack_assembler.h
+    internal/fetch/pack_plan.h
     internal/fetch/pack_stream.h
     internal/fetch/store_fetch_source.h
     internal/fsck.h
@@ -34,6 +39,8 @@ quorate_module(objects
     internal/prune/name_set.h
     internal/prune/origin.h
     internal/read/ancestry.h
+    internal/read/bitmap_index.h
+    internal/read/bitmap_loader.h
     internal/read/commit_graphs.h
     internal/read/git_readers.h
     internal/read/index_guard.h
@@ -84,9 +91,12 @@ quorate_module(objects
     fetch_answer.cc
     internal/fetch/bounded_objects.cc
     internal/fetch/commit_walk.cc
+    internal/fetch/fetch_planner.cc
+    internal/fetch/form_encoder.cc
     internal/fetch/negotiation.cc
     internal/fetch/new_objects.cc
     internal/fetch/pack_assembler.cc
+    internal/fetch/pack_plan.cc
     internal/fetch/pack_stream.cc
     internal/fetch/store_fetch_source.cc
     internal/fsck.cc
@@ -103,6 +113,8 @@ quorate_module(objects
     internal/prune/links.cc
     internal/prune/origin.cc
     internal/read/ancestry.cc
+    internal/read/bitmap_index.cc
+    internal/read/bitmap_loader.cc
     internal/read/commit_graphs.cc
     internal/read/git_readers.cc
     internal/read/index_guard.cc

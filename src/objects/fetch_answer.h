@@ -5,7 +5,8 @@
 // hold some that the client has.
 //
 // Plan() decides everything, so a fetch that is too large or too unusual is declined before its first
-// byte, and `git upload-pack` answers it. Memory grows with the number of objects, not with their size.
+// byte, and `git upload-pack` answers it. Memory grows with the number of objects that are not
+// copied in runs, and with the largest one that must be compressed again.
 //
 // Used by one thread at a time. Pure except for the look-ups of its source.
 #pragma once
@@ -20,6 +21,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/protocol/fetch_arguments.h"
+#include "objects/fetch_limits.h"
 #include "objects/fetch_source.h"
 
 namespace quorate::objects {
@@ -33,22 +35,12 @@ using VisitTag = std::function<void(const git::ObjectId& tag, const git::ObjectI
 // Visits the annotated tags below refs/tags/.
 using ForEachTag = std::function<Status(const VisitTag&)>;
 
-struct FetchLimits {
-  // Objects that are looked at, whether they are sent or only compared with.
-  std::uint32_t objects_max = 1024;
-  // Without a depth or a commit in common a whole history is to be sent, which is seldom small: giving
-  // up must cost less.
-  std::uint32_t clone_objects_max = 64;
-  // Commits that are sent. With more, Git's bitmaps are faster than comparing trees.
-  std::uint32_t commits_max = 5000;
-  std::uint64_t bytes_max = 4 << 20;  // Of the commits, trees and tags that are read.
-};
-
 class FetchAnswer {
  public:
-  //   kResourceExhausted   the fetch exceeds `objects_max` or `bytes_max`
-  //   kInvalidArgument     only Git should answer: the fetch exceeds another limit, needs a large object to be
-  //                        compressed again, or wants nothing, a tree, or a tag of something other than a commit
+  //   kResourceExhausted   the fetch exceeds a limit
+  //   kInvalidArgument     only Git should answer: the fetch wants nothing, or a large whole history without
+  //                        bitmaps, or an object whose stored deltas are too expensive
+  //   kCancelled           `limits.cancelled` was requested
   //   kNotFound            an object does not exist
   //   otherwise            the error of `source` or `for_each_tag`
   // Calls `for_each_tag` only if tags may be part of the answer.
@@ -66,6 +58,8 @@ class FetchAnswer {
 
   // Whether the client gets a whole history.
   bool is_clone() const { return is_clone_; }
+  // An estimate of what it holds until it is done, without one piece.
+  std::uint64_t memory_bytes() const { return memory_bytes_; }
   // Returns the bytes that end a broken answer with this message. Empty if the protocol has none.
   std::string Abort(std::string_view message) const;
 
@@ -75,6 +69,7 @@ class FetchAnswer {
   const std::unique_ptr<FetchSource> source_;
   const std::size_t band_bytes_;
   bool is_clone_ = false;
+  std::uint64_t memory_bytes_ = 0;
   std::string head_;  // Everything before the pack, until it is returned.
   std::unique_ptr<internal::PackStream> pack_;
 };

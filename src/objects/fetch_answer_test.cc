@@ -14,7 +14,7 @@
 namespace quorate::objects::fetch_world {
 namespace {
 
-constexpr FetchLimits kHighLimits{
+const FetchLimits kHighLimits{
     .objects_max = 100'000, .clone_objects_max = 100'000, .bytes_max = 64 << 20};
 
 class FetchAnswerTest : public testing::Test {
@@ -137,14 +137,23 @@ TEST_F(FetchAnswerTest, AParentThatClaimsToBeNewerIsNotReliedOn) {
   EXPECT_EQ(Without(lacking, Sent({last}, {base})), std::set<git::ObjectId>());
 }
 
-TEST_F(FetchAnswerTest, TreesAndTagsOfOtherObjectsAreForGit) {
+TEST_F(FetchAnswerTest, AnyTypeMayBeWanted) {
+  const git::ObjectId blob = objects_.Add(git::ObjectType::kBlob, "x");
+  const git::ObjectId tree = objects_.Tree({{"a", "x"}});
+  const git::ObjectId tag = objects_.Tag(tree, git::ObjectType::kTree, "t");
+
+  EXPECT_THAT(Sent({blob}, {}), UnorderedElementsAre(blob));
+  EXPECT_THAT(Sent({tag}, {}), UnorderedElementsAre(tag, tree, blob));
+  for (const auto filter : {git::FetchFilter::kBlobs, git::FetchFilter::kTreesAndBlobs}) {
+    EXPECT_THAT(Parse(Fetch({.wants = {tree}, .done = true, .filter = filter}).value()).sent,
+                UnorderedElementsAre(tree));
+  }
+}
+
+TEST_F(FetchAnswerTest, WrongRequestsAreForGit) {
   const git::ObjectId blob = objects_.Add(git::ObjectType::kBlob, "x");
   const git::ObjectId commit = objects_.Commit({}, {}, 1);
 
-  EXPECT_THAT(Sent({blob}, {}), UnorderedElementsAre(blob));
-  EXPECT_EQ(Refusal({.wants = {objects_.Tree({})}, .done = true}), "invalid_argument");
-  EXPECT_EQ(Refusal({.wants = {objects_.Tag(blob, git::ObjectType::kBlob, "t")}, .done = true}),
-            "invalid_argument");
   EXPECT_EQ(Refusal({.wants = {commit}, .haves = {blob}, .done = true}), "invalid_argument");
   EXPECT_EQ(Refusal({.wants = {}, .done = true}), "invalid_argument");
   EXPECT_EQ(Refusal({.wants = {objects_.unknown()}, .done = true}), "not_found");
@@ -160,12 +169,9 @@ TEST_F(FetchAnswerTest, GivingUpCostsNoMoreThanTheLimits) {
   EXPECT_EQ(Refusal({.wants = {commits[100]}, .haves = {commits[1]}}), "resource_exhausted");
   EXPECT_EQ(std::exchange(objects_.reads, 0), 50 + 1);
   EXPECT_EQ(Refusal({.wants = {commits[100]}, .haves = {objects_.unknown()}, .done = true}),
-            "invalid_argument");
+            "resource_exhausted");
   EXPECT_EQ(std::exchange(objects_.reads, 0), 2 + 10 + 1);
   EXPECT_EQ(Refusal({.wants = {commits[100]}, .haves = {commits[90]}, .done = true}), "answered");
-  limits_.commits_max = 9;
-  EXPECT_EQ(Refusal({.wants = {commits[100]}, .haves = {commits[90]}, .done = true}),
-            "invalid_argument");
   limits_.bytes_max = 1000;
   EXPECT_EQ(Refusal({.wants = {commits[100]}, .haves = {commits[90]}, .done = true}),
             "resource_exhausted");
@@ -207,10 +213,21 @@ TEST_F(FetchAnswerTest, AChangedFileIsADeltaOnWhatTheClientHasIfItAllowsThat) {
   EXPECT_LT(Fetch(arguments).value().size(), 1000U);
 }
 
-TEST_F(FetchAnswerTest, ALargeObjectThatMustBeCompressedIsForGit) {
-  const git::ObjectId commit = objects_.Commit({{"a", std::string((16 << 20) + 1, 'x')}}, {}, 1);
+TEST_F(FetchAnswerTest, ALargeObjectThatMustBeCompressedNeedsItsMemory) {
+  const git::ObjectId commit = objects_.Commit({{"a", std::string(17 << 20, 'x')}}, {}, 1);
 
-  EXPECT_EQ(Refusal({.wants = {commit}, .depth = 1, .done = true}), "invalid_argument");
+  EXPECT_EQ(Fetch({.wants = {commit}, .depth = 1, .done = true}).error().message(),
+            kTooMuchFetchMemory);
+  limits_.memory_max *= 2;
+  EXPECT_EQ(Refusal({.wants = {commit}, .depth = 1, .done = true}), "answered");
+}
+
+TEST_F(FetchAnswerTest, PlanningEndsWhenItIsCancelled) {
+  const std::stop_source gone;
+  gone.request_stop();
+  limits_.cancelled = gone.get_token();
+
+  EXPECT_EQ(Refusal({.wants = {objects_.Commit({}, {}, 1)}, .done = true}), "cancelled");
 }
 
 TEST_F(FetchAnswerTest, ProgressIsToldUnlessItIsNotWanted) {

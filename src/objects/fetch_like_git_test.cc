@@ -15,6 +15,9 @@
 namespace quorate::objects::fetch_world {
 namespace {
 
+// The files of a History have this size, or one or two bytes more.
+constexpr std::size_t kSmallestFileBytes = 364;
+
 std::string RenderRequest(git::ObjectFormat format, const git::FetchArguments& arguments) {
   std::vector<std::string> options = {"no-progress", "include-tag"};
   if (arguments.thin) {
@@ -52,8 +55,10 @@ std::string RenderRequest(git::ObjectFormat format, const git::FetchArguments& a
   if (arguments.depth > 0) {
     git::AppendPacket(body, "deepen " + std::to_string(arguments.depth));
   }
-  if (arguments.no_blobs) {
-    git::AppendPacket(body, "filter blob:none");
+  if (arguments.filter != git::FetchFilter::kNone) {
+    const std::vector<std::string> filters = {
+        "blob:limit=" + std::to_string(kSmallestFileBytes + 1), "blob:none", "tree:0"};
+    git::AppendPacket(body, "filter " + filters.at(static_cast<std::size_t>(arguments.filter) - 1));
   }
   body += arguments.v0 ? "0000" : "";
   if (!arguments.v0 || arguments.v0->negotiates) {
@@ -92,7 +97,8 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     std::set<git::ObjectId> objects{};
     std::set<git::ObjectId> shallow{};
     std::vector<git::ObjectId> tips{};
-    bool no_blobs = false;
+    git::FetchFilter filter = git::FetchFilter::kNone;
+    bool may_be_shallow = true;
   };
 
   FetchLikeGitTest() {
@@ -102,23 +108,33 @@ class FetchLikeGitTest : public ObjectStoreFixture {
 
   std::size_t Below(std::size_t n) { return random_numbers_() % n; }
 
-  // Git makes thin packs of a few commits. The oldest end in one pack with a commit-graph, the newest stay in memory.
-  void Fill(const History& history) {
+  void GiveToGit(const History& history) {
     tag_ = objects_.Tag(history.commits[20], git::ObjectType::kCommit, "v1");
     tagged_ = history.commits[20];
     repo_.Output({"index-pack", "--stdin", "--strict"}, objects_.Pack());
     repo_.Output({"update-ref", "refs/tags/v1", tag_.ToHex()});
-    std::string known;
+  }
+
+  // Git makes a thin pack of these commits.
+  void Push(const History& history, std::size_t begin, std::size_t end) {
+    std::string tips;
+    for (std::size_t i = begin; i < end; ++i) {
+      tips += (history.commits[i] == tagged_ ? tag_ : history.commits[i]).ToHex() + "\n";
+    }
+    std::vector<std::string> command = {"pack-objects", "--revs", "--thin", "--stdout",
+                                        "--threads=1"};
+    if (Below(4) > 0) {
+      command.emplace_back("--delta-base-offset");
+    }
+    Install(repo_.Run(command, tips + "--not\n" + pushed_).out);
+    pushed_ += tips;
+  }
+
+  // The oldest commits end in one pack with a commit-graph, the newest stay in memory.
+  void Fill(const History& history) {
+    GiveToGit(history);
     for (std::size_t end = 5; end <= history.commits.size(); end += 5) {
-      std::string tips = end == 25 ? tag_.ToHex() + "\n" : "";
-      for (std::size_t i = end - 5; i < end; ++i) {
-        tips += history.commits[i].ToHex() + "\n";
-      }
-      Install(repo_
-                  .Run({"pack-objects", "--revs", "--thin", "--stdout", "--delta-base-offset"},
-                       tips + "--not\n" + known)
-                  .out);
-      known += tips;
+      Push(history, end - 5, end);
       ASSERT_TRUE(end > 30 || store_->Flush());
       if (end == 20) {
         ASSERT_TRUE(store_->Repack({.durable = newest_,
@@ -129,15 +145,15 @@ class FetchLikeGitTest : public ObjectStoreFixture {
   }
 
   git::FetchArguments Choose(const History& history, const Client& client) {
-    git::FetchArguments arguments{
-        .wants = history.Some(random_numbers_, 1 + Below(2)),
-        .haves = client.tips,
-        .shallows = {client.shallow.begin(), client.shallow.end()},
-        .depth = static_cast<std::uint32_t>(Below(3) == 0 ? 0 : 1 + Below(9)),
-        .done = Below(2) == 0,
-        .thin = Below(4) > 0,
-        .offset_deltas = Below(2) == 0,
-        .no_blobs = client.no_blobs};
+    git::FetchArguments arguments{.wants = history.Some(random_numbers_, 1 + Below(2)),
+                                  .haves = client.tips,
+                                  .shallows = {client.shallow.begin(), client.shallow.end()},
+                                  .depth = static_cast<std::uint32_t>(
+                                      !client.may_be_shallow || Below(3) == 0 ? 0 : 1 + Below(9)),
+                                  .done = Below(2) == 0,
+                                  .thin = Below(4) > 0,
+                                  .offset_deltas = Below(2) == 0,
+                                  .filter = client.filter};
     if (Below(5) == 0) {
       arguments.wants.push_back(tag_);
     }
@@ -172,7 +188,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
       return Ok();
     };
     return WholeAnswer(FetchAnswer::Plan(GetParam(), parsed, store_->NewFetchSource(), for_each_tag,
-                                         {.clone_objects_max = 1000}),
+                                         limits_),
                        1 + Below(3000))
         .value();
   }
@@ -226,23 +242,79 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     }
     for (const git::ObjectId& id :
          Without(objects_.Closure(client.tips, client.shallow), client.objects)) {
-      EXPECT_TRUE(client.no_blobs && objects_.At(id).type == git::ObjectType::kBlob) << id.ToHex();
+      const git::ObjectType type = objects_.At(id).type;
+      EXPECT_TRUE(
+          (type == git::ObjectType::kBlob && client.filter != git::FetchFilter::kNone) ||
+          (type == git::ObjectType::kTree && client.filter == git::FetchFilter::kTreesAndBlobs))
+          << id.ToHex();
     }
   }
 
-  void Play(unsigned seed, bool skewed) {
+  void Seed(unsigned seed) {
     random_numbers_.seed(seed + static_cast<unsigned>(GetParam()) * 1000 +
                          static_cast<unsigned>(GTEST_FLAG_GET(random_seed)) * 10'000);
+  }
+  git::FetchFilter ChooseFilter() {
+    return static_cast<git::FetchFilter>(Below(2) == 0 ? 0 : Below(4));
+  }
+
+  void Play(unsigned seed, bool skewed) {
+    Seed(seed);
     const History history(objects_, random_numbers_, {.skewed = skewed}, 40);
     Fill(history);
     for (int clients = 0; clients < 12 && !HasFailure(); ++clients) {
-      Client client{.no_blobs = Below(5) == 0};
+      Client client{.filter = ChooseFilter()};
       for (int fetches = 0; fetches < 5 && !HasFailure(); ++fetches) {
         Fetch(history, client, skewed);
       }
     }
   }
 
+  // Pushes more than `kept`, so that kept objects are deltas on others. Then removes those.
+  void PushAndPrune(const History& history, const History& kept, std::size_t begin) {
+    Push(history, begin, kept.commits.size() + 10);
+    std::vector<git::ObjectId> tips = kept.commits;
+    tips.push_back(tag_);
+    const std::unique_ptr<DropPlan> plan = store_->PlanDrop({.tips = tips}).value();
+    newest_ = newest_.Next();
+    ASSERT_TRUE(store_->Drop(newest_, plan->names()));
+    pushed_.resize(pushed_.size() - 10 * (git::HexSize(GetParam()) + 1));
+  }
+
+  // The store grows in stages. A clone that cannot use the bitmaps fails.
+  void PlayWithBitmaps(unsigned seed, bool skewed) {
+    Seed(seed);
+    options_.unpack_objects_max = 40;
+    Reopen();
+    const History history(objects_, random_numbers_, {.skewed = skewed}, 230);
+    GiveToGit(history);
+    History known = history;
+    for (std::size_t begin = 0, end = 120; end <= 220 && !HasFailure();
+         begin = end, end += 3 + Below(30)) {
+      known.commits.assign(history.commits.begin(),
+                           history.commits.begin() + static_cast<std::ptrdiff_t>(end));
+      const Lsn before = newest_;
+      Below(3) == 0 ? PushAndPrune(history, known, begin) : Push(history, begin, end);
+      if (begin == 0 || Below(4) > 0) {
+        ASSERT_TRUE(store_->Repack({.durable = Below(2) == 0 ? newest_ : before,
+                                    .tips = known.commits,
+                                    .everything = Below(4) == 0}));
+      }
+      for (int clients = 0; clients < 5; ++clients) {
+        Client client{.filter = ChooseFilter(), .may_be_shallow = Below(3) == 0};
+        for (int fetches = 0; fetches < 3 && !HasFailure(); ++fetches) {
+          limits_ = {.objects_max = 100'000,
+                     .clone_objects_max = 0,
+                     .compared_commits_max = static_cast<std::uint32_t>(Below(20)),
+                     .is_large = true};
+          Fetch(known, client, skewed);
+        }
+      }
+    }
+  }
+
+  FetchLimits limits_{.clone_objects_max = 1000};
+  std::string pushed_;  // One name in each line.
   std::mt19937 random_numbers_;
   Objects objects_{GetParam()};
   git::GitRepo repo_{GetParam()};
@@ -257,6 +329,14 @@ TEST_P(FetchLikeGitTest, WithDatesInOrder) {
 
 TEST_P(FetchLikeGitTest, WithSkewedDates) {
   Play(2, /*skewed=*/true);
+}
+
+TEST_P(FetchLikeGitTest, WithBitmapsRepacksAndPruning) {
+  PlayWithBitmaps(3, /*skewed=*/false);
+}
+
+TEST_P(FetchLikeGitTest, WithBitmapsAndSkewedDates) {
+  PlayWithBitmaps(4, /*skewed=*/true);
 }
 
 // Each file would cost unpacking the large one.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "base/result.h"
@@ -13,6 +14,9 @@
 namespace quorate::objects {
 
 struct ObjectCache;
+namespace internal {
+class BitmapIndex;
+}
 
 // Used by one thread at a time; calls may block. Each look-up returns nullopt for an object that does not
 // exist or was removed, and fails with kCorruption for a damaged one.
@@ -28,6 +32,8 @@ class FetchSource {
   virtual Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) = 0;
   // Also nullopt if no commit-graph has the commit.
   virtual std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) = 0;
+  // Null if there is none. It may have objects that were removed, which no other object reaches.
+  virtual std::shared_ptr<const internal::BitmapIndex> FindIndex() { return nullptr; }
 
   virtual ObjectCache& cache() = 0;
 };

@@ -29,18 +29,32 @@ class LruMap {
     return found->second->value;
   }
 
+  std::size_t bytes_max() const { return bytes_max_; }
+  // What a value counts for.
+  static std::size_t WeightOf(std::size_t bytes) { return bytes + 2 * sizeof(Item); }
+  bool Takes(std::size_t bytes) const { return WeightOf(bytes) <= bytes_max_ / 4; }
+
   // `bytes` is the memory that the value points to. Ignores a value that would displace many others.
   void Insert(const Key& key, Value value, std::size_t bytes) {
-    bytes += 2 * sizeof(Item);
     const MutexLock lock(mutex_);
-    if (bytes > bytes_max_ / 4 || by_key_.contains(key)) {
+    if (!Takes(bytes) || by_key_.contains(key)) {
       return;
     }
+    bytes = WeightOf(bytes);
     items_.push_front({key, std::move(value), bytes});
     by_key_.emplace(key, items_.begin());
     for (bytes_ += bytes; bytes_ > bytes_max_; items_.pop_back()) {
       bytes_ -= items_.back().bytes;
       by_key_.erase(items_.back().key);
+    }
+  }
+
+  void Erase(const Key& key) {
+    const MutexLock lock(mutex_);
+    if (const auto found = by_key_.find(key); found != by_key_.end()) {
+      bytes_ -= found->second->bytes;
+      items_.erase(found->second);
+      by_key_.erase(found);
     }
   }
 

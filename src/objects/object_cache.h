@@ -6,7 +6,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "git/object/object_id.h"
 #include "objects/lru_map.h"
@@ -15,14 +18,27 @@
 namespace quorate::objects {
 
 struct ObjectCache {
-  explicit ObjectCache(std::size_t bytes_max)
-      : contents(bytes_max / 3), forms(bytes_max - bytes_max / 3) {}
+  struct Compressed {
+    std::shared_ptr<const std::string> stream{};
+    std::uint64_t size = 0;  // Of what it inflates to.
+  };
+
+  explicit ObjectCache(std::size_t bytes_max, std::size_t index_bytes_max = 16 << 20)
+      : contents(bytes_max / 4),
+        children(bytes_max / 12),
+        forms(bytes_max - bytes_max / 3),
+        indexes(index_bytes_max) {}
 
   // Trees, commits and delta bases, by the serial number of an open pack and the offset in it.
   LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;
+  // The ranks of a tree's entries, by the serial number of a BitmapIndex and the rank of the tree.
+  LruMap<std::pair<std::uint64_t, std::uint32_t>, std::shared_ptr<const std::vector<std::uint32_t>>>
+      children;
   // What fetches had to compress, by the object and the base of the delta. A whole object is its own
-  // base. An empty stream means that a delta on this base does not pay.
-  LruMap<std::pair<git::ObjectId, git::ObjectId>, PackedForm> forms;
+  // base. A null stream means that a delta on this base does not pay.
+  LruMap<std::pair<git::ObjectId, git::ObjectId>, Compressed> forms;
+  // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader.
+  LruMap<const void*, std::shared_ptr<const void>> indexes;
 };
 
 }  // namespace quorate::objects

@@ -113,7 +113,7 @@ const std::vector<Key>& Keys() {
       {"limits.children", &Config::children, 1, 4096},
       {"limits.memory_bytes", &Config::memory_bytes, 0, 1LL << 50},
       {"limits.lfs_transfers", &Config::lfs_transfers, 1, 4096},
-      {"limits.in_process_fetch_objects", &Config::in_process_fetch_objects, 0, 10'000'000},
+      {"limits.in_process_fetch_objects", &Config::in_process_fetch_objects, 0, 4'000'000'000},
       {"limits.open_partitions", &Config::open_partitions, 1, 1'000'000},
       {"limits.consumer_entries", &Config::consumer_entries, 1, 100'000'000},
       {"limits.consumer_bytes", &Config::consumer_bytes, 1, 1LL << 40},

@@ -119,7 +119,7 @@ struct Config {
   std::int64_t children = 16;
   std::int64_t memory_bytes = 0;
   std::int64_t lfs_transfers = 128;
-  std::int64_t in_process_fetch_objects = 250'000;
+  std::int64_t in_process_fetch_objects = 4'000'000'000;
   std::int64_t open_partitions = 1024;
 
   std::int64_t consumer_entries = 100'000;  // Accepted without effect, like the next one.

@@ -19,6 +19,7 @@ MemoryPlan PlanMemory(const Config& config, std::uint64_t usable_bytes) {
   plan.advertisement_cache = cache(&Config::advertisement_bytes, plan.budget / 16);
   // RocksDB, small caches, open repositories, connections, and what requests hold without a charge.
   const std::uint64_t own = (96 << 20) + plan.budget / 8;
+  plan.bitmap_indexes = plan.budget / 16;  // Of open repositories, and so a part of `own`.
   const std::uint64_t taken = own + plan.object_cache + plan.advertisement_cache;
   plan.requests = std::max(plan.budget - std::min(taken, plan.budget), plan.budget / 4);
   return plan;

@@ -11,6 +11,7 @@ namespace quorate::server {
 struct MemoryPlan {
   std::uint64_t budget = 0;
   std::uint64_t object_cache = 0;
+  std::uint64_t bitmap_indexes = 0;
   std::uint64_t advertisement_cache = 0;
   std::uint64_t requests = 0;  // With their processes.
 };

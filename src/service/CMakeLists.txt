@@ -217,5 +217,6 @@ set_source_files_properties(services.cc PROPERTIES
 quorate_fuzzer(service pushed_content_fuzz.cc CORPUS pushed_content
   ONLY ../archive/format/segment.cc ../archive/format/words.cc ../hooks/new_commits.cc ../hooks/push_event.cc ../objects/fetch_answer.cc
        ../objects/internal/fetch/bounded_objects.cc ../objects/internal/fetch/commit_walk.cc ../objects/internal/fetch/negotiation.cc ../objects/internal/fetch/new_objects.cc
-       ../objects/internal/fetch/pack_stream.cc
+       ../objects/internal/fetch/fetch_planner.cc ../objects/internal/fetch/form_encoder.cc ../objects/internal/fetch/pack_plan.cc
+       ../objects/internal/fetch/pack_stream.cc ../objects/internal/read/bitmap_index.cc
   LINK absl::flat_hash_map absl::flat_hash_set quorate::git quorate::http_client nlohmann_json::nlohmann_json)

@@ -50,7 +50,7 @@ struct ServiceOptions {
   std::size_t children_waiting_max = 4096;        // Requests that wait for a process; beyond: 503.
   std::chrono::milliseconds child_wait{600'000};  // The longest such wait; then 503.
   // A fetch that reads more objects than this runs `git upload-pack`. 0: every fetch does.
-  std::uint32_t in_process_fetch_objects_max = 250'000;
+  std::uint32_t in_process_fetch_objects_max = 4'000'000'000;
   std::size_t lfs_transfers_max =
       128;  // Uploads of LFS files at the same time, and as many downloads.
   std::uint64_t lfs_file_bytes_max = 64ULL << 30;

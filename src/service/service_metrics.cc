@@ -1,5 +1,7 @@
 #include "service/service_metrics.h"
 
+#include <bit>
+
 namespace quorate::service {
 namespace {
 
@@ -37,7 +39,15 @@ ServiceMetrics::ServiceMetrics(env::Metrics& metrics)
       push_parse_seconds(StageSeconds(metrics, "parse")),
       push_index_seconds(StageSeconds(metrics, "index")),
       push_commit_seconds(StageSeconds(metrics, "commit")),
+      fetches_over_limit_(
+          metrics.GetCounter("quorate_fetches_over_limit_total",
+                             "Fetches that limits.in_process_fetch_objects sent to Git", {})),
       metrics_(metrics) {
+}
+
+bool ServiceMetrics::CountFetchOverLimit() {
+  fetches_over_limit_.Add();
+  return std::has_single_bit(++over_limit_);
 }
 
 void ServiceMetrics::CountPush(const std::string& outcome) {

@@ -1,6 +1,8 @@
 // The metrics of pushes, fetches and their caches. Their help texts are in service_metrics.cc.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <string>
 
 #include "env/metrics.h"
@@ -29,8 +31,12 @@ class ServiceMetrics {
 
   // `outcome`: committed, partial, refused, conflict, unpack_error, aborted, unavailable, unknown.
   void CountPush(const std::string& outcome);
+  // Returns whether this one is worth a line in the log: the first, second, fourth, and so on.
+  bool CountFetchOverLimit();
 
  private:
+  env::Counter& fetches_over_limit_;
+  std::atomic<std::uint64_t> over_limit_{0};
   env::Metrics& metrics_;
 };
 

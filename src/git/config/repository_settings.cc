@@ -105,9 +105,14 @@ void ReadFetchSettings(const Variables& variables, RepositorySettings& settings)
     setting = variables.Bool(name).value_or(setting);
   };
   read("uploadpack.allowfilter", settings.allow_filter);
-  read("uploadpackfilter.allow", settings.allow_blobless);
-  read("uploadpackfilter.blob:none.allow", settings.allow_blobless);
-  settings.allow_blobless = settings.allow_blobless && settings.allow_filter;
+  const auto read_filter = [&](const char* name, bool& allowed) {
+    read("uploadpackfilter.allow", allowed);
+    read(name, allowed);
+    allowed = allowed && settings.allow_filter;
+  };
+  read_filter("uploadpackfilter.blob:none.allow", settings.allow_blobless);
+  read_filter("uploadpackfilter.blob:limit.allow", settings.allow_blob_limit);
+  read_filter("uploadpackfilter.tree.allow", settings.allow_treeless);
   read("uploadpack.allowrefinwant", settings.allow_ref_in_want);
   read("uploadpack.allowanysha1inwant", settings.allow_any_id_in_want);
   read("uploadpack.allowreachablesha1inwant", settings.allow_reachable_id_in_want);

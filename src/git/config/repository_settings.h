@@ -50,6 +50,8 @@ struct RepositorySettings {
   bool import_unfinished = false;  // All of them are refused.
   bool allow_filter = true;
   bool allow_blobless = true;  // The filter blob:none.
+  bool allow_blob_limit = true;
+  bool allow_treeless = true;  // The filter tree:0.
   bool allow_ref_in_want = false;
   bool allow_any_id_in_want = true;
   bool allow_reachable_id_in_want = false;  // allow_any_id_in_want implies these two.

@@ -25,21 +25,31 @@ bool TakeId(ObjectFormat format, std::string_view line, std::string_view prefix,
   return true;
 }
 
-// Git reads a number with a leading zero as octal, and its largest int as "unshallow".
-bool TakeDepth(std::string_view digits, std::uint32_t& depth) {
+// Git reads a number with a leading zero as octal.
+template <class Number>
+bool TakeDecimal(std::string_view digits, Number& number) {
   const char* const end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, depth);
-  return parsed.ec == std::errc() && parsed.ptr == end && !digits.starts_with('0') &&
-         depth < std::uint32_t{std::numeric_limits<std::int32_t>::max()};
+  const auto parsed = std::from_chars(digits.data(), end, number);
+  return parsed.ec == std::errc() && parsed.ptr == end && !digits.starts_with('0');
+}
+
+bool TakeFilter(std::string_view text, FetchArguments& arguments) {
+  if (TakePrefix(text, "blob:limit=")) {
+    arguments.filter = FetchFilter::kLargeBlobs;
+    return TakeDecimal(text, arguments.large_bytes);
+  }
+  arguments.filter = text == "tree:0" ? FetchFilter::kTreesAndBlobs : FetchFilter::kBlobs;
+  return text == "tree:0" || text == "blob:none";
 }
 
 // The lines that describe what the client needs.
 bool TakeNeed(ObjectFormat format, std::string_view line, FetchArguments& arguments) {
-  if (line == "filter blob:none") {
-    return !std::exchange(arguments.no_blobs, true);
+  constexpr std::uint32_t kUnshallow = std::numeric_limits<std::int32_t>::max();
+  if (TakePrefix(line, "filter ")) {
+    return arguments.filter == FetchFilter::kNone && TakeFilter(line, arguments);
   }
   if (TakePrefix(line, "deepen ")) {
-    return TakeDepth(line, arguments.depth);
+    return TakeDecimal(line, arguments.depth) && arguments.depth < kUnshallow;
   }
   return TakeId(format, line, "want ", arguments.wants) ||
          TakeId(format, line, "shallow ", arguments.shallows);
@@ -122,7 +132,8 @@ std::optional<FetchArguments> ParseV0Fetch(ObjectFormat format, std::string_view
     TakeCapability(word, arguments);
     capabilities.remove_prefix(word.size());
   }
-  if (!has_needs || !capabilities.empty() || (arguments.no_blobs && !may_filter)) {
+  if (!has_needs || !capabilities.empty() ||
+      (arguments.filter != FetchFilter::kNone && !may_filter)) {
     return std::nullopt;
   }
   arguments.v0->negotiates = !bytes.empty();

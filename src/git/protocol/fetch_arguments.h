@@ -3,7 +3,7 @@
 //   v2 arguments = *(want | have | shallow | deepen | filter | option) flush
 //   v0 request   = want-with-capabilities *(want | shallow | deepen | filter) flush
 //                  [*have (flush | "done")]
-//   filter       = "filter blob:none"
+//   filter       = "filter " ("blob:none" | "blob:limit=" number | "tree:0")
 //   option       = "done" | "thin-pack" | "ofs-delta" | "no-progress" | "include-tag"
 //
 // Other arguments (a depth by date or relative to the client's, `--unshallow`, other filters, references
@@ -33,6 +33,9 @@ struct V0Choices {
       false;  // Otherwise the request ends after the wants, and asks only for the shallow commits.
 };
 
+// What a partial clone leaves out, unless the client wants it by name.
+enum class FetchFilter : std::uint8_t { kNone, kLargeBlobs, kBlobs, kTreesAndBlobs };
+
 struct FetchArguments {
   std::vector<ObjectId> wants{};     // In the client's order, repeated as often as it did.
   std::vector<ObjectId> haves{};     // Likewise.
@@ -43,7 +46,8 @@ struct FetchArguments {
   bool include_tag = false;  // The client also wants the tags of the objects that it gets.
   bool thin = false;         // Deltas may build on objects that the client has.
   bool offset_deltas = false;
-  bool no_blobs = false;  // Except those that it wants by name.
+  FetchFilter filter = FetchFilter::kNone;
+  std::uint64_t large_bytes = 0;  // For kLargeBlobs: the smallest size that is left out.
   std::size_t band_bytes =
       kSidebandBytesMax;  // Of the pack in one packet. 0: the pack has no packets.
   std::optional<V0Choices> v0{};

@@ -53,8 +53,8 @@ TEST(FetchArgumentsTest, WhatAsksForMoreIsForGit) {
   for (const char* more :
        {"sideband-all", "wait-for-done", "deepen 0", "deepen 010", "deepen 2147483647", "deepen -1",
         "deepen 1 ", "deepen-relative", "deepen-since 1", "deepen-not refs/heads/main",
-        "filter tree:0", "want-ref refs/heads/main", "packfile-uris https", "hello", "", "done ",
-        "Done"}) {
+        "filter tree:1", "filter blob:limit=1k", "filter blob:limit=010",
+        "want-ref refs/heads/main", "packfile-uris https", "hello", "", "done ", "Done"}) {
     EXPECT_EQ(Show(Packets({"want " + kA, more, "done"}) + "0000"), "for git") << more;
   }
   EXPECT_EQ(Show(Packets({"filter blob:none", "filter blob:none"}) + "0000"), "for git");
@@ -92,7 +92,7 @@ TEST(FetchArgumentsTest, BothVersionsDescribeAShallowFetch) {
     ASSERT_TRUE(parsed);
     EXPECT_EQ(parsed->shallows.at(0).ToHex(), kB);
     EXPECT_EQ(parsed->depth, 20U);
-    EXPECT_TRUE(parsed->no_blobs && parsed->thin && !parsed->offset_deltas);
+    EXPECT_TRUE(parsed->filter == FetchFilter::kBlobs && parsed->thin && !parsed->offset_deltas);
     EXPECT_EQ(parsed->band_bytes, parsed->v0 ? kSmallSidebandBytesMax : kSidebandBytesMax);
   }
 }

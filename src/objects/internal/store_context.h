@@ -23,6 +23,7 @@
 #include "objects/internal/prune/drop_watch.h"
 #include "objects/internal/prune/dropped_objects.h"
 #include "objects/internal/prune/origin.h"
+#include "objects/internal/read/bitmap_loader.h"
 #include "objects/internal/read/commit_graphs.h"
 #include "objects/internal/read/git_readers.h"
 #include "objects/internal/read/index_guard.h"
@@ -124,6 +125,7 @@ struct StoreContext {
   RecentObjects recent;
   LooseObjects loose;
   PackedObjects packed;
+  BitmapLoader bitmaps{packs(), format, packed, *cache};
   CommitGraphs graphs;
   DroppedObjects dropped;
   DropWatch drop_watch;

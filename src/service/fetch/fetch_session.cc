@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -98,6 +99,7 @@ class FetchSession {
   Awaitable<Status> ListRefs(std::string rest, bool has_arguments);
   Awaitable<Status> SendObjects(std::optional<std::size_t> arguments);
   Awaitable<Status> Gather(std::size_t bytes_max);
+  Awaitable<Status> GatherLong();
   Awaitable<Result<std::string>> AskGuard();
   std::optional<git::FetchArguments> ParseWholeFetch(std::optional<std::size_t> arguments) const;
   Awaitable<Result<UploadPackProcess::View>> FindView();
@@ -118,7 +120,8 @@ class FetchSession {
   Channel& channel_;
   FetchNotes& notes_;
 
-  std::string begin_;  // Read from the client, not yet written to the process.
+  std::optional<FetchPermit> permit_;  // Of a long request.
+  std::string begin_;                  // Read from the client, not yet written to the process.
   bool body_ended_ = false;
   bool is_whole_fetch_ = false;  // begin_ is a complete request for objects.
   UploadPackProcess::View view_;
@@ -258,10 +261,31 @@ Awaitable<Status> FetchSession::Gather(std::size_t bytes_max) {
   co_return Ok();
 }
 
+// A clone wants each branch, and a partial clone may want any number of files. One permit covers the
+// request and its answer, because requests that hold one and wait for another could block each other.
+Awaitable<Status> FetchSession::GatherLong() {
+  constexpr std::uint64_t kLongFetchBytes = 256 << 20;
+  const std::uint64_t bytes = std::min(services_.admission.reserved_bytes(), kLongFetchBytes);
+  Result<Admission::Grant> grant =
+      co_await services_.admission.Admit(WorkClass::kFetchStream, channel_.client(), {}, bytes);
+  if (!grant) {
+    co_return std::move(grant).error();
+  }
+  Status gathered = co_await Gather(bytes / 16);
+  const std::uint64_t taken = std::min<std::uint64_t>(3 * begin_.size(), bytes);
+  permit_.emplace(
+      FetchPermit{.grant = *std::move(grant), .plan_bytes = bytes - taken, .request_bytes = taken});
+  co_return gathered;
+}
+
 // `arguments` is the offset in `begin_` at which the arguments of a v2 fetch begin; nothing for other
 // requests.
 Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments) {
+  const bool is_fetch = arguments.has_value() || version_ != git::ProtocolVersion::kV2;
   Status gathered = co_await Gather(kGatherBytesMax);
+  if (gathered && is_fetch && !body_ended_ && services_.options.in_process_fetch_objects_max > 0) {
+    gathered = co_await GatherLong();
+  }
   if (!gathered) {
     co_return gathered;
   }
@@ -274,16 +298,19 @@ Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments
       co_return co_await SendErrorPacket(*std::move(refusal));
     }
   }
-  is_whole_fetch_ = body_ended_ && (arguments.has_value() || version_ != git::ProtocolVersion::kV2);
+  is_whole_fetch_ = body_ended_ && is_fetch;
   if (const std::optional<git::FetchArguments> parsed = ParseWholeFetch(arguments)) {
-    std::optional<Status> answered =
-        co_await AnswerInProcess(services_, *repository_, *parsed, channel_);
+    std::optional<Status> answered = co_await AnswerInProcess(
+        services_, *repository_, *parsed, channel_, permit_ ? &*permit_ : nullptr);
     if (answered) {
       notes_.answered_by = channel_.started() ? "memory" : "";
       co_return *std::move(answered);
     }
   }
-  if (is_whole_fetch_ && services_.packs.is_on()) {
+  if (permit_) {
+    permit_->grant.memory
+        .reset();  // The process needs it. The place bounds the long requests that wait.
+  } else if (is_whole_fetch_ && services_.packs.is_on()) {
     std::optional<Status> shared = co_await RunShared();
     if (shared) {
       co_return *std::move(shared);
@@ -393,6 +420,7 @@ Awaitable<Status> FetchSession::RunProcess() {
   if (!permit) {
     co_return permit.error();
   }
+  permit_.reset();
   Result<UploadPackProcess::View> view = co_await FindView();
   if (!view) {
     co_return view.error();

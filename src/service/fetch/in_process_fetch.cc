@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <utility>
 
 #include "objects/fetch_answer.h"
 #include "objects/object_store.h"
-#include "service/admission/admission.h"
 #include "service/fetch/ref_answers.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::size_t kAnswerPieceBytes = 256 << 10;
 constexpr std::uint64_t kStreamReadBytesMax = 512 << 20;
+constexpr std::uint64_t kFirstPlanBytes = 64 << 20;
 
 class InProcessFetch {
  public:
@@ -24,13 +25,15 @@ class InProcessFetch {
                  const git::FetchArguments& arguments, Channel& channel)
       : services_(services), repository_(repository), arguments_(arguments), channel_(channel) {}
 
-  Awaitable<std::optional<Status>> Run();
+  Awaitable<std::optional<Status>> Run(FetchPermit* held);
 
  private:
   // What a try has brought.
-  enum class Start : std::uint8_t { kBegun, kTooLarge, kForGit };
+  enum class Start : std::uint8_t { kBegun, kTooLarge, kNeedsMemory, kForGit };
 
-  Awaitable<Result<Start>> Try(objects::FetchLimits limits);
+  Awaitable<std::optional<Status>> RunLarge(FetchPermit& permit);
+  Start ExplainFailure(const Error& error, const objects::FetchLimits& limits) const;
+  Awaitable<Result<Start>> Try(const objects::FetchLimits& limits);
   Status Begin(const RepositoryView& view, const objects::FetchLimits& limits);
   Result<bool> IsAllowed(const RepositoryView& view) const;
   Awaitable<Status> Stream();
@@ -40,58 +43,95 @@ class InProcessFetch {
   const git::FetchArguments& arguments_;
   Channel& channel_;
   CallerPool pool_ = services_.admission.Threads(ThreadsFor::kReads, channel_.client());
+  bool needs_memory_ = false;  // The last permit had too little.
   std::unique_ptr<objects::FetchAnswer> answer_;
   std::string piece_;  // The next bytes to send.
 };
 
-Awaitable<std::optional<Status>> InProcessFetch::Run() {
-  constexpr std::uint64_t kBytesPerObject = 300;
-  const auto objects_max = static_cast<std::uint32_t>(
-      std::min<std::uint64_t>(services_.options.in_process_fetch_objects_max,
-                              services_.admission.reserved_bytes() / kBytesPerObject));
+Awaitable<std::optional<Status>> InProcessFetch::Run(FetchPermit* held) {
+  if (held != nullptr) {
+    co_return co_await RunLarge(*held);
+  }
   objects::FetchLimits limits;
-  limits.objects_max = std::min(limits.objects_max, objects_max);
-  Result<Start> start = co_await Try(limits);
+  limits.objects_max = std::min(limits.objects_max, services_.options.in_process_fetch_objects_max);
+  const Result<Start> start = co_await Try(limits);
   if (start && *start == Start::kBegun && answer_->done()) {
     co_return co_await Stream();
   }
-  // Git's answer to a clone is shared by all clients that ask for the same.
-  if (!start || *start == Start::kForGit || (*start == Start::kBegun && answer_->is_clone())) {
+  if (!start || *start == Start::kForGit) {
     co_return start ? std::nullopt : std::optional<Status>(start.error());
   }
   // A request that waits holds no memory.
   answer_ = nullptr;
   piece_ = std::string();
-  limits.bytes_max = kStreamReadBytesMax;
-  // Each try is charged for its limit. Where memory is short, a try with a low limit is worth its time.
-  const bool is_short = objects_max < services_.options.in_process_fetch_objects_max;
-  do {
-    if (*start == Start::kTooLarge) {
-      limits.objects_max =
-          is_short && limits.objects_max < objects_max / 8 ? objects_max / 8 : objects_max;
+  const std::uint64_t bytes_max = services_.options.request_bytes_max / 2;
+  std::uint64_t bytes =
+      std::clamp<std::uint64_t>(services_.admission.reserved_bytes(), 1, kFirstPlanBytes);
+  for (;; bytes = std::min(4 * bytes, bytes_max)) {
+    Result<Admission::Grant> grant =
+        co_await services_.admission.AdmitFor(WorkClass::kFetchStream, channel_, bytes);
+    if (!grant) {
+      co_return Status(grant.error());
     }
-    const Result<Admission::Grant> permit = co_await services_.admission.AdmitFor(
-        WorkClass::kFetchStream, channel_, limits.objects_max * kBytesPerObject);
-    if (!permit) {
-      co_return Status(permit.error());
+    FetchPermit permit{.grant = *std::move(grant), .plan_bytes = bytes};
+    std::optional<Status> answered = co_await RunLarge(permit);
+    if (!needs_memory_ || bytes >= bytes_max) {
+      co_return answered;
     }
-    start = co_await Try(limits);
-    if (start && *start == Start::kBegun) {
-      co_return co_await Stream();
-    }
-  } while (start && *start == Start::kTooLarge && limits.objects_max < objects_max);
-  co_return start ? std::nullopt : std::optional<Status>(start.error());
+  }
+}
+
+Awaitable<std::optional<Status>> InProcessFetch::RunLarge(FetchPermit& permit) {
+  std::stop_source gone;
+  auto watch = channel_.WatchGone([&gone] { gone.request_stop(); });
+  // Without bitmaps Git answers a clone, and all clients that ask for the same share its answer.
+  const objects::FetchLimits limits{.objects_max = services_.options.in_process_fetch_objects_max,
+                                    .clone_objects_max = 0,
+                                    .bytes_max = kStreamReadBytesMax,
+                                    .memory_max = permit.plan_bytes,
+                                    .is_large = true,
+                                    .cancelled = gone.get_token()};
+  const Result<Start> start = co_await Try(limits);
+  watch.reset();
+  needs_memory_ = start && *start == Start::kNeedsMemory && !gone.stop_requested();
+  if (gone.stop_requested()) {
+    co_return Status(RequestFault(ClientGone()));
+  }
+  if (!start || *start != Start::kBegun) {
+    answer_ = nullptr;
+    co_return start ? std::nullopt : std::optional<Status>(start.error());
+  }
+  permit.grant.memory->Shrink(permit.request_bytes + answer_->memory_bytes() +
+                              4 * kAnswerPieceBytes);
+  if (answer_->is_clone()) {
+    // A clone may take an hour over a slow link. It keeps only its memory.
+    const ConcurrencyLimiter::Permit returned = std::move(permit.grant.place);
+  }
+  co_return co_await Stream();
 }
 
 // Fails only like ReadRepository(). For any other error Git has a better message, or another copy of the object.
-Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(objects::FetchLimits limits) {
-  return ReadRepository(
-      pool_, repository_, [this, limits](const RepositoryView& view) -> Result<Start> {
-        const Status begun = Begin(view, limits);
-        return begun                                              ? Start::kBegun
-               : begun.error().code() == Code::kResourceExhausted ? Start::kTooLarge
-                                                                  : Start::kForGit;
-      });
+Awaitable<Result<InProcessFetch::Start>> InProcessFetch::Try(const objects::FetchLimits& limits) {
+  return ReadRepository(pool_, repository_,
+                        [this, &limits](const RepositoryView& view) -> Result<Start> {
+                          const Status begun = Begin(view, limits);
+                          return begun ? Start::kBegun : ExplainFailure(begun.error(), limits);
+                        });
+}
+
+InProcessFetch::Start InProcessFetch::ExplainFailure(const Error& error,
+                                                     const objects::FetchLimits& limits) const {
+  if (error.code() != Code::kResourceExhausted) {
+    return Start::kForGit;
+  }
+  if (limits.is_large && error.message() == objects::kTooManyFetchObjects &&
+      services_.metrics.CountFetchOverLimit()) {
+    services_.deps.logger.Warn(
+        "limits.in_process_fetch_objects sent a fetch to Git, which costs far more; remove the key "
+        "unless you need it",
+        {{"repository", repository_.name()}, {"limit", std::uint64_t{limits.objects_max}}});
+  }
+  return error.message() == objects::kTooMuchFetchMemory ? Start::kNeedsMemory : Start::kTooLarge;
 }
 
 Status InProcessFetch::Begin(const RepositoryView& view, const objects::FetchLimits& limits) {
@@ -110,11 +150,14 @@ Status InProcessFetch::Begin(const RepositoryView& view, const objects::FetchLim
 
 // In protocol v2 Git lets a client want any object, whatever the configuration says.
 Result<bool> InProcessFetch::IsAllowed(const RepositoryView& view) const {
-  if (!arguments_.no_blobs && !arguments_.v0) {
+  using enum git::FetchFilter;
+  if (arguments_.filter == kNone && !arguments_.v0) {
     return true;
   }
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(view));
-  return (!arguments_.no_blobs || settings->allow_blobless) &&
+  return (arguments_.filter != kBlobs || settings->allow_blobless) &&
+         (arguments_.filter != kLargeBlobs || settings->allow_blob_limit) &&
+         (arguments_.filter != kTreesAndBlobs || settings->allow_treeless) &&
          (!arguments_.v0 || !settings->checks_wants);
 }
 
@@ -159,12 +202,12 @@ Awaitable<Status> InProcessFetch::Stream() {
 Awaitable<std::optional<Status>> AnswerInProcess(const Services& services,
                                                  cluster::Repository& repository,
                                                  const git::FetchArguments& arguments,
-                                                 Channel& channel) {
+                                                 Channel& channel, FetchPermit* permit) {
   if (services.options.in_process_fetch_objects_max == 0) {
     co_return std::nullopt;
   }
   InProcessFetch fetch(services, repository, arguments, channel);
-  co_return co_await fetch.Run();
+  co_return co_await fetch.Run(permit);
 }
 
 }  // namespace quorate::service

@@ -8,14 +8,37 @@
 namespace quorate::objects::internal {
 
 Status BoundedObjects::CountObject() {
-  if (objects_left_ == 0) {
-    return Error(Code::kResourceExhausted, "more objects than are read in process");
+  constexpr std::uint64_t kMemoryPerObject = 300;
+  QUORATE_TRY(CountIndexed(1));
+  return CountMemory(kMemoryPerObject);
+}
+
+// So the work of a large fetch is bounded by the size of its answer.
+Status BoundedObjects::CountIndexed(std::uint32_t objects) {
+  constexpr std::uint64_t kReadBytesPerObject = 64 << 10;
+  if (objects > objects_left_) {
+    return Error(Code::kResourceExhausted, std::string(kTooManyFetchObjects));
   }
-  objects_left_ -= 1;
+  objects_left_ -= objects;
+  if (limits_.is_large) {
+    steps_left_ += objects * kStepsPerObject;
+    bytes_left_ = std::min(bytes_left_ + objects * kReadBytesPerObject, limits_.bytes_max);
+  }
+  return Ok();
+}
+
+Status BoundedObjects::CountMemory(std::uint64_t bytes) {
+  memory_ += bytes;
+  if (memory_ > limits_.memory_max) {
+    return Error(Code::kResourceExhausted, std::string(kTooMuchFetchMemory));
+  }
   return Ok();
 }
 
 Status BoundedObjects::CountSteps(std::uint64_t steps) {
+  if (limits_.cancelled.stop_requested()) {
+    return Error(Code::kCancelled, "the fetch was cancelled");
+  }
   if (steps > steps_left_) {
     return Error(Code::kResourceExhausted, "more work than is done in process");
   }
@@ -44,13 +67,13 @@ Result<SharedObject> BoundedObjects::Read(const git::ObjectId& id, git::ObjectTy
   return **object;
 }
 
-Result<git::ObjectType> BoundedObjects::ReadType(const git::ObjectId& id) {
+Result<ObjectHead> BoundedObjects::ReadHead(const git::ObjectId& id) {
   QUORATE_TRY(CountSteps(1));
   const std::optional<ObjectHead> head = QUORATE_TRY(source_.FindHead(id));
   if (!head) {
     return Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
   }
-  return head->type;
+  return *head;
 }
 
 Result<std::optional<git::CommitLinks>> BoundedObjects::FindCommit(const git::ObjectId& id) {

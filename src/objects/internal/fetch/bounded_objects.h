@@ -1,4 +1,4 @@
-// BoundedObjects: reads objects for one fetch, until a limit on their number or size is reached.
+// BoundedObjects: reads objects for one fetch, until one of its limits is reached.
 #pragma once
 
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
+#include "objects/fetch_limits.h"
 #include "objects/fetch_source.h"
 
 namespace quorate::objects::internal {
@@ -16,17 +17,21 @@ namespace quorate::objects::internal {
 class BoundedObjects {
  public:
   // `source` outlives this object.
-  BoundedObjects(FetchSource& source, std::uint32_t objects_max, std::uint64_t bytes_max)
+  BoundedObjects(FetchSource& source, const FetchLimits& limits)
       : source_(source),
-        objects_left_(objects_max),
-        steps_left_(kStepsPerObject * objects_max),
-        bytes_left_(bytes_max) {}
+        limits_(limits),
+        objects_left_(limits.objects_max),
+        steps_left_(kStepsPerObject * std::min(limits.objects_max, kPrepaidObjectsMax)),
+        bytes_left_(limits.bytes_max) {}
 
   BoundedObjects(const BoundedObjects&) = delete;
   BoundedObjects& operator=(const BoundedObjects&) = delete;
 
-  // Counts an object that the fetch keeps track of.
+  // Counts an object that the fetch keeps track of by its name.
   Status CountObject();
+  // Counts objects that take one bit each.
+  Status CountIndexed(std::uint32_t objects);
+  Status CountMemory(std::uint64_t bytes);
   // Counts work that reads nothing and keeps nothing.
   Status CountSteps(std::uint64_t steps);
   // Allows at most this many further objects.
@@ -36,18 +41,22 @@ class BoundedObjects {
 
   // These count only bytes. kNotFound: the object does not exist, or has another type.
   Result<SharedObject> Read(const git::ObjectId& id, git::ObjectType type);
-  Result<git::ObjectType> ReadType(const git::ObjectId& id);
+  Result<ObjectHead> ReadHead(const git::ObjectId& id);
   // Returns nullopt if the object does not exist. kInvalidArgument: it is not a commit.
   Result<std::optional<git::CommitLinks>> FindCommit(const git::ObjectId& id);
 
   FetchSource& source() { return source_; }
+  std::uint64_t memory_bytes() const { return memory_; }
 
  private:
   static constexpr std::uint64_t kStepsPerObject = 32;
+  static constexpr std::uint32_t kPrepaidObjectsMax = 250'000;
 
   Result<std::optional<SharedObject>> Find(const git::ObjectId& id);
 
   FetchSource& source_;
+  const FetchLimits limits_;
+  std::uint64_t memory_ = 0;
   std::uint32_t objects_left_;
   std::uint64_t steps_left_;
   std::uint64_t bytes_left_;

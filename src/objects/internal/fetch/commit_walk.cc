@@ -203,7 +203,8 @@ Status CommitWalk::EnqueueParents(const WalkedCommit& commit) {
   return Ok();
 }
 
-Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew(std::size_t count_max) {
+Result<std::optional<CommitWalk::Commits>> CommitWalk::FindNew(std::size_t count_max,
+                                                               const IsCovered& is_covered) {
   for (const auto* commits : {&haves_, &unshallowed_}) {
     for (WalkedCommit* commit : *commits) {
       MarkClientHas(*commit);
@@ -229,15 +230,19 @@ Result<std::vector<const WalkedCommit*>> CommitWalk::FindNew(std::size_t count_m
     commit.queued = false;
     if (!commit.client_has) {
       new_queued_ -= 1;
+      if (is_covered && is_covered(commit.id)) {
+        commit.ordered = true;
+        continue;
+      }
       found.push_back(&commit);
       oldest = std::min(oldest, commit.date);
     }
     if (found.size() > count_max) {
-      return Error(Code::kInvalidArgument, "more commits than are sent in process");
+      return std::optional<Commits>();
     }
     QUORATE_TRY(EnqueueParents(commit));
   }
-  return ParentsFirst(found);
+  return std::optional(ParentsFirst(found));
 }
 
 // Dates may be wrong, so this follows the parents.

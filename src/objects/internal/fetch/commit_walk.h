@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <optional>
 #include <queue>
 #include <vector>
 
@@ -59,14 +61,17 @@ class CommitWalk {
   Result<Boundary> Cut(std::uint32_t depth);
 
   // Returns the commits to send, each after its parents. If commits are older than their parents, the
-  // result may contain commits that the client has. Call it once. kInvalidArgument: there are more than `count_max`.
-  Result<std::vector<const WalkedCommit*>> FindNew(std::size_t count_max);
+  // result may contain commits that the client has. Call it once. Nothing: there are more than `count_max`.
+  // If `is_covered` returns true for a commit, the walk leaves it out and does not follow its parents.
+  using Commits = std::vector<const WalkedCommit*>;
+  using IsCovered = std::function<bool(const git::ObjectId&)>;
+  Result<std::optional<Commits>> FindNew(std::size_t count_max, const IsCovered& is_covered = {});
   // For a commit of FindNew(): the trees of the parents that the client has or gets.
   std::vector<git::ObjectId> ParentTrees(const WalkedCommit& commit) const;
   // The trees of commits that the client has, first those next to the `found` ones.
   std::vector<git::ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
 
-  bool has_wants() const { return !wants_.empty(); }
+  const std::vector<WalkedCommit*>& wants() const { return wants_; }
   const std::vector<WalkedCommit*>& haves() const { return haves_; }
   bool has_shallows() const { return !shallows_.empty(); }
 

@@ -3,11 +3,16 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
+#include <memory>
+#include <optional>
 #include <string_view>
+#include <utility>
 
 #include "git/object/parsed_object.h"
 #include "git/object/tree_iterator.h"
+#include "objects/object_cache.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -18,28 +23,50 @@ constexpr std::size_t kBaseTreesMax = 8;
 }  // namespace
 
 bool NewObjects::IsSent(const git::ObjectId& id) const {
-  const std::optional<Index> index = items_.Find(id);
-  return index && items_.list[*index].is_sent;
+  const std::optional<Item> item = items_.Find(id);
+  return item && items_.sent.Has(*item);
 }
 
-// An object that is not yet an item becomes one that the client has.
-Result<NewObjects::Index> NewObjects::Note(const git::ObjectId& id, git::ObjectType type) {
-  const auto [at, is_new] = items_.by_id.try_emplace(id, static_cast<Index>(items_.list.size()));
-  if (is_new) {
-    items_.list.push_back({.id = id, .type = type});
-    // The walk has counted commits.
-    QUORATE_TRY(type == git::ObjectType::kCommit ? Ok() : objects_.CountObject());
+Status NewObjects::See(Item item) {
+  if (items_.seen.Has(item)) {
+    return Ok();
   }
-  return at->second;
+  items_.seen.Add(item);
+  if (items_.TypeOf(item) == git::ObjectType::kCommit) {
+    return Ok();  // The walk has counted it.
+  }
+  return items_.IsIndexed(item) ? objects_.CountIndexed(1) : objects_.CountObject();
 }
 
 Status NewObjects::Add(const git::ObjectId& id, git::ObjectType type) {
-  const Index index = QUORATE_TRY(Note(id, type));
-  count_ += std::exchange(items_.list[index].is_sent, true) ? 0U : 1U;
-  return Ok();
+  const Item item = items_.FindOrAdd(id, type);
+  items_.sent.Add(item);
+  return See(item);
+}
+
+bool NewObjects::AddByBitmap(const git::ObjectId& commit) {
+  const std::optional<Item> item = items_.Find(commit);
+  if (item && items_.IsIndexed(*item) && !items_.seen.Has(*item)) {
+    if (std::optional<git::BitSet> reached = items_.index()->FindReachable(*item)) {
+      has_bitmaps_ = true;
+      reached->RemoveAll(items_.seen);
+      items_.seen.AddAll(*reached);
+      items_.sent.AddAll(*reached);
+    }
+  }
+  return item && items_.seen.Has(*item);
+}
+
+void NewObjects::ForgetSent() {
+  items_.sent = {};
+  items_.versions.clear();
+  items_.lineages.clear();
 }
 
 Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::ObjectId>& bases) {
+  if (filter_ == git::FetchFilter::kTreesAndBlobs) {
+    return Ok();
+  }
   std::vector<git::ObjectId> some;
   for (const git::ObjectId& base : bases) {
     if (some.size() < kBaseTreesMax && std::ranges::find(some, base) == some.end()) {
@@ -50,7 +77,10 @@ Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::Objec
   while (!open_.empty()) {
     const Step step = std::move(open_.back());
     open_.pop_back();
-    QUORATE_TRY(AddLevel(step));
+    const bool is_whole = step.bases.empty() && items_.IsIndexed(step.tree);
+    if (!is_whole || !QUORATE_TRY(AddIndexedLevel(step.tree))) {
+      QUORATE_TRY(AddLevel(step));
+    }
   }
   return Ok();
 }
@@ -58,26 +88,73 @@ Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::Objec
 // `former` is what the bases have at the path of the object. Each of these is sent already, or the client has it.
 Status NewObjects::AddVersion(const git::ObjectId& id, git::ObjectType type,
                               const std::vector<git::ObjectId>& former) {
-  if (items_.by_id.contains(id) || std::ranges::find(former, id) != former.end()) {
+  constexpr std::uint64_t kLineageBytes = 40;
+  if (std::ranges::find(former, id) != former.end()) {
     return Ok();
   }
-  std::optional<Index> similar;
-  for (auto at = former.rbegin(); at != former.rend(); ++at) {
-    similar = QUORATE_TRY(Note(*at, type));
+  const Item item = items_.FindOrAdd(id, type);
+  if (items_.seen.Has(item)) {
+    return Ok();
   }
-  QUORATE_TRY(Add(id, type));
-  if (similar) {
-    items_.list.back().former = similar;
-    items_.list.back().first = items_.list[*similar].first.value_or(*similar);
+  std::optional<Item> similar;
+  for (auto at = former.rbegin(); at != former.rend(); ++at) {
+    similar = items_.FindOrAdd(*at, type);
+    QUORATE_TRY(See(*similar));
+  }
+  if (similar && !(has_bitmaps_ && items_.IsIndexed(item))) {
+    const auto older = items_.lineages.find(*similar);
+    const Item first = older == items_.lineages.end() ? *similar : older->second.first;
+    items_.lineages[item] = {.former = *similar, .first = first};
+    items_.versions.push_back(item);
+    QUORATE_TRY(objects_.CountMemory(kLineageBytes));
   }
   if (type == git::ObjectType::kTree) {
-    open_.push_back({id, former});
+    open_.push_back({item, former});
   }
-  return Ok();
+  items_.sent.Add(item);
+  return See(item);
+}
+
+// The next shallow clone has nearly the same trees, and finds their entries in the cache. Returns false
+// if the index lacks an entry.
+Result<bool> NewObjects::AddIndexedLevel(Item tree) {
+  const BitmapIndex& index = *items_.index();
+  auto& cache = objects_.source().cache().children;
+  std::shared_ptr<const std::vector<Item>> children =
+      cache.Find({index.serial(), tree}).value_or(nullptr);
+  if (children == nullptr) {
+    const SharedObject read = QUORATE_TRY(objects_.Read(index.IdOf(tree), git::ObjectType::kTree));
+    std::vector<Item> ranks;
+    for (std::string_view rest = read.content; !rest.empty();) {
+      if (const git::TreeEntry entry = QUORATE_TRY(git::TakeTreeEntry(format_, rest));
+          entry.type()) {
+        const std::optional<Item> rank = index.Find(entry.id);
+        if (!rank || index.TypeOf(*rank) != entry.type()) {
+          return false;
+        }
+        ranks.push_back(*rank);
+      }
+    }
+    children = std::make_shared<const std::vector<Item>>(ranks);
+    cache.Insert({index.serial(), tree}, children,
+                 2 * sizeof(std::vector<Item>) + ranks.size() * sizeof(Item));
+  }
+  for (const Item child : *children) {
+    const bool is_tree = index.OfType(git::ObjectType::kTree).Has(child);
+    if (!items_.seen.Has(child) && (is_tree || wants_blobs())) {
+      QUORATE_TRY(See(child));
+      items_.sent.Add(child);
+      if (is_tree) {
+        open_.push_back({child, {}});
+      }
+    }
+  }
+  return true;
 }
 
 Status NewObjects::AddLevel(const Step& step) {
-  const SharedObject tree = QUORATE_TRY(objects_.Read(step.tree, git::ObjectType::kTree));
+  const SharedObject tree =
+      QUORATE_TRY(objects_.Read(items_.IdOf(step.tree), git::ObjectType::kTree));
   std::vector<git::TreeCursor> bases;
   for (const git::ObjectId& base : step.bases) {
     SharedObject read = QUORATE_TRY(objects_.Read(base, git::ObjectType::kTree));
@@ -104,11 +181,46 @@ Status NewObjects::AddLevel(const Step& step) {
         former.push_back(old->id);
       }
     }
-    if (entry.type() == git::ObjectType::kTree || (entry.type() && !no_blobs_)) {
+    if (entry.type() == git::ObjectType::kTree || (entry.type() && wants_blobs())) {
       QUORATE_TRY(AddVersion(entry.id, *entry.type(), former));
     }
   }
   return Ok();
+}
+
+// A walk leaves out whole types by itself, and a bitmap does not.
+Status NewObjects::ApplyFilter(std::uint64_t large_bytes) {
+  if (has_bitmaps_ && !wants_blobs()) {
+    items_.sent.RemoveAll(items_.index()->OfType(git::ObjectType::kBlob));
+  }
+  if (has_bitmaps_ && filter_ == git::FetchFilter::kTreesAndBlobs) {
+    items_.sent.RemoveAll(items_.index()->OfType(git::ObjectType::kTree));
+  }
+  QUORATE_TRY(objects_.CountIndexed(has_bitmaps_ ? items_.sent.Count() : 0));
+  if (filter_ != git::FetchFilter::kLargeBlobs) {
+    return Ok();
+  }
+  for (Item item = items_.sent.Next(0); item != git::BitSet::kEnd;
+       item = items_.sent.Next(item + 1)) {
+    if (items_.TypeOf(item) == git::ObjectType::kBlob && QUORATE_TRY(IsLarge(item, large_bytes))) {
+      items_.sent.Remove(item);
+    }
+  }
+  return Ok();
+}
+
+Result<bool> NewObjects::IsLarge(Item blob, std::uint64_t large_bytes) {
+  BitmapIndex::Notes unindexed;
+  auto& noted = (items_.IsIndexed(blob) ? items_.index()->NotesOf(blob) : unindexed).size_bits;
+  if (const std::uint8_t bits = noted; bits > 0) {
+    const std::uint64_t least = std::uint64_t{1} << (bits - 1);
+    if (least >= large_bytes || least <= large_bytes / 2) {
+      return least >= large_bytes;
+    }
+  }
+  const std::uint64_t size = QUORATE_TRY(objects_.ReadHead(items_.IdOf(blob))).size;
+  noted = static_cast<std::uint8_t>(std::bit_width(size));
+  return size >= large_bytes;
 }
 
 // Looks at the objects with a new path.
@@ -116,10 +228,10 @@ Result<bool> NewObjects::MayHaveMoved() {
   constexpr std::uint64_t kBytesMin = 64 << 10;
   constexpr std::uint64_t kBytesPerObject = 2 << 10;  // Bounds the look-ups.
   std::uint64_t bytes = 0;
-  for (const FetchItems::Item& item : items_.list) {
-    if (item.is_sent && !item.former && item.type != git::ObjectType::kCommit) {
-      const std::optional<ObjectHead> head = QUORATE_TRY(objects_.source().FindHead(item.id));
-      bytes += std::max(head ? head->size : 0, kBytesPerObject);
+  for (Item item = items_.sent.Next(0); item != git::BitSet::kEnd;
+       item = items_.sent.Next(item + 1)) {
+    if (!items_.lineages.contains(item) && items_.TypeOf(item) != git::ObjectType::kCommit) {
+      bytes += std::max(QUORATE_TRY(objects_.ReadHead(items_.IdOf(item))).size, kBytesPerObject);
       if (bytes >= kBytesMin) {
         return true;
       }
@@ -132,8 +244,9 @@ Status NewObjects::RemoveKnown(const std::vector<git::ObjectId>& client_trees) {
   absl::flat_hash_set<git::ObjectId> visited;
   std::vector<git::ObjectId> open;
   const auto client_has = [&](const git::ObjectId& id, git::ObjectType type) {
-    if (const std::optional<Index> index = items_.Find(id)) {
-      count_ -= std::exchange(items_.list[*index].is_sent, false) ? 1U : 0U;
+    if (const std::optional<Item> item = items_.Find(id)) {
+      items_.sent.Remove(*item);
+      items_.seen.Add(*item);
     }
     if (type == git::ObjectType::kTree && visited.insert(id).second) {
       open.push_back(id);

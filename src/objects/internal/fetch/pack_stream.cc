@@ -1,127 +1,40 @@
 #include "objects/internal/fetch/pack_stream.h"
 
 #include <algorithm>
-#include <memory>
+#include <iterator>
+#include <utility>
 
-#include "git/pack/delta.h"
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
-#include "objects/object_cache.h"
 
 namespace quorate::objects::internal {
 namespace {
 
-constexpr std::uint8_t kSentDepthMax = 50;            // As in Git.
-constexpr std::size_t kStoredDepthMax = 4095;         // Git writes no longer chains.
-constexpr std::uint64_t kEncodedBytesMax = 16 << 20;  // Larger objects are only copied.
-constexpr std::uint64_t kWorthADeltaBytes = 128;
-constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
-
-Error Vanished(const git::ObjectId& id) {
-  return {Code::kNotFound, "object " + id.ToHex() + " does not exist"};
-}
-
 // Checking a larger entry would read it from the disk twice. The client checks each object anyway.
-bool IsIntact(const PackedForm& form) {
-  return form.entry.empty() || form.entry.size() > kEncodedBytesMax ||
-         git::Crc32(form.entry) == form.crc;
-}
-
-PackedForm Compressed(std::string_view bytes, std::optional<git::ObjectId> base) {
-  std::string stream = git::Deflate(bytes);
-  stream.shrink_to_fit();
-  const auto owner = std::make_shared<const std::string>(std::move(stream));
-  return {.stream = *owner, .size = bytes.size(), .base = base, .owner = owner};
-}
+constexpr std::uint64_t kCheckedEntryBytesMax = 16 << 20;
+constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
 
 }  // namespace
 
-// The base of a stored delta goes first. Two packs may have deltas on each other, so an open item is not a base.
-Status PackStream::Plan() {
-  places_.resize(items_.list.size());
-  const auto waits = [this](Index item) {
-    return items_.list[item].is_sent && places_[item].stage == Stage::kWaiting;
-  };
-  std::vector<Step> open;
-  for (Index item = 0; item < items_.list.size(); ++item) {
-    for (std::optional<Index> next = item; next && waits(*next); next = open.back().base) {
-      open.push_back(QUORATE_TRY(OpenStep(*next)));
-    }
-    for (; !open.empty(); open.pop_back()) {
-      QUORATE_TRY(PlaceStep(std::move(open.back())));
-    }
-  }
-  return Ok();
-}
-
-Result<PackStream::Step> PackStream::OpenStep(Index item) {
-  places_[item].stage = Stage::kOpen;
-  Step step{.item = item, .stored = QUORATE_TRY(source_.FindForm(items_.list[item].id))};
-  if (step.stored && step.stored->base) {
-    step.base = items_.Find(*step.stored->base);
-  }
-  return step;
-}
-
-Status PackStream::PlaceStep(Step step) {
-  const FetchItems::Item& item = items_.list[step.item];
-  if (!IsUsableBase(step.base)) {
-    step.base.reset();
-    if (step.stored && step.stored->base) {
-      step.stored.reset();
-    }
-    if (!step.stored || step.stored->size >= kWorthADeltaBytes) {
-      step.base = IsUsableBase(item.former)  ? item.former
-                  : IsUsableBase(item.first) ? item.first
-                                             : std::nullopt;
-    }
-    QUORATE_TRY(CheckSize(step));
-  }
-  places_[step.item] = {
-      .stage = Stage::kPlaced,
-      .depth = static_cast<std::uint8_t>(step.base ? places_[*step.base].depth + 1 : 0)};
-  steps_.push_back(std::move(step));
-  return Ok();
-}
-
-bool PackStream::IsUsableBase(std::optional<Index> base) const {
-  if (!base || !items_.list[*base].is_sent) {
-    return base && options_.thin;
-  }
-  return places_[*base].stage == Stage::kPlaced && places_[*base].depth < kSentDepthMax;
-}
-
-// For an object that is not copied as a delta.
-Status PackStream::CheckSize(const Step& step) {
-  const git::ObjectId& id = items_.list[step.item].id;
-  std::uint64_t size = 0;
-  if (step.stored) {
-    size = step.base ? step.stored->size : 0;
-  } else if (!source_.cache().forms.Find({id, id})) {
-    const std::optional<ObjectHead> head = QUORATE_TRY(source_.FindHead(id));
-    if (!head) {
-      return Vanished(id);
-    }
-    size = head->deltas > kStoredDepthMax ? kEncodedBytesMax + 1
-                                          : std::max(head->size, head->base_size);
-  }
-  return size <= kEncodedBytesMax
-             ? Ok()
-             : Status(Error(Code::kInvalidArgument,
-                            "object " + id.ToHex() + " is too expensive to compress"));
+PackStream::PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items,
+                       PackPlan plan, bool offset_deltas)
+    : items_(std::move(items)),
+      plan_(std::move(plan)),
+      offset_deltas_(offset_deltas),
+      encoder_(source, std::max(plan_.unpacked_bytes_max, kCheckedEntryBytesMax)),
+      hasher_(format) {
 }
 
 Result<std::string_view> PackStream::Next(std::size_t bytes) {
   piece_.clear();
-  work_ = 0;
+  const std::uint64_t work_max = encoder_.work() + kPieceWorkBytes;
   if (written_ == 0) {
-    piece_ = git::PackHead(static_cast<std::uint32_t>(steps_.size()));
+    piece_ = git::PackHead(items_.sent.Count());
   }
-  const auto has_more = [this] { return !current_.stream.empty() || next_step_ < steps_.size(); };
-  while (has_more() && piece_.size() < bytes && work_ < kPieceWorkBytes) {
+  const auto has_more = [this] { return !current_.stream.empty() || !plan_.steps.empty(); };
+  while (has_more() && piece_.size() < bytes && encoder_.work() < work_max) {
     if (current_.stream.empty()) {
-      const Index item = steps_[next_step_].item;
-      BeginEntry(item, QUORATE_TRY(FormOf(std::move(steps_[next_step_++]))));
+      QUORATE_TRY(BeginEntries(bytes - piece_.size()));
     }
     const std::string_view part = current_.stream.substr(0, bytes - std::min(bytes, piece_.size()));
     piece_ += part;
@@ -136,66 +49,130 @@ Result<std::string_view> PackStream::Next(std::size_t bytes) {
   return std::string_view(piece_);
 }
 
-void PackStream::BeginEntry(Index item, PackedForm form) {
-  const std::uint64_t offset = written_ + piece_.size();
-  places_[item].offset = offset;
-  const std::optional<Index> base = form.base ? items_.Find(*form.base) : std::nullopt;
-  if (!base) {
-    piece_ += git::EntryHead(static_cast<int>(items_.list[item].type), form.size);
-  } else if (options_.offset_deltas && items_.list[*base].is_sent) {
+// Takes one entry from the plan, or about `bytes` of a run.
+Status PackStream::BeginEntries(std::size_t bytes) {
+  PackPlan::Step& step = plan_.steps.front();
+  NoteOffset(step);
+  const bool is_run = step.in_order && step.way == PackPlan::Way::kCopy;
+  std::uint32_t taken = is_run ? TakeUnchanged(step, bytes) : 0;
+  if (taken == 0) {
+    step.base = is_run ? items_.index()->BaseOf(step.item) : step.base;
+    QUORATE_TRY(BeginEntry(step));
+    taken = 1;
+  }
+  step.item += taken;
+  step.count -= taken;
+  if (step.count == 0) {
+    plan_.steps.pop_front();
+    unmoved_ = plan_.steps.empty() ? 0 : plan_.steps.front().item;
+  }
+  return Ok();
+}
+
+std::uint32_t PackStream::TakeUnchanged(const PackPlan::Step& run, std::size_t bytes) {
+  const BitmapIndex& index = *items_.index();
+  const char* const begin = index.BytesOf(run.item).data();
+  std::size_t size = 0;
+  Item item = run.item;
+  for (; item < run.item + run.count && size < bytes && index.BytesOf(item).data() == begin + size;
+       ++item) {
+    const Item base = index.BaseOf(item);
+    const bool fits = base == BitmapIndex::kWhole ||
+                      (offset_deltas_ && index.HasDistance(item) && base >= unmoved_);
+    if (!fits || !IsIntact(item)) {
+      break;
+    }
+    size += index.BytesOf(item).size();
+  }
+  current_.stream = std::string_view(begin, size);
+  return item - run.item;
+}
+
+Status PackStream::BeginEntry(const PackPlan::Step& step) {
+  using Way = PackPlan::Way;
+  std::optional<PackedForm> stored = FindStored(step.item);
+  if (step.way == Way::kOnVersion || step.way == Way::kOnRelative) {
+    const std::uint64_t size_min = step.way == Way::kOnRelative && stored ? 2 * stored->size : 0;
+    if (auto delta =
+            QUORATE_TRY(encoder_.Delta(items_.IdOf(step.item), items_.IdOf(step.base), size_min))) {
+      WriteHead(step.item, step.base, *std::move(delta));
+      return Ok();
+    }
+  }
+  const bool is_whole = items_.IsIndexed(step.item)
+                            ? items_.index()->BaseOf(step.item) == BitmapIndex::kWhole
+                            : stored && !stored->base;
+  // If the stored entry is damaged, another pack may have a sound copy.
+  if (stored && (is_whole || step.way == Way::kCopy) && IsIntact(step.item)) {
+    WriteHead(step.item, is_whole ? BitmapIndex::kWhole : step.base, *std::move(stored));
+  } else {
+    WriteHead(step.item, BitmapIndex::kWhole, QUORATE_TRY(encoder_.Whole(items_.IdOf(step.item))));
+  }
+  return Ok();
+}
+
+void PackStream::WriteHead(Item item, Item base, PackedForm form) {
+  if (base == BitmapIndex::kWhole) {
+    piece_ += git::EntryHead(static_cast<int>(items_.TypeOf(item)), form.size);
+  } else if (offset_deltas_ && items_.sent.Has(base)) {
+    const std::uint64_t distance = offset() - OffsetOf(base);
     piece_ += git::EntryHead(git::kOffsetDelta, form.size);
-    piece_ += git::DeltaDistance(offset - places_[*base].offset);
+    piece_ += git::DeltaDistance(distance);
   } else {
     piece_ += git::EntryHead(git::kReferenceDelta, form.size);
-    piece_ += form.base->raw();
+    piece_ += items_.IdOf(base).raw();
   }
   current_ = std::move(form);
 }
 
-// If the stored entry is damaged, another pack may have a sound copy.
-Result<PackedForm> PackStream::FormOf(Step step) {
-  const git::ObjectId& id = items_.list[step.item].id;
-  const bool is_delta = step.stored && step.stored->base;
-  if (step.base && !is_delta) {
-    PackedForm delta = QUORATE_TRY(Encode(id, items_.list[*step.base].id));
-    if (!delta.stream.empty()) {
-      return delta;
-    }
+// For an indexed item, the result has only the stream and its size.
+std::optional<PackedForm> PackStream::FindStored(Item item) const {
+  if (!items_.IsIndexed(item)) {
+    return plan_.stored[item - items_.indexed()];
   }
-  return step.stored && IsIntact(*step.stored) ? *std::move(step.stored) : Encode(id, id);
+  const Result<git::PackEntry> entry = items_.index()->ParseEntry(item);
+  if (!entry) {
+    return std::nullopt;
+  }
+  return PackedForm{.stream = items_.index()->BytesOf(item).substr(entry->stream_at),
+                    .size = entry->size};
 }
 
-// Returns the whole object if `base` is `id`. Otherwise returns a delta, or an empty stream if none pays.
-Result<PackedForm> PackStream::Encode(const git::ObjectId& id, const git::ObjectId& base) {
-  if (std::optional<PackedForm> known = source_.cache().forms.Find({id, base})) {
-    return *std::move(known);
+// REQUIRES: the item is stored.
+bool PackStream::IsIntact(Item item) const {
+  if (items_.IsIndexed(item)) {
+    return items_.index()->BytesOf(item).size() > kCheckedEntryBytesMax ||
+           items_.index()->IsIntact(item);
   }
-  const std::optional<SharedObject> object = QUORATE_TRY(ReadChecked(id));
-  if (!object) {
-    return Vanished(id);
-  }
-  PackedForm form;
-  if (base == id) {
-    form = Compressed(object->content, std::nullopt);
-  } else if (const auto former = ReadChecked(base); former && former->has_value()) {
-    const std::size_t size_max = object->content.size() / 2;
-    if (const std::optional<std::string> delta =
-            git::ComputeDelta((*former)->content, object->content, size_max)) {
-      form = Compressed(*delta, base);
-    }
-  }
-  source_.cache().forms.Insert({id, base}, form, form.stream.size());
-  return form;
+  const PackedForm& form = *plan_.stored[item - items_.indexed()];
+  return form.entry.empty() || form.entry.size() > kCheckedEntryBytesMax ||
+         git::Crc32(form.entry) == form.crc;
 }
 
-// All repositories share the cache, so only what hashes to its name may enter it.
-Result<std::optional<SharedObject>> PackStream::ReadChecked(const git::ObjectId& id) {
-  std::optional<SharedObject> object = QUORATE_TRY(source_.Find(id, kEncodedBytesMax));
-  if (object && !git::HashesTo(id, object->type, object->content)) {
-    return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
+void PackStream::NoteOffset(const PackPlan::Step& step) {
+  if (!offset_deltas_) {
+    return;
   }
-  work_ += object ? object->content.size() + object->work : 0;
-  return object;
+  if (!step.in_order) {
+    offsets_[step.item] = offset();
+  } else if (const std::uint64_t shift = offset() - AddressOf(step.item);
+             stretches_.empty() || stretches_.back().shift != shift) {
+    stretches_.push_back({.first = step.item, .shift = shift});
+    unmoved_ = step.item;
+  }
+}
+
+// REQUIRES: the item was written.
+std::uint64_t PackStream::OffsetOf(Item item) const {
+  if (const auto found = offsets_.find(item); found != offsets_.end()) {
+    return found->second;
+  }
+  return AddressOf(item) +
+         std::prev(std::ranges::upper_bound(stretches_, item, {}, &Stretch::first))->shift;
+}
+
+std::uint64_t PackStream::AddressOf(Item item) const {
+  return reinterpret_cast<std::uintptr_t>(items_.index()->BytesOf(item).data());
 }
 
 }  // namespace quorate::objects::internal

@@ -23,6 +23,15 @@ class StoreFetchSource final : public QuerySource {
     return context_.reader.FindForm(id);
   }
 
+  // Without an index Git answers a clone, and must not read the damaged one either.
+  std::shared_ptr<const BitmapIndex> FindIndex() override {
+    Result<std::shared_ptr<const BitmapIndex>> index = context_.bitmaps.Current();
+    if (!index && index.error().code() == Code::kCorruption) {
+      static_cast<void>(context_.indexes.Verify());  // Scrubbing tries again.
+    }
+    return index ? *std::move(index) : nullptr;
+  }
+
   // The graph may be older than the removal of the commit.
   std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) override {
     std::optional<git::CommitLinks> commit = graph_->Find(id);

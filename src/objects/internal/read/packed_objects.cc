@@ -140,6 +140,21 @@ Result<std::optional<PackedForm>> PackedObjects::FindForm(const git::ObjectId& i
   });
 }
 
+std::optional<PackedObjects::Files> PackedObjects::FindFiles(const std::string& name) {
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const Result<std::shared_ptr<const PackList>> list = CurrentList();
+    if (!list) {
+      break;
+    }
+    for (const PackList::Shared& pack : (*list)->all()) {
+      if (pack->name == name && !CloseIfOutdated(*pack)) {
+        return Files{.index = {pack, pack->index.get()}, .data = {pack, pack->data.get()}};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
 void PackedObjects::OnChanged(const std::string& name) {
   const MutexLock lock(mutex_);
   open_.erase(name);

@@ -21,6 +21,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "env/posix/mapped_file.h"
 #include "git/object/object_id.h"
 #include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
@@ -48,6 +49,13 @@ class PackedObjects {
   Status ForEachId(const git::ObjectId& first, std::size_t bytes,
                    const std::set<git::ObjectId>& others,
                    const std::function<Status(const git::ObjectId&)>& visit);
+
+  struct Files {
+    std::shared_ptr<const env::MappedFile> index;
+    std::shared_ptr<const env::MappedFile> data;
+  };
+  // The present files of the pack with this name. Nothing: they cannot be opened.
+  std::optional<Files> FindFiles(const std::string& name);
 
   // The pack with this name (without a suffix) was added, replaced or removed.
   void OnChanged(const std::string& name);

@@ -1,0 +1,165 @@
+#include "objects/internal/fetch/fetch_planner.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+
+#include "git/object/parsed_object.h"
+#include "objects/internal/fetch/negotiation.h"
+#include "objects/object_cache.h"
+
+namespace quorate::objects::internal {
+namespace {
+
+constexpr std::size_t kNearTrees = 3;
+constexpr std::size_t kAllCommits = std::numeric_limits<std::size_t>::max();
+
+}  // namespace
+
+Result<bool> FetchPlanner::Negotiate(std::string& head) {
+  if (arguments_.wants.empty()) {
+    return Error(Code::kInvalidArgument, "nothing is wanted");
+  }
+  for (const git::ObjectId& want : arguments_.wants) {
+    QUORATE_TRY(AddWant(want));
+  }
+  return internal::Negotiate(arguments_, commits_, head);
+}
+
+// A partial clone asks for trees and blobs by name.
+Status FetchPlanner::AddWant(const git::ObjectId& id) {
+  git::ObjectId at = id;
+  git::ObjectType type = QUORATE_TRY(objects_.ReadHead(id)).type;
+  while (type == git::ObjectType::kTag) {
+    const SharedObject object = QUORATE_TRY(objects_.Read(at, type));
+    const git::ParsedTag tag = QUORATE_TRY(git::ParseTag(format_, object.content));
+    named_.emplace_back(at, type);
+    at = tag.target;
+    type = tag.type;
+  }
+  if (type == git::ObjectType::kCommit) {
+    return commits_.AddWant(at);
+  }
+  named_.emplace_back(at, type);
+  return Ok();
+}
+
+Result<FetchItems> FetchPlanner::Collect(const ForEachTag& for_each_tag) {
+  QUORATE_TRY(OpenIndex());
+  const bool walks_all = is_clone() && items_.index() == nullptr;
+  if (walks_all) {
+    objects_.LowerLimit(limits_.clone_objects_max);
+  }
+  Status collected = CollectHistory();
+  if (!collected && collected.error().code() == Code::kResourceExhausted && walks_all) {
+    return Error(limits_.is_large ? Code::kInvalidArgument : Code::kResourceExhausted,
+                 "a whole history is wanted without bitmaps");
+  }
+  QUORATE_TRY(collected);
+  for (const auto& named : named_) {
+    QUORATE_TRY(named.second == git::ObjectType::kTree ? new_objects_.AddTree(named.first, {})
+                                                       : Ok());
+  }
+  QUORATE_TRY(new_objects_.ApplyFilter(arguments_.large_bytes));
+  for (const auto& named : named_) {
+    QUORATE_TRY(new_objects_.Add(named.first, named.second));
+  }
+  if (arguments_.include_tag && items_.sent.Next(0) != git::BitSet::kEnd) {
+    QUORATE_TRY(CollectTags(for_each_tag));
+  }
+  return std::move(items_);
+}
+
+// An index that is too large for the node's cache counts for each fetch that holds it.
+Status FetchPlanner::OpenIndex() {
+  items_ = FetchItems(limits_.is_large ? objects_.source().FindIndex() : nullptr);
+  const std::uint64_t bytes = items_.index() == nullptr ? 0 : items_.index()->memory_bytes();
+  return objects_.CountMemory(objects_.source().cache().indexes.Takes(bytes) ? 0 : bytes);
+}
+
+// A bitmap has the whole history of its commit, so it says nothing about a shallow one.
+Status FetchPlanner::CollectHistory() {
+  const std::size_t count_max = items_.index() == nullptr || is_shallow() ? kAllCommits
+                                : is_clone()                              ? 0
+                                             : limits_.compared_commits_max;
+  if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
+    return CollectCommits(*found);
+  }
+  // The bitmaps of the wants have no commit from outside the index, so its objects need no subtracting.
+  QUORATE_TRY(CollectByBitmaps(commits_.haves(), /*only_indexed=*/true));
+  new_objects_.ForgetSent();
+  return CollectByBitmaps(commits_.wants(), /*only_indexed=*/false);
+}
+
+Status FetchPlanner::CollectByBitmaps(const std::vector<WalkedCommit*>& tips, bool only_indexed) {
+  CommitWalk walk(objects_);
+  for (const WalkedCommit* tip : tips) {
+    QUORATE_TRY(walk.AddWant(tip->id));
+  }
+  const auto is_covered = [this](const git::ObjectId& id) { return new_objects_.AddByBitmap(id); };
+  const std::optional<CommitWalk::Commits> found =
+      QUORATE_TRY(walk.FindNew(kAllCommits, is_covered));
+  for (const WalkedCommit* commit : *found) {
+    QUORATE_TRY(new_objects_.Add(commit->id, git::ObjectType::kCommit));
+    if (!only_indexed || items_.index()->Find(commit->id)) {
+      QUORATE_TRY(new_objects_.AddTree(commit->tree, walk.ParentTrees(*commit)));
+    }
+  }
+  return Ok();
+}
+
+Status FetchPlanner::CollectCommits(const CommitWalk::Commits& found) {
+  for (auto at = found.rbegin(); at != found.rend(); ++at) {
+    QUORATE_TRY(new_objects_.Add((*at)->id, git::ObjectType::kCommit));
+  }
+  const std::vector<git::ObjectId> client_trees = commits_.ClientTrees(found);
+  const WalkedCommit* previous = nullptr;
+  bool is_cut = false;
+  for (const WalkedCommit* commit : found) {
+    std::vector<git::ObjectId> bases = commits_.ParentTrees(*commit);
+    is_cut = is_cut || bases.empty();
+    if (commit->deepens != nullptr) {
+      bases.push_back(commit->deepens->tree);
+    } else if (
+        bases.empty()) {  // The history ends here for the client, but other commits are similar.
+      bases = client_trees;
+      bases.resize(std::min(bases.size(), kNearTrees));
+      if (previous != nullptr) {
+        bases.insert(bases.begin(), previous->tree);
+      }
+    }
+    QUORATE_TRY(new_objects_.AddTree(commit->tree, bases));
+    previous = commit;
+  }
+  // A history that begins again may pass through versions that the client has in any of its commits.
+  const bool looks_further = !client_trees.empty() && ((is_cut && found.size() > 1) ||
+                                                       QUORATE_TRY(new_objects_.MayHaveMoved()));
+  return looks_further ? new_objects_.RemoveKnown(client_trees) : Ok();
+}
+
+Status FetchPlanner::CollectTags(const ForEachTag& for_each_tag) {
+  std::vector<git::ObjectId> tags;
+  QUORATE_TRY(for_each_tag([&](const git::ObjectId& tag, const git::ObjectId& peeled) {
+    if (new_objects_.IsSent(peeled)) {
+      tags.push_back(tag);
+    }
+  }));
+  for (const git::ObjectId& tag : tags) {
+    QUORATE_TRY(CollectTagChain(tag));
+  }
+  return Ok();
+}
+
+Status FetchPlanner::CollectTagChain(git::ObjectId id) {
+  git::ObjectType type = git::ObjectType::kTag;
+  while (type == git::ObjectType::kTag && !new_objects_.IsSent(id)) {
+    const SharedObject object = QUORATE_TRY(objects_.Read(id, type));
+    const git::ParsedTag tag = QUORATE_TRY(git::ParseTag(format_, object.content));
+    QUORATE_TRY(new_objects_.Add(id, type));
+    id = tag.target;
+    type = tag.type;
+  }
+  return Ok();
+}
+
+}  // namespace quorate::objects::internal

@@ -1,0 +1,55 @@
+// FetchPlanner finds the objects of the answer to a fetch.
+//
+// It compares the trees of new commits with those of their parents. For a long history it takes what the
+// bitmaps cover, and compares only the commits after them. Used by one thread. Fails like FetchAnswer::Plan().
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "objects/fetch_answer.h"
+#include "objects/internal/fetch/bounded_objects.h"
+#include "objects/internal/fetch/commit_walk.h"
+#include "objects/internal/fetch/new_objects.h"
+
+namespace quorate::objects::internal {
+
+class FetchPlanner {
+ public:
+  // All arguments outlive it.
+  FetchPlanner(git::ObjectFormat format, const git::FetchArguments& arguments,
+               BoundedObjects& objects, const FetchLimits& limits)
+      : format_(format), arguments_(arguments), limits_(limits), objects_(objects) {}
+
+  // Appends what precedes the pack. Returns whether a pack follows.
+  Result<bool> Negotiate(std::string& head);
+  // Call it once, after Negotiate().
+  Result<FetchItems> Collect(const ForEachTag& for_each_tag);
+
+  bool is_clone() const {
+    return !commits_.wants().empty() && commits_.haves().empty() && !is_shallow();
+  }
+
+ private:
+  Status AddWant(const git::ObjectId& id);
+  Status OpenIndex();
+  Status CollectHistory();
+  Status CollectByBitmaps(const std::vector<WalkedCommit*>& tips, bool only_indexed);
+  Status CollectCommits(const CommitWalk::Commits& found);
+  Status CollectTags(const ForEachTag& for_each_tag);
+  Status CollectTagChain(git::ObjectId id);
+  bool is_shallow() const { return arguments_.depth > 0 || !arguments_.shallows.empty(); }
+
+  const git::ObjectFormat format_;
+  const git::FetchArguments& arguments_;
+  const FetchLimits& limits_;
+  BoundedObjects& objects_;
+  CommitWalk commits_{objects_};
+  FetchItems items_{nullptr};
+  NewObjects new_objects_{format_, objects_, items_, arguments_.filter};
+  std::vector<std::pair<git::ObjectId, git::ObjectType>>
+      named_;  // Wanted objects other than commits.
+};
+
+}  // namespace quorate::objects::internal

@@ -64,6 +64,7 @@ quorate_module(objects
     internal/receive/warning_lines.h
     internal/repack/graph_writer.h
     internal/repack/merge_plan.h
+    internal/repack/pack_layout.h
     internal/repack/share_packs.h
     internal/repack/repacker.h
     internal/store_context.h
@@ -136,6 +137,7 @@ quorate_module(objects
     internal/receive/unsynced_packs.cc
     internal/repack/graph_writer.cc
     internal/repack/merge_plan.cc
+    internal/repack/pack_layout.cc
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
     internal/repack/repacker_dropped.cc
@@ -156,6 +158,7 @@ quorate_module(objects
     both_checks_test.cc
     drop_plan_test.cc
     fetch_answer_test.cc
+    fetch_copy_test.cc
     fetch_like_git_test.cc
     fsck_test.cc
     internal/read/ancestry_test.cc

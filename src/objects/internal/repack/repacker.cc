@@ -16,19 +16,21 @@
 #include "objects/internal/git_step.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kManyPacks = 20;
-// The index is renewed when it lacks one object in ten. A bitmap that lacks so many costs a clone
-// about a tenth of its time.
-constexpr std::uint64_t kOutsideShare = 10;
 constexpr std::size_t kLooseBatchObjects = 10'000;
 constexpr std::size_t kLooseBatchBytes = 64 << 20;
 constexpr std::uint64_t kLooseObjectBytesMax = 1 << 30;
 constexpr std::string_view kScratch = "upkeep";
+constexpr const char* kListsPacks = "--stdin-packs";
+// Of a list of names Git does not know the paths, so it would search long for new deltas, and find few. It keeps
+// those that there are.
+constexpr const char* kListsObjects = "--window=0";
 
 std::uint64_t CountObjects(const std::vector<PackFile>& packs) {
   std::uint64_t objects = 0;
@@ -46,6 +48,11 @@ std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
   return bytes;
 }
 
+// How many objects the index may lack. Each clone walks those, and renewing it costs by the size of the store.
+std::uint64_t UnindexedMax(std::uint64_t objects) {
+  return std::clamp<std::uint64_t>(20'000, objects / 100, objects / 10);
+}
+
 // Whether `index` names a pack that is not among `packs`, or lacks too much. An object that is in two
 // packs counts twice here, and once in the index: so this compares packs, not objects.
 bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
@@ -57,7 +64,7 @@ bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
     objects += pack.objects;
     outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
   }
-  return !indexed.empty() || (objects >= objects_min && outside > objects / kOutsideShare);
+  return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
 }
 
 std::string JoinLines(const std::vector<std::string>& lines) {
@@ -163,6 +170,7 @@ Result<RepackReport> Repacker::Run(const RepackRequest& request) {
   QUORATE_TRY(context_.Prepare());
   QUORATE_TRY(RemoveLeftovers());  // Of a process that was killed.
   Result<RepackReport> report = RunSteps(request);
+  context_.bitmaps.CloseIfOutdated();
   if (!report) {
     static_cast<void>(RemoveLeftovers());  // The disk may be full. The next run tries again.
   }
@@ -322,25 +330,14 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
   const std::string alone = ScratchPath("-alone");
   const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
-  const GitPlace place{context_.git_dir(),
-                       is_alone ? alone : context_.objects(),
-                       {},
-                       0,
-                       context_.git_readers.Enter()};
-  std::vector<std::string> arguments = {"-c", "pack.threads=1", "pack-objects", "-q",
-                                        "--delta-base-offset"};
-  // Of a list of names Git does not know the paths, so it would search long for new deltas, and find few. It keeps
-  // those that there are.
-  arguments.emplace_back(without_dropped ? "--window=0" : "--stdin-packs");
-  arguments.push_back(scratch);
   const std::string input =
       without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
-  std::string written = QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
-                                                 WithoutDerivedIndexes(std::move(arguments)), input,
-                                                 /*background=*/true));
+  std::string written =
+      QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(),
+                            without_dropped ? kListsObjects : kListsPacks, input, request));
   QUORATE_TRY(context_.files.RemoveAll(alone));
-  if (written.ends_with('\n')) {
-    written.pop_back();
+  if (!without_dropped && CountBytes(packs) <= request.bytes_max / 2) {
+    written = QUORATE_TRY(LayOut(written, request));
   }
   QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + "-" + written + ".idx", old,
                             without_dropped ? context_.dropped.Names() : std::string()));
@@ -348,6 +345,37 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   QUORATE_FAULT("git.upkeep_joined");
   QUORATE_TRY(Publish(scratch + "-" + written, name));
   return name;
+}
+
+// Writes a scratch pack from the object directory `objects`, and returns its checksum.
+Result<std::string> Repacker::WritePack(const std::string& objects, const char* kind_of_input,
+                                        const std::string& input, const RepackRequest& request) {
+  const GitPlace place{context_.git_dir(), objects, {}, 0, context_.git_readers.Enter()};
+  const std::string written = QUORATE_TRY(
+      GitStep::Run(context_.children, place, request.cancelled,
+                   WithoutDerivedIndexes({"-c", "pack.threads=1", "pack-objects", "-q",
+                                          "--delta-base-offset", kind_of_input, ScratchPath("")}),
+                   input, /*background=*/true));
+  return written.substr(0, written.find('\n'));
+}
+
+// Git joins packs in their stored order, in which small pushes alternate between the types. Returns
+// the checksum of the scratch pack that remains.
+Result<std::string> Repacker::LayOut(const std::string& checksum, const RepackRequest& request) {
+  const std::string path = ScratchPath("-" + checksum);
+  PackLayout layout(context_.format);
+  QUORATE_TRY(layout.AddPack(path, NameSet(context_.format)));
+  if (!layout.IsScattered()) {
+    return checksum;
+  }
+  const std::string objects = ScratchPath("-scattered");
+  QUORATE_TRY(context_.files.CreateDirectories(objects + "/pack"));
+  for (const char* suffix : {".pack", ".idx"}) {
+    QUORATE_TRY(context_.files.Rename(path + suffix, objects + "/pack/pack-" + checksum + suffix));
+  }
+  std::string ordered = QUORATE_TRY(WritePack(objects, kListsObjects, layout.ListNames(), request));
+  QUORATE_TRY(context_.files.RemoveAll(objects));
+  return ordered;
 }
 
 std::string Repacker::ScratchPath(std::string_view suffix) const {

@@ -64,6 +64,9 @@ class Repacker {
   Result<std::vector<PackFile>> Removable(Lsn durable);
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                            bool without_dropped);
+  Result<std::string> WritePack(const std::string& objects, const char* kind_of_input,
+                                const std::string& input, const RepackRequest& request);
+  Result<std::string> LayOut(const std::string& checksum, const RepackRequest& request);
   Result<std::vector<PackFile>> FindDropped(const std::vector<PackFile>& packs,
                                             const RepackRequest& request);
   Result<std::string> NamesWithoutDropped(const std::vector<PackFile>& packs);

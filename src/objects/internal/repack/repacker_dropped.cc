@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "env/posix/hard_link.h"
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_index.h"
+#include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store_context.h"
 #include "objects/object_names.h"
@@ -95,20 +95,12 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
 
 // As `git pack-objects` reads them.
 Result<std::string> Repacker::NamesWithoutDropped(const std::vector<PackFile>& packs) {
-  std::vector<std::string> indexes;
-  indexes.reserve(packs.size());
+  const NameSet dropped(context_.format, context_.dropped.Names());
+  PackLayout layout(context_.format);
   for (const PackFile& pack : packs) {
-    indexes.push_back(context_.packs() + "/" + pack.name + ".idx");
+    QUORATE_TRY(layout.AddPack(context_.packs() + "/" + pack.name, dropped));
   }
-  const ObjectNames names(context_.files, context_.format, std::move(indexes));
-  const std::string kept =
-      NamesNotIn(context_.format, QUORATE_TRY(names.ReadAll()), context_.dropped.Names());
-  std::string lines;
-  const std::size_t size = git::RawSize(context_.format);
-  for (std::size_t at = 0; at < kept.size(); at += size) {
-    lines += HexEncode(std::string_view(kept).substr(at, size)) + "\n";
-  }
-  return lines;
+  return layout.ListNames();
 }
 
 // The log may still have an entry that builds on the object, and that a start would redo.

@@ -1,0 +1,83 @@
+#include "objects/internal/repack/pack_layout.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "env/posix/mapped_file.h"
+#include "git/pack/pack_format.h"
+#include "git/pack/pack_index.h"
+
+namespace quorate::objects::internal {
+namespace {
+
+struct LaidEntry {
+  std::uint64_t offset = 0;
+  std::uint32_t position = 0;
+  git::ObjectType type = git::ObjectType::kBlob;
+};
+
+// In stored order. A damaged entry or a delta on a later one counts as a blob, which only shortens a run.
+std::vector<LaidEntry> ListLaidEntries(git::ObjectFormat format, const git::PackIndex& index,
+                                       std::string_view pack) {
+  std::vector<LaidEntry> entries(index.names().count());
+  for (std::uint32_t position = 0; position < entries.size(); ++position) {
+    entries[position] = {.offset = index.OffsetAt(position), .position = position};
+  }
+  std::ranges::sort(entries, {}, &LaidEntry::offset);
+  for (LaidEntry& entry : entries) {
+    const Result<git::PackEntry> head = git::ParsePackEntry(format, pack, entry.offset);
+    if (head && head->type) {
+      entry.type = *head->type;
+    } else if (head) {
+      const auto named = head->base_id ? index.names().Find(*head->base_id) : std::nullopt;
+      const std::uint64_t offset =
+          named ? index.OffsetAt(*named) : head->base_at.value_or(entry.offset);
+      entry.type =
+          std::ranges::lower_bound(entries, std::min(offset, entry.offset), {}, &LaidEntry::offset)
+              ->type;
+    }
+  }
+  return entries;
+}
+
+}  // namespace
+
+Status PackLayout::AddPack(const std::string& path, const NameSet& except) {
+  const auto index_file = QUORATE_TRY(env::MappedFile::Open(path + ".idx"));
+  const auto pack = QUORATE_TRY(env::MappedFile::Open(path + ".pack"));
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(format_, index_file->bytes());
+  if (!index) {
+    return Error(Code::kCorruption, path + ".idx cannot be read");
+  }
+  std::optional<git::ObjectType> previous;
+  for (const LaidEntry& entry : ListLaidEntries(format_, *index, pack->bytes())) {
+    runs_ += std::exchange(previous, entry.type) == entry.type ? 0U : 1U;
+    if (const git::ObjectId id = index->names().At(entry.position); !except.Contains(id.raw())) {
+      names_[static_cast<std::size_t>(entry.type) - 1] += id.raw();
+    }
+  }
+  bytes_ += pack->bytes().size();
+  return Ok();
+}
+
+bool PackLayout::IsScattered() const {
+  constexpr std::uint64_t kManyRuns = 500;
+  constexpr std::uint64_t kLongRunBytes = 16 << 10;
+  return runs_ >= kManyRuns && bytes_ / runs_ < kLongRunBytes;
+}
+
+std::string PackLayout::ListNames() const {
+  const std::size_t size = git::RawSize(format_);
+  std::string lines;
+  for (const std::string_view names : names_) {
+    for (std::size_t at = 0; at < names.size(); at += size) {
+      lines += HexEncode(names.substr(at, size)) + "\n";
+    }
+  }
+  return lines;
+}
+
+}  // namespace quorate::objects::internal

@@ -29,12 +29,8 @@ install(CODE "configure_file(\"${packaging}/quorate.service.in\" \"${made}/quora
 install(FILES ${made}/quorate.service DESTINATION lib/systemd/system COMPONENT server)
 install(FILES ${packaging}/sysusers.conf DESTINATION lib/sysusers.d RENAME quorate.conf COMPONENT server)
 
-# The shipped configuration with the folders of the unit.
-file(READ ${packaging}/quorate.toml settings)
-string(REPLACE "\ndata = \"\"" "\ndata = \"/var/lib/quorate\"" settings "${settings}")
-string(REPLACE "\nsocket = \"\"\naccount" "\nsocket = \"/run/quorate/ssh.sock\"\naccount" settings "${settings}")
-string(REPLACE "\nsocket = \"\"" "\nsocket = \"/run/quorate/admin.sock\"" settings "${settings}")
-file(CONFIGURE OUTPUT ${made}/quorate.toml CONTENT "${settings}" @ONLY)
+set(installed_config ${made}/quorate.toml)
+include(QuorateInstalledConfig)
 install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.toml)" COMPONENT server)
 
 install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs/operating\" \"${made}/operating\")" COMPONENT server)

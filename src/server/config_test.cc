@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iterator>
 
 namespace quorate::server {
 namespace {
@@ -15,12 +14,18 @@ std::string Complaint(std::string_view toml) {
   return status ? "" : status.error().message();
 }
 
+// With its defaults as settings.
 std::string ShippedFile() {
   std::ifstream file("packaging/quorate.toml");  // Tests run in the source folder.
-  return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  std::string text;
+  for (std::string line; std::getline(file, line);) {
+    EXPECT_TRUE(line.empty() || line.starts_with('#') || line.starts_with('[')) << line;
+    text += line.substr(line.starts_with('#') && !line.starts_with("# ") ? 1 : 0) + "\n";
+  }
+  return text;
 }
 
-TEST(ConfigTest, TheShippedFileNamesEveryKeyAndChangesNoDefault) {
+TEST(ConfigTest, TheShippedFileSetsNothingAndShowsEveryDefault) {
   const std::string shipped = ShippedFile();
   Config config;
   ASSERT_TRUE(ReadConfig(shipped, "quorate.toml", config));
@@ -29,7 +34,7 @@ TEST(ConfigTest, TheShippedFileNamesEveryKeyAndChangesNoDefault) {
   for (const std::string& key : ConfigKeys()) {
     const std::string leaf = key.substr(key.find('.') + 1);
     const bool set = shipped.find("\n" + leaf + " = ") != std::string::npos;
-    // A key may be commented out in the file, because its default depends on another key.
+    // A key may be only an example, because its default depends on another key.
     const bool commented = shipped.find("\n# " + leaf + " = ") != std::string::npos;
     EXPECT_TRUE(key == "repositories.create_on_push" ? commented : set) << key;
   }

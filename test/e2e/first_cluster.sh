@@ -102,7 +102,7 @@ pack() {
     install "$packaging"/debian/{postinst,prerm,postrm} "$tree/DEBIAN" && cp "$packaging/debian/conffiles" "$tree/DEBIAN" &&
     printf '%s\n' 'Package: quorate' 'Version: 0' 'Architecture: all' 'Maintainer: none' 'Description: test' >"$tree/DEBIAN/control" &&
     ln --symbolic /opt/quorate "$tree/usr/bin/quorate" && cp "$packaging/sysusers.conf" "$tree/usr/lib/sysusers.d/quorate.conf" &&
-    sed 's#^data = ""#data = "/var/lib/quorate"#' "$packaging/quorate.toml" >"$tree/etc/quorate/quorate.toml" &&
+    cmake "-Dinstalled_config=$tree/etc/quorate/quorate.toml" -P "$source_dir/cmake/QuorateInstalledConfig.cmake" &&
     sed 's#@CMAKE_INSTALL_FULL_BINDIR@#/usr/bin#; s#@CMAKE_INSTALL_FULL_SYSCONFDIR@#/etc#' "$packaging/quorate.service.in" \
       >"$tree/usr/lib/systemd/system/quorate.service" &&
     dpkg-deb --root-owner-group --build "$tree" "$1/quorate_0_all.deb" >/dev/null

@@ -207,7 +207,11 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     const std::string request = RenderRequest(GetParam(), arguments);
     SCOPED_TRACE(request);
     const Answer ours = Read(Ours(request, arguments.v0.has_value()), client, arguments.thin);
-    const Answer theirs = Read(Theirs(request, arguments.v0.has_value()), client, arguments.thin);
+    // Git builds deltas on objects that a partial clone has left out.
+    const auto any_base = [this](const git::ObjectId& id, std::size_t) {
+      return Result<git::Object>(objects_.At(id));
+    };
+    const Answer theirs = Parse(Theirs(request, arguments.v0.has_value()), GetParam(), any_base);
 
     // With skewed dates Git's search depends on the order of the wants, and may miss a common commit.
     if (skewed && CountReady(ours.head) > CountReady(theirs.head)) {

@@ -127,9 +127,12 @@ InProcessFetch::Start InProcessFetch::ExplainFailure(const Error& error,
   if (limits.is_large && error.message() == objects::kTooManyFetchObjects &&
       services_.metrics.CountFetchOverLimit()) {
     services_.deps.logger.Warn(
-        "limits.in_process_fetch_objects sent a fetch to Git, which costs far more; remove the key "
-        "unless you need it",
-        {{"repository", repository_.name()}, {"limit", std::uint64_t{limits.objects_max}}});
+        "fetch exceeds the configured limit",
+        {{"repository", repository_.name()},
+         {"limit", std::uint64_t{limits.objects_max}},
+         {"advice",
+          std::string_view(
+              "Git answers at a far higher cost; remove limits.in_process_fetch_objects")}});
   }
   return error.message() == objects::kTooMuchFetchMemory ? Start::kNeedsMemory : Start::kTooLarge;
 }

@@ -50,7 +50,11 @@ class InProcessFetch {
 
 Awaitable<std::optional<Status>> InProcessFetch::Run(FetchPermit* held) {
   if (held != nullptr) {
-    co_return co_await RunLarge(*held);
+    std::optional<Status> answered = co_await RunLarge(*held);
+    if (!needs_memory_) {
+      co_return answered;
+    }
+    const Admission::Grant returned = std::move(held->grant);
   }
   objects::FetchLimits limits;
   limits.objects_max = std::min(limits.objects_max, services_.options.in_process_fetch_objects_max);

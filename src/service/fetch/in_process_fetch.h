@@ -24,7 +24,8 @@ struct FetchPermit {
 
 // Returns nullopt if nothing was sent and `git upload-pack` must answer: the fetch exceeds the limits, Git has the
 // better message for what is wrong with it, or this feature is switched off. Otherwise returns like RunFetch().
-// If the caller has a `permit`, the fetch uses it and waits for no other. REQUIRES: the request was read to its end.
+// If the caller has a `permit`, the fetch uses it, or returns it before it waits for a larger one.
+// REQUIRES: the request was read to its end.
 Awaitable<std::optional<Status>> AnswerInProcess(const Services& services,
                                                  cluster::Repository& repository,
                                                  const git::FetchArguments& arguments,

@@ -107,6 +107,17 @@ TEST_P(FetchCopyTest, ABaseThatTheWantsDoNotReachStaysAndItsDeltasBuildOnEachOth
   }
 }
 
+TEST_P(FetchCopyTest, ACloneCopiesAHugeNewVersionWithoutMemoryForIt) {
+  const git::ObjectId indexed = PushTwoVersions();
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId tree = pack.Tree({{"100644", "1000", pack.Blob(std::string(17 << 20, 'x'))}});
+  const git::ObjectId commit = pack.Commit({.tree = tree, .parents = {indexed}});
+  Install(pack.Finish());
+  limits_.memory_max = 1 << 20;
+
+  EXPECT_EQ(Clone({commit}).sent.size(), 7U);
+}
+
 TEST_P(FetchCopyTest, PacksMayHaveDeltasOnEachOther) {
   std::vector<git::ObjectId> tips;
   for (int i = 0; i < 3; ++i) {

@@ -164,7 +164,9 @@ Result<PackPlan::Step> PackPlanner::ChooseForWhole(Item item) {
     const std::uint64_t size = items_.IsIndexed(item)
                                    ? QUORATE_TRY(items_.index()->ParseEntry(item)).size
                                    : plan_.stored[item - items_.indexed()]->size;
-    if (size >= kWorthADeltaBytes && size <= kNewDeltaBytesMax) {
+    // Each clone would hold the memory for a huge delta until its end.
+    if (size >= kWorthADeltaBytes &&
+        size <= (ClientHas(*version) ? kNewDeltaBytesMax : kHugeObjectBytes)) {
       QUORATE_TRY(CountUnpacked(size));
       return Step{.item = item, .base = *version, .way = Way::kOnVersion};
     }

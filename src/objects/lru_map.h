@@ -17,7 +17,9 @@ namespace quorate::objects {
 template <class Key, class Value>
 class LruMap {
  public:
-  explicit LruMap(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  // It takes only values of which `values_min` would fit.
+  explicit LruMap(std::size_t bytes_max, std::size_t values_min = 4)
+      : bytes_max_(bytes_max), value_bytes_max_(bytes_max / values_min) {}
 
   std::optional<Value> Find(const Key& key) {
     const MutexLock lock(mutex_);
@@ -32,7 +34,7 @@ class LruMap {
   std::size_t bytes_max() const { return bytes_max_; }
   // What a value counts for.
   static std::size_t WeightOf(std::size_t bytes) { return bytes + 2 * sizeof(Item); }
-  bool Takes(std::size_t bytes) const { return WeightOf(bytes) <= bytes_max_ / 4; }
+  bool Takes(std::size_t bytes) const { return WeightOf(bytes) <= value_bytes_max_; }
 
   // `bytes` is the memory that the value points to. Ignores a value that would displace many others.
   void Insert(const Key& key, Value value, std::size_t bytes) {
@@ -66,6 +68,7 @@ class LruMap {
   };
 
   const std::size_t bytes_max_;
+  const std::size_t value_bytes_max_;
   Mutex mutex_;
   std::list<Item> items_ QUORATE_GUARDED_BY(mutex_);  // Most recently used first.
   absl::flat_hash_map<Key, typename std::list<Item>::iterator> by_key_ QUORATE_GUARDED_BY(mutex_);

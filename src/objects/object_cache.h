@@ -27,7 +27,7 @@ struct ObjectCache {
       : contents(bytes_max / 4),
         children(bytes_max / 12),
         forms(bytes_max - bytes_max / 3),
-        indexes(index_bytes_max) {}
+        indexes(index_bytes_max, /*values_min=*/1) {}
 
   // Trees, commits and delta bases, by the serial number of an open pack and the offset in it.
   LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;

@@ -28,6 +28,7 @@ std::unique_ptr<BitmapIndex> BitmapIndex::Build(git::ObjectFormat format, git::M
   }
   std::unique_ptr<BitmapIndex> index(new BitmapIndex(format, std::move(file), *std::move(parsed)));
   index->serial_ = ++built;
+  index->memory_bytes_ = index->count() * (sizeof(Entry) + sizeof(Rank) + 1) + bitmaps.size();
   bool fits = index->ReadOrder();
   for (std::uint32_t number = 0; fits && number < packs.size(); ++number) {
     fits = index->AddPack(number, packs[number]);

@@ -45,8 +45,8 @@ class BitmapIndex {
                                             const std::vector<PackBytes>& packs);
 
   std::uint32_t count() const { return file_.names().count(); }
-  std::uint64_t memory_bytes() const { return count() * (sizeof(Entry) + sizeof(Rank) + 1); }
-  std::uint64_t serial() const { return serial_; }  // Unique in the process.
+  std::uint64_t memory_bytes() const { return memory_bytes_; }  // With the file of the bitmaps.
+  std::uint64_t serial() const { return serial_; }              // Unique in the process.
 
   std::optional<Rank> Find(const git::ObjectId& id) const;
   const git::BitSet& OfType(git::ObjectType type) const { return bitmaps_.OfType(type); }
@@ -109,6 +109,7 @@ class BitmapIndex {
   const git::MultiPackFile file_;
   const git::BitmapFile bitmaps_;
   std::uint64_t serial_ = 0;
+  std::uint64_t memory_bytes_ = 0;
   std::vector<Rank> ranks_;     // By position in file_.
   std::vector<Entry> entries_;  // By rank.
   std::vector<Pack> packs_;     // Those that supply an object, by rank.

@@ -30,7 +30,7 @@ Result<std::shared_ptr<const BitmapIndex>> BitmapLoader::Current() {
     loaded_ = loaded;
   }
   if (!cache_.indexes.Find(this)) {
-    cache_.indexes.Insert(this, loaded, loaded->index->memory_bytes() + loaded->bitmaps.size());
+    cache_.indexes.Insert(this, loaded, loaded->index->memory_bytes());
   }
   return std::shared_ptr<const BitmapIndex>(loaded, loaded->index.get());
 }
@@ -49,11 +49,6 @@ Result<std::shared_ptr<const BitmapLoader::Loaded>> BitmapLoader::Load() const {
   const auto loaded = std::make_shared<Loaded>();
   const auto open = [&](const std::string& name) -> Result<std::string_view> {
     loaded->files.push_back(QUORATE_TRY(env::MappedFile::Open(directory_ + "/" + name)));
-    git::TrailerCheck check(format_);
-    check.Update(loaded->files.back()->bytes());
-    if (!check.Finish()) {
-      return Error(Code::kCorruption, directory_ + "/" + name + " does not match its checksum");
-    }
     return loaded->files.back()->bytes();
   };
   std::optional<git::MultiPackFile> file =
@@ -63,6 +58,13 @@ Result<std::shared_ptr<const BitmapLoader::Loaded>> BitmapLoader::Load() const {
   }
   loaded->bitmaps =
       QUORATE_TRY(open("multi-pack-index-" + HexEncode(file->checksum()) + ".bitmap"));
+  for (const auto& mapped : loaded->files) {
+    git::TrailerCheck check(format_);
+    check.Update(mapped->bytes());
+    if (!check.Finish()) {
+      return Error(Code::kCorruption, "an index in " + directory_ + " does not match its checksum");
+    }
+  }
   std::vector<BitmapIndex::PackBytes> packs;
   for (const std::string& name : file->packs()) {
     const std::optional<PackedObjects::Files> pack = packed_.FindFiles(name);

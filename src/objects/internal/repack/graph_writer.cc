@@ -17,6 +17,7 @@ constexpr std::uint64_t kCommitsOutsideGraphMax = 256;
 constexpr std::uint64_t kBytesOutsideGraphMax = 16 << 20;
 // A few trees can stand for billions of empty folders, and Git would compare them all.
 constexpr std::uint64_t kFilterSliceSecondsMax = 300;
+constexpr std::uint32_t kSmallFilterSlice = 1000;  // After a larger one has failed.
 
 // Commits that only annotated tags reach do not count.
 Result<bool> IsGraphFarBehind(StoreContext& context, const std::vector<git::ObjectId>& tips) {
@@ -81,13 +82,14 @@ Status GraphWriter::Update(const RepackRequest& request, bool without_dropped) {
 Status GraphWriter::CompleteFilters(const RepackRequest& request) {
   std::uint64_t missing = CountMissingFilters();
   // Git computes filters only for the file that it writes, so each slice replaces the whole chain.
-  for (std::uint64_t slices = (missing + kCommitsOutsideGraphMax) / filters_per_slice_ + 1;
-       slices > 0 && missing > 0 && computes_filters_ && !request.tips.empty(); --slices) {
+  for (bool advances = !request.tips.empty(); advances && missing > 0 && computes_filters_;) {
     if (request.on_step) {
       request.on_step("finding the changed paths of " + std::to_string(missing) + " commits");
     }
+    const auto before = std::pair(missing, filters_per_slice_);
     QUORATE_TRY(WriteSlice(request, /*replaces=*/true));
     missing = CountMissingFilters();
+    advances = std::pair(missing, filters_per_slice_) != before;
   }
   is_stuck_ = missing > 0 || LacksGraph();
   if (const std::optional<Error> why = std::exchange(unreported_, std::nullopt)) {
@@ -109,8 +111,10 @@ Status GraphWriter::WriteSlice(const RepackRequest& request, bool replaces) {
     }
     // Filters only save time, so they must not hold up the graph or the removal of dropped objects.
     QUORATE_TRY(RunGit(request, replaces, 0));
-    computes_filters_ = false;
-    unreported_ = written.error();
+    if (std::exchange(filters_per_slice_, kSmallFilterSlice) <= kSmallFilterSlice) {
+      computes_filters_ = false;
+      unreported_ = written.error();
+    }
     return Ok();
   });
 }

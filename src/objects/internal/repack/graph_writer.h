@@ -39,7 +39,7 @@ class GraphWriter {
   Status RunGit(const RepackRequest& request, bool replaces, std::uint32_t filters_max);
 
   StoreContext& context_;
-  const std::uint32_t filters_per_slice_;
+  std::uint32_t filters_per_slice_;
   bool is_due_ = false;
   bool computes_filters_ = true;
   std::optional<Error> unreported_;     // Why `computes_filters_` became false.

@@ -131,6 +131,26 @@ TEST_P(GraphWriterTest, FiltersThatGitCannotComputeAreReportedOnceAndHoldUpNothi
   EXPECT_TRUE(writer.CompleteFilters({.durable = newest_, .tips = tips_}));
 }
 
+TEST_P(GraphWriterTest, ASliceThatTakesTooLongIsFollowedBySmallerOnes) {
+  struct FailsLargeSlices final : env::ChildLauncher {
+    Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& options) override {
+      env::ChildOptions changed = options;
+      if (options.argv.back() == "--max-new-filters=20000") {
+        changed.argv = {"false"};
+        ++failed;
+      }
+      return real.Launch(changed);
+    }
+    env::PosixChildLauncher real;
+    int failed = 0;
+  } launcher;
+  WriteWithoutFilters();
+  StoreContext context(root(), GetParam(), files_, launcher, random_, options_);
+  EXPECT_TRUE(GraphWriter(context).CompleteFilters({.durable = newest_, .tips = tips_}));
+  EXPECT_EQ(CountsOf(*context.graphs.Current()), Counts(10, 10));
+  EXPECT_EQ(launcher.failed, 1);
+}
+
 TEST_P(GraphWriterTest, ADroppedCommitLeavesTheGraphWithItsFilter) {
   const auto drop_tip = [this](std::vector<git::ObjectId> left) {
     newest_ = newest_.Next();

@@ -25,8 +25,11 @@ from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
 from history import make_history, make_noise
 from imports import import_row
+from jobs import job_rows
+from large import large_rows
 from lfs import lfs_rows
 from measure import Bench, Engine
+from monorepo import make_monorepo
 from nodes import Cluster
 from queries import query_rows
 from replicas import replica_rows
@@ -38,10 +41,12 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs")
+PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness", "large", "jobs"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
-         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20}
+         "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
+         "files": 1000, "commits": 1200, "job_pushes": 40}
 
 def small_pushes(bench: Bench, quorate: Quorate, peer: HttpBackend) -> None:
     for server in (quorate, peer):
@@ -194,6 +199,22 @@ def cluster_rows(bench: Bench, binary: pathlib.Path, arguments: argparse.Namespa
         server.stop()
 
 
+def large_repository(bench: Bench, binary: pathlib.Path, arguments: argparse.Namespace, folder: pathlib.Path, servers: list[Server]) -> None:
+    source = (arguments.repository or folder / "monorepo").resolve()
+    if not arguments.repository:
+        make_monorepo(source, arguments.files, arguments.commits)
+    if "large" in arguments.only:
+        quorate = Quorate(binary, folder / "large")
+        servers.append(quorate)
+        peer = HttpBackend(folder.resolve() / "large-peer")
+        servers.append(peer)
+        large_rows(bench, quorate, peer, source, arguments.revision)
+        for server in (servers.pop(), servers.pop()):
+            server.stop()
+    if "jobs" in arguments.only:
+        job_rows(bench, binary, folder / "jobs", servers, source, arguments.revision, arguments.job_pushes)
+
+
 def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Namespace, folder: pathlib.Path, servers: list[Server]) -> None:
     def wanted(name: str) -> bool:
         return not arguments.only or name in arguments.only
@@ -235,7 +256,9 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
-    if arguments.only and arguments.only <= {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness"}:
+    if arguments.only & {"large", "jobs"}:
+        large_repository(bench, binary, arguments, folder, servers)
+    if arguments.only and arguments.only <= PARTS_WITH_OWN_SERVERS:
         return
     main_server = quorate("main")
     peer = HttpBackend(folder / "peer")
@@ -267,6 +290,7 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=pathlib.Path, required=True, help="build folder with quorate and quorate-load")
+    parser.add_argument("--binary", type=pathlib.Path, help="measure this quorate program instead of the one in the build folder")
     parser.add_argument("--against", type=pathlib.Path, metavar="BINARY",
                         help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch, and on request wake, cluster)")
     parser.add_argument("--rounds", type=int, default=3)
@@ -285,8 +309,11 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped, or that are imported")
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
     parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
-    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (parts: own, day)")
-    parser.add_argument("--revision", default="HEAD", help="the last commit of the day")
+    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (parts: own, day, large, jobs)")
+    parser.add_argument("--revision", default="HEAD", help="the last commit of that repository to use")
+    parser.add_argument("--files", type=int, default=300_000, help="of the monorepo that is generated without --repository")
+    parser.add_argument("--commits", type=int, default=100_000, help="of that monorepo")
+    parser.add_argument("--job-pushes", type=int, default=2000, help="pushes onto the large repository (part: jobs)")
     parser.add_argument("--steps", type=int, default=40, help="commits of the day, along first parents")
     parser.add_argument("--hidden-refs", type=int, default=0, help="references that the repository of the day hides, as a forge does")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to try the program: the figures mean nothing")
@@ -306,6 +333,10 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--only own, day, queries: name the repository with --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):
         parser.error(f"--against: {arguments.against} is not a program")
+    if arguments.binary and not os.access(arguments.binary, os.X_OK):
+        parser.error(f"--binary: {arguments.binary} is not a program")
+    if arguments.job_pushes < 20:
+        parser.error("--job-pushes: fewer than 20 leave nothing to prune")
     return arguments
 
 
@@ -313,7 +344,7 @@ def main() -> None:
     arguments = parse_arguments()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # So that the servers are stopped, too.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="quorate-bench.", dir=arguments.folder))
-    binary = arguments.build / "src/server/quorate"
+    binary = arguments.binary.resolve() if arguments.binary else arguments.build / "src/server/quorate"
     bench = Bench(arguments.build / "bench/quorate-load", arguments.rounds, arguments.seconds)
     servers: list[Server] = []
     try:

@@ -25,17 +25,18 @@ def wait_until(done: Callable[[], bool], what: str, deadline: float = 60, interv
 class Node(Quorate):
     """Keeps its addresses when it is started again."""
 
-    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, join: str = "", preload: pathlib.Path | None = None) -> None:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, join: str = "", preload: pathlib.Path | None = None, config: str = "",
+                 environment: dict[str, str] | None = None) -> None:
         self.http, self.peer = (f"127.0.0.1:{free_port()}" for _ in range(2))
-        self.join, self.preload = join, preload
-        super().__init__(binary, folder)
+        self.join, self.preload, self.environment = join, preload, environment or {}
+        super().__init__(binary, folder, config=config)
 
     def command(self) -> list[str | pathlib.Path]:
-        addresses: list[str | pathlib.Path] = ["--http", self.http, "--peer", self.peer]
-        return [self.binary, "serve", "--data", self.folder / "data", *addresses, *(["--join", self.join] if self.join else [])]
+        options: list[str | pathlib.Path] = ["--http", self.http, "--peer", self.peer, "--config", self.folder / "config"]
+        return [self.binary, "serve", "--data", self.folder / "data", *options, *(["--join", self.join] if self.join else [])]
 
     def variables(self) -> dict[str, str]:
-        return {"LD_PRELOAD": str(self.preload), "SLOW_SYNCS": str(self.folder / "delay")} if self.preload else {}
+        return self.environment | ({"LD_PRELOAD": str(self.preload), "SLOW_SYNCS": str(self.folder / "delay")} if self.preload else {})
 
     def delay_syncs(self, seconds: float) -> None:
         """The node must have preloaded slow_syncs.c."""
@@ -90,13 +91,16 @@ class Nodes(Server):
 
 
 class Cluster(Nodes):
-    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, preload: pathlib.Path | None = None) -> None:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, preload: pathlib.Path | None = None, config: str = "",
+                 environment: dict[str, str] | None = None) -> None:
         super().__init__([])
         self.binary, self.folder, self.preload = binary, folder, preload
+        self.config, self.environment = config, environment
 
     def start(self) -> None:
         for i in range(SIZE):  # Each is in self.nodes as soon as it runs, so that stop() reaches it.
-            self.nodes.append(Node(self.binary, self.folder / f"node{i + 1}", self.nodes[0].peer if i else "", self.preload))
+            join = self.nodes[0].peer if i else ""
+            self.nodes.append(Node(self.binary, self.folder / f"node{i + 1}", join, self.preload, self.config, self.environment))
         super().__init__(self.nodes)
         self.wait_complete()
         ids: dict[str, int] = {}

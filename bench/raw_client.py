@@ -45,6 +45,9 @@ class RawClient:
     def commit(self, files: dict[str, str], parent: str | None, date: int) -> str:
         """`files` has the id of each file by its name."""
         tree = self.add("tree", b"".join(f"100644 {name}\0".encode() + bytes.fromhex(files[name]) for name in sorted(files)))
+        return self.commit_tree(tree, parent, date)
+
+    def commit_tree(self, tree: str, parent: str | None, date: int) -> str:
         who = f"W <w@example.org> {date} +0000"
         parents = f"parent {parent}\n" if parent else ""
         return self.add("commit", f"tree {tree}\n{parents}author {who}\ncommitter {who}\n\nwork\n".encode())

@@ -106,6 +106,7 @@ quorate_module(archive
     storage/folder_test.cc
     write/archiver_test.cc
     write/expiry_test.cc
+    write/repository_writer_test.cc
     write/tenure_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env http_client git objects txn access cluster

@@ -43,9 +43,10 @@ struct Tip {
   Segment head{};                // Without its changes.
   std::string transaction_id{};  // Of its last change, like the next member.
   std::int64_t unix_micros = 0;
-  // The archive has all that references named at its end. Otherwise only `values` are certain.
+  // The archive has all that references named at its end. Otherwise only the next two members are certain.
   bool is_complete = true;
   std::vector<git::ObjectId> values{};
+  std::optional<git::ObjectId> default_branch{};  // Only the writer of the segment knows it.
 
   static Tip Of(const SegmentName& name, StoredSegment stored);
   Lsn lsn() const { return name.range.last; }

@@ -114,6 +114,21 @@ Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::Committed
   return values;
 }
 
+std::optional<git::ObjectId> ArchivedValueAfter(const Segment& segment, std::string_view name,
+                                                std::optional<git::ObjectId> before) {
+  std::optional<git::ObjectId> value = before;
+  for (const txn::CommittedChange& change : segment.changes) {
+    for (const txn::CommittedChange::Move& move : change.moves) {
+      if (move.name == name) {
+        value = move.after && move.after->symref.empty() && segment.Has(move.after)
+                    ? std::optional(move.after->id)
+                    : std::nullopt;
+      }
+    }
+  }
+  return value;
+}
+
 Result<PackPlan> PlanPack(objects::ObjectStore& objects, const Segment& segment,
                           const std::vector<git::ObjectId>& archived) {
   PackPlan plan{.tips = ValuesOf(segment), .known = {}};

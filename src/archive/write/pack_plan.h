@@ -2,7 +2,9 @@
 // by pruning, or by `quorate repo purge`.
 #pragma once
 
+#include <optional>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include "archive/format/segment.h"
@@ -32,6 +34,11 @@ std::vector<git::ObjectId> ValuesOf(const Segment& segment);
 Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
                                                 const txn::Snapshot* snapshot,
                                                 RepositoryId repository);
+
+// The object that the reference `name` has at the end of `segment`, unless the segment lacks it. `before`: the same for
+// the previous segment.
+std::optional<git::ObjectId> ArchivedValueAfter(const Segment& segment, std::string_view name,
+                                                std::optional<git::ObjectId> before);
 
 // The ids that git needs to write the objects of a segment.
 struct PackPlan {

@@ -22,7 +22,6 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::size_t kSegmentChangesMax = 10'000;  // Of one segment.
 constexpr std::size_t kJointChangesMax = 100'000;
 constexpr std::size_t kAllChanges = std::numeric_limits<std::size_t>::max();
 
@@ -102,7 +101,7 @@ Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
         QUORATE_TRY(FindSince(deps_.files, deps_.stored, archived_state, deps_.now_unix_micros));
     QUORATE_TRY(ShareWithOrigin(segment));
   }
-  Draft draft = QUORATE_TRY(ReadDraft(segment, kSegmentChangesMax));
+  Draft draft = QUORATE_TRY(ReadDraft(segment, deps_.segment_changes_max));
   // In the former format, a later segment could not know what this one has left out.
   if (!has_manifests_ && !draft.all &&
       !QUORATE_TRY(FindLacking(deps_.repository.objects(), draft.segment.changes)).empty()) {
@@ -297,6 +296,30 @@ Result<std::vector<git::ObjectId>> RepositoryWriter::FindArchived(const Draft& d
                       deps_.stored.id);
 }
 
+// The value of the default branch `name` at the beginning of a segment, if the archive has its objects for certain.
+Result<std::optional<git::ObjectId>> RepositoryWriter::FindArchivedValue(const std::string& name,
+                                                                         const Draft& draft,
+                                                                         const Tip* before) const {
+  if (before == nullptr || name.empty()) {
+    return std::optional<git::ObjectId>();
+  }
+  if (!before->is_complete) {
+    return before->default_branch;
+  }
+  const auto id_of = [](const std::optional<txn::RefValue>& value) {
+    return value && value->symref.empty() ? std::optional(value->id) : std::nullopt;
+  };
+  for (const txn::CommittedChange& change : draft.segment.changes) {
+    const auto move = std::ranges::find(change.moves, name, &txn::CommittedChange::Move::name);
+    if (move != change.moves.end()) {
+      return id_of(move->before);
+    }
+  }
+  const txn::Snapshot& snapshot = deps_.stored.snapshot;
+  return id_of(QUORATE_TRY(draft.all ? snapshot.FindRef(deps_.stored.id, name)
+                                     : snapshot.FindRefAt(deps_.stored.id, name, before->lsn())));
+}
+
 Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const Tip* before) const {
   Segment& segment = draft.segment;
   SegmentName name{.range = segment.range, .kind = kind};
@@ -309,7 +332,16 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
                        .cancelled = deps_.cancelled,
                        .hashes_copies = deps_.hashes_lfs_copies});
   QUORATE_TRY(lfs.Write(segment, NameBeside(name, SegmentName::Kind::kClaim)));
-  QUORATE_TRY(WritePack(segment, name, QUORATE_TRY(FindArchived(draft, before))));
+  std::vector<git::ObjectId> archived = QUORATE_TRY(FindArchived(draft, before));
+  // Most branches begin at the default branch. Without it, the pack may repeat the whole history.
+  const auto info = QUORATE_TRY(deps_.stored.snapshot.FindRepository(deps_.stored.id));
+  const std::string branch = info ? info->head.symref : "";
+  std::optional<git::ObjectId> branch_value = QUORATE_TRY(FindArchivedValue(branch, draft, before));
+  if (branch_value) {
+    archived.push_back(*branch_value);
+  }
+  QUORATE_TRY(WritePack(segment, name, archived));
+  branch_value = ArchivedValueAfter(segment, branch, branch_value);
   // Otherwise the references are those of a later change, or cannot be restored.
   if (draft.all && !EndsLacking(segment)) {
     segment.refs_digest = QUORATE_TRY(DigestOfRefs(deps_.stored.snapshot, deps_.stored.id));
@@ -318,8 +350,10 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
   const std::string digest = DigestOfFile(bytes);
   name.tag = has_manifests_ ? digest : "";
   QUORATE_TRY(deps_.files.Write(FolderOf(partition_) + name.ToString(), bytes));
-  return Tip::Of(
+  Tip tip = Tip::Of(
       name, {.segment = std::move(segment), .link = {.name = name.ToString(), .digest = digest}});
+  tip.default_branch = branch_value;
+  return tip;
 }
 
 // Another attempt writes other bytes, so it must not use this name.

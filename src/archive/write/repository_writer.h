@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <stop_token>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -36,6 +37,7 @@ class RepositoryWriter {
     std::stop_token cancelled;
     bool shares = true;              // Otherwise the base of a fork needs no file of its origin.
     bool hashes_lfs_copies = false;  // And writes the damaged ones again.
+    std::size_t segment_changes_max = 10'000;
   };
   explicit RepositoryWriter(Deps deps);
 
@@ -62,6 +64,9 @@ class RepositoryWriter {
   Status MarkRemoved(Draft& draft) const;
   Status ShareWithOrigin(Segment& segment) const;
   Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
+  Result<std::optional<git::ObjectId>> FindArchivedValue(const std::string& name,
+                                                         const Draft& draft,
+                                                         const Tip* before) const;
   Result<Tip> Write(Draft draft, SegmentName::Kind kind, const Tip* before) const;
   SegmentName NameBeside(SegmentName name, SegmentName::Kind kind) const;
   Status WritePack(Segment& segment, SegmentName name,

@@ -7,10 +7,25 @@
 #include <string>
 #include <vector>
 
+#include "env/posix/hard_link.h"
+#include "env/testing/file_system_wrapper.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::objects {
 namespace {
+
+class ReadCountingFiles final : public env::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
+                                std::size_t size) override {
+    index_bytes += path.ends_with(".idx") ? size : 0;
+    return below().ReadRange(path, offset, size);
+  }
+
+  std::size_t index_bytes = 0;
+};
 
 class DropPlanTest : public ObjectStoreFixture {
  protected:
@@ -45,6 +60,21 @@ class DropPlanTest : public ObjectStoreFixture {
     git::GitRepo repo(GetParam());
     return repo.RunOver(store_->objects_directory(), {"cat-file", "-e", id.ToHex()}).status == 0;
   }
+  // Leaves one pack with 505 objects, of which the 3 of the returned push are dropped.
+  git::SmallPush DropFromOnePack() {
+    git::ObjectId kept = Small("").commit;
+    Install(Large(500, 10, &kept));
+    Push("gone");
+    EXPECT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+    DropAllBut({kept});
+    return Small("gone");
+  }
+  std::string PathOfOnly(std::string_view suffix) const {
+    std::vector<std::string> names = Files();
+    std::erase_if(names, [suffix](const std::string& name) { return !name.ends_with(suffix); });
+    EXPECT_EQ(names.size(), 1U);
+    return root() + "/" + names.at(0);
+  }
   std::size_t Count(const DropPlan& plan) const {
     return plan.names().size() / git::RawSize(GetParam());
   }
@@ -70,6 +100,20 @@ TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
   EXPECT_FALSE(store_->IsDropped(gone)) << "there is nothing left to hide";
   EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
   ExpectSound({kept});
+}
+
+TEST_P(DropPlanTest, ARepackDoesNotReadAllNamesOfASharedPackWithDroppedObjects) {
+  const git::SmallPush gone = DropFromOnePack();
+  ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), directory_.path() + "/shared"));
+  ASSERT_TRUE(store_->Flush());
+  store_.reset();
+  ReadCountingFiles files(files_);
+  const auto store =
+      ObjectStore::Open(root(), GetParam(), files, children_, random_, options_).value();
+  ASSERT_TRUE(store->Repack({.durable = newest_}));
+
+  EXPECT_TRUE(store->IsDropped(gone.commit));
+  EXPECT_LT(files.index_bytes, 500 * git::RawSize(GetParam()));
 }
 
 TEST_P(DropPlanTest, ALargePackMayNotBuildOnWhatIsGoneEither) {

@@ -1,5 +1,7 @@
 // How the bytes of objects leave the packs, after an entry of the log has removed the objects.
 #include <algorithm>
+#include <type_traits>
+#include <type_traits>
 #include <utility>
 
 #include "env/posix/hard_link.h"
@@ -8,7 +10,6 @@
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store_context.h"
-#include "objects/object_names.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -16,31 +17,61 @@ namespace {
 // A fork shares the packs of its origin. Writing one again doubles it, so it must be worth it.
 constexpr std::uint64_t kShareWorthIt = 4;
 
-// How many names are in both. Both are in order.
-std::uint64_t CountCommon(git::ObjectFormat format, std::string_view a, std::string_view b) {
-  return (a.size() - NamesNotIn(format, a, b).size()) / git::RawSize(format);
+// Returns what `use` makes of the index of a pack. Only the pages that it touches are read.
+template <class Use, class T = std::invoke_result_t<Use, const git::PackIndex&>>
+Result<T> WithIndexOf(const StoreContext& context, const PackFile& pack, const Use& use) {
+  const auto file = QUORATE_TRY(env::MappedFile::Open(context.packs() + "/" + pack.name + ".idx"));
+  if (const auto index = git::PackIndex::Parse(context.format, file->bytes())) {
+    if (T result = use(*index); !file->failed()) {
+      return result;
+    }
+  }
+  return Error(Code::kCorruption, "the index of " + pack.name + " cannot be read");
+}
+
+// Walks the shorter list. A fork keeps dropped objects for good, and each of its repacks comes here.
+std::vector<std::uint64_t> OffsetsOfDropped(git::ObjectFormat format, const git::PackIndex& index,
+                                            const NameSet& dropped) {
+  std::vector<std::uint64_t> offsets;
+  if (dropped.count() < index.names().count()) {
+    for (std::size_t i = 0; i < dropped.count(); ++i) {
+      if (const auto position =
+              index.names().Find(git::ObjectId::FromRaw(format, dropped.At(i)).value())) {
+        offsets.push_back(index.OffsetAt(*position));
+      }
+    }
+    return offsets;
+  }
+  for (std::uint32_t position = 0; position < index.names().count(); ++position) {
+    if (dropped.Contains(index.names().At(position))) {
+      offsets.push_back(index.OffsetAt(position));
+    }
+  }
+  return offsets;
+}
+
+Result<std::size_t> CountDropped(const StoreContext& context, const PackFile& pack,
+                                 const NameSet& dropped) {
+  return WithIndexOf(context, pack, [&](const git::PackIndex& index) {
+    return OffsetsOfDropped(context.format, index, dropped).size();
+  });
 }
 
 // An object ends where the next one begins.
-Result<std::uint64_t> CountDroppedBytes(const StoreContext& context, const PackFile& pack) {
-  const auto file = QUORATE_TRY(env::MappedFile::Open(context.packs() + "/" + pack.name + ".idx"));
-  const std::optional<git::PackIndex> index = git::PackIndex::Parse(context.format, file->bytes());
-  if (!index) {
-    return Error(Code::kCorruption, "the index of " + pack.name + " cannot be read");
-  }
+std::uint64_t CountDroppedBytes(const PackFile& pack, const git::PackIndex& index,
+                                const std::vector<std::uint64_t>& offsets) {
   struct Extent {
     std::uint64_t begin;
     std::uint64_t end;
   };
   std::vector<Extent> dropped;
-  for (std::uint32_t i = 0; i < index->names().count(); ++i) {
-    if (context.dropped.Contains(index->names().At(i))) {
-      dropped.push_back({.begin = std::min(index->OffsetAt(i), pack.bytes), .end = pack.bytes});
-    }
+  dropped.reserve(offsets.size());
+  for (const std::uint64_t offset : offsets) {
+    dropped.push_back({.begin = std::min(offset, pack.bytes), .end = pack.bytes});
   }
   std::ranges::sort(dropped, {}, &Extent::begin);
-  for (std::uint32_t i = 0; i < index->names().count() && !dropped.empty(); ++i) {
-    const std::uint64_t offset = index->OffsetAt(i);
+  for (std::uint32_t i = 0; i < index.names().count() && !dropped.empty(); ++i) {
+    const std::uint64_t offset = index.OffsetAt(i);
     if (auto at = std::ranges::lower_bound(dropped, offset, {}, &Extent::begin);
         at != dropped.begin()) {
       --at;
@@ -60,11 +91,15 @@ Result<std::uint64_t> CountDroppedBytes(const StoreContext& context, const PackF
 Result<std::uint64_t> Repacker::MeasureLiveBytes() {
   QUORATE_TRY(context_.flush.Run());
   const auto hold = context_.git_readers.Enter();  // The listed files stay.
+  const NameSet dropped(context_.format, context_.dropped.Names());
   std::uint64_t bytes = 0;
   for (const PackFile& pack : QUORATE_TRY(List())) {
     bytes += pack.bytes;
-    if (context_.dropped.any()) {
-      bytes -= QUORATE_TRY(CountDroppedBytes(context_, pack));
+    if (!dropped.empty()) {
+      const auto count = [&](const git::PackIndex& index) {
+        return CountDroppedBytes(pack, index, OffsetsOfDropped(context_.format, index, dropped));
+      };
+      bytes -= QUORATE_TRY(WithIndexOf(context_, pack, count));
     }
   }
   return bytes;
@@ -79,12 +114,10 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
   }
   QUORATE_TRY(
       context_.inventory.Compare());  // An older list may name objects that were pushed again.
-  const std::string dropped = context_.dropped.Names();
+  const NameSet dropped(context_.format, context_.dropped.Names());
   for (const PackFile& pack : packs) {
     const std::string path = context_.packs() + "/" + pack.name;
-    const ObjectNames names(context_.files, context_.format, {path + ".idx"});
-    const std::uint64_t common =
-        CountCommon(context_.format, dropped, QUORATE_TRY(names.ReadAll()));
+    const std::uint64_t common = QUORATE_TRY(CountDropped(context_, pack, dropped));
     const bool shared = !request.unshares && env::HasOtherNames(path + ".pack");
     if (common > 0 && (!shared || common * kShareWorthIt >= pack.objects)) {
       found.push_back(pack);
@@ -113,12 +146,10 @@ Status Repacker::ForgetDropped(Lsn newest, const RepackRequest& request) {
   if (!context_.dropped.any() || !IsDropDurable(request)) {
     return Ok();
   }
-  const std::string dropped = context_.dropped.Names();
+  const NameSet dropped(context_.format, context_.dropped.Names());
   std::vector<PackFile> with_dropped;
   for (PackFile& pack : QUORATE_TRY(ListPacks(context_.files, context_.packs()))) {
-    const ObjectNames names(context_.files, context_.format,
-                            {context_.packs() + "/" + pack.name + ".idx"});
-    if (CountCommon(context_.format, dropped, QUORATE_TRY(names.ReadAll())) > 0) {
+    if (QUORATE_TRY(CountDropped(context_, pack, dropped)) > 0) {
       with_dropped.push_back(std::move(pack));
     }
   }

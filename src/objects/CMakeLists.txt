@@ -69,6 +69,7 @@ quorate_module(objects
     internal/repack/repacker.h
     internal/store_context.h
     internal/unsafe_options.h
+    index_copy.h
     inventory.h
     lfs_pointers.h
     lfs_store.h
@@ -142,6 +143,7 @@ quorate_module(objects
     internal/repack/repacker.cc
     internal/repack/repacker_dropped.cc
     internal/store_context.cc
+    index_copy.cc
     inventory.cc
     lfs_receiver.cc
     lfs_store.cc

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
 #include "git/pack/pack_format.h"
+#include "objects/index_copy.h"
 #include "objects/internal/read/loose_objects.h"
 #include "objects/object_names.h"
 
@@ -70,7 +71,27 @@ Status StoreCopy::Run(ObjectSource& source) {
     QUORATE_TRY(CopyFiles(source, source.files()));
   }
   QUORATE_TRY(CopyRecords(source));
+  QUORATE_TRY(TakeIndexes(source));
   return SyncFolders();
+}
+
+Status StoreCopy::TakeIndexes(ObjectSource& source) {
+  constexpr std::size_t kIndexPieceBytes = 1 << 20;
+  const auto read = [&](const std::string& name, std::uint64_t at) -> Result<std::string> {
+    if (extends_old_) {
+      return files_.ReadRange(options_.old->objects_directory() + "/" + name, at, kIndexPieceBytes);
+    }
+    std::string piece = QUORATE_TRY(source.Read(name, at));
+    copied_ += piece.size();
+    return piece;
+  };
+  Result<std::string> offer = extends_old_ ? old_index_offer_ : std::string();
+  if (!extends_old_ && !source.files().empty()) {
+    offer = read(std::string(kIndexOffer), 0);  // Fails with a source of an earlier release.
+  }
+  return CopyIndexes(
+      {.offer = offer ? *offer : "", .read = read, .to = options_.to, .format = options_.format},
+      files_);
 }
 
 // What says which objects of the packs this replica must not give away.
@@ -91,6 +112,7 @@ Status StoreCopy::LinkOldPacks() {
   QUORATE_TRY(options_.old->CompareInventory());
   const ObjectStore::GitHold hold = QUORATE_TRY(options_.old->PrepareForGit());
   const std::string from = options_.old->objects_directory();
+  old_index_offer_ = OfferIndexes(*options_.old, files_);
   for (const StoredFile& file : QUORATE_TRY(options_.old->ListFiles())) {
     const std::optional<std::string> name = NameOfCopy(file.name);
     if (!name || !name->starts_with("pack/") || have_.contains(*name)) {

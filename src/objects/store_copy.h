@@ -7,7 +7,7 @@
 //
 // Objects are compared, not files, because each node joins its packs by itself. All files are copied
 // if there is no older store, if most is missing, or if the older store has an object that the other
-// one lacks.
+// one lacks. The derived indexes come from the same store as the packs (index_copy.h).
 //
 // One thread at a time; calls block.
 #pragma once
@@ -55,6 +55,7 @@ class StoreCopy {
  private:
   Status LinkOldPacks();
   Status CopyRecords(ObjectSource& source);
+  Status TakeIndexes(ObjectSource& source);
   Result<std::optional<std::string>> FindMissing(ObjectSource& source) const;
   Result<bool> CopyMissing(ObjectSource& source);
   Status CheckPack(const std::vector<StoredFile>& pack, std::string_view names) const;
@@ -72,6 +73,7 @@ class StoreCopy {
   env::Random& random_;
   bool linked_ = false;
   bool extends_old_ = false;
+  std::string old_index_offer_;
   std::map<std::string, std::uint64_t> have_;  // Files that are complete and durable, with sizes.
   std::uint64_t copied_ = 0;
   std::uint64_t done_ = 0;  // Of the files that are being copied.

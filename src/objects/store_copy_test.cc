@@ -6,8 +6,11 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "objects/derived_indexes.h"
+#include "objects/index_copy.h"
 #include "objects/store_source.h"
 #include "objects/testing/object_store_fixture.h"
 
@@ -98,7 +101,85 @@ class StoreCopyTest : public ObjectStoreFixture {
         repo.RunOver(copy->objects_directory(), {"fsck", "--strict", "--full", "--no-progress"});
     EXPECT_EQ(outcome.status, 0) << outcome.err << outcome.out;
   }
+  // Pushes a commit and renews the indexes.
+  git::ObjectId PushIndexed(const std::string& text) {
+    if (std::exchange(options_.indexed_objects_min, 1) != 1) {
+      Reopen();
+    }
+    const git::SmallPush push = Small(text);
+    Install(push.pack);
+    EXPECT_TRUE(store_->Repack({.durable = newest_, .tips = {push.commit}, .everything = true}));
+    return push.commit;
+  }
+  std::vector<std::string> IndexesIn(const std::string& root) {
+    return ListDerivedIndexes(files_, root + "/objects").value();
+  }
 };
+
+TEST_P(StoreCopyTest, TheIndexesComeWithThePacks) {
+  const git::ObjectId commit = PushIndexed("one");
+  ASSERT_TRUE(Copy(nullptr).Run(*Source(*store_)));
+
+  ExpectComplete();
+  EXPECT_EQ(IndexesIn(NewRoot()).size(), IndexesIn(root()).size());
+  EXPECT_EQ(OpenStore(NewRoot())->NeedsRepack().value(), RepackNeed::kNone);
+  git::GitRepo repo(GetParam());
+  EXPECT_EQ(
+      repo.RunOver(NewRoot() + "/objects", {"rev-list", "--test-bitmap", commit.ToHex()}).status,
+      0);
+}
+
+TEST_P(StoreCopyTest, AnOlderStoreKeepsItsIndexes) {
+  Install(Large(200, 100));
+  PushIndexed("one");
+  const std::unique_ptr<ObjectStore> old = CopyToOld();
+  PushIndexed("two");
+  StoreCopy copy = Copy(old.get());
+  ASSERT_TRUE(copy.Run(*Source(*store_)));
+
+  ExpectComplete();
+  EXPECT_TRUE(copy.extends_old());
+  EXPECT_FALSE(IndexesIn(NewRoot()).empty());
+}
+
+TEST_P(StoreCopyTest, ACopyDoesWithoutIndexesIfOneIsDamaged) {
+  PushIndexed("one");
+  const auto source = Source(*store_);
+  ASSERT_GE(IndexesIn(root()).size(), 3U);
+  for (const std::string& path : IndexesIn(root())) {
+    const std::string intact = files_.ReadFile(path).value();
+    std::string rotten = intact;
+    rotten[rotten.size() / 2] ^= 1;
+    ASSERT_TRUE(files_.WriteFile(path, rotten));
+    ASSERT_TRUE(Copy(nullptr).Run(*source));
+    EXPECT_TRUE(IndexesIn(NewRoot()).empty()) << path;
+    ASSERT_TRUE(files_.WriteFile(path, intact));
+  }
+}
+
+TEST_P(StoreCopyTest, ACopyTakesNoIndexesOfOtherPacks) {
+  PushIndexed("one");
+  const auto source = Source(*store_);
+  PushIndexed("two");
+  ASSERT_TRUE(Copy(nullptr).Run(*source));
+  EXPECT_TRUE(IndexesIn(NewRoot()).empty());
+
+  const auto read = [&](const std::string& name, std::uint64_t at) {
+    return source->Read(name, at);
+  };
+  ASSERT_TRUE(CopyIndexes({.offer = OfferIndexes(*store_, files_),
+                           .read = read,
+                           .to = NewRoot() + "/objects",
+                           .format = GetParam()},
+                          files_));
+  EXPECT_TRUE(IndexesIn(NewRoot()).empty());
+}
+
+TEST_P(StoreCopyTest, NoIndexesAreOfferedDuringARemoval) {
+  const git::ObjectId commit = PushIndexed("one");
+  ASSERT_TRUE(store_->Drop(newest_.Next(), commit.raw()));
+  EXPECT_EQ(OfferIndexes(*store_, files_), "");
+}
 
 TEST_P(StoreCopyTest, AnOlderStoreGetsOnlyWhatItLacks) {
   Install(Large(200, 20'000));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "objects/index_copy.h"
 #include "objects/pack_selection.h"
 
 namespace quorate::objects {
@@ -34,8 +35,9 @@ Result<std::unique_ptr<StoreSource>> StoreSource::Open(ObjectStore& store, Deps 
   ObjectStore::GitHold hold = QUORATE_TRY(store.PrepareForGit());
   QUORATE_TRY(store.Flush());  // Writes kDroppedFile.
   QUORATE_TRY(store.CompareInventory());
-  std::vector<StoredFile> files = QUORATE_TRY(store.ListFiles());
   Records records;
+  records.emplace(kIndexOffer, OfferIndexes(store, deps.files));
+  std::vector<StoredFile> files = QUORATE_TRY(store.ListFiles());
   for (const std::string_view record : kInfoFiles) {
     const std::string name(record);
     const auto listed = std::ranges::find(files, name, &StoredFile::name);
@@ -120,7 +122,7 @@ Result<std::string> StoreSource::Read(const std::string& name, std::uint64_t off
     const MutexLock lock(mutex_);
     if (const auto found = paths_.find(name); found != paths_.end()) {
       path = found->second;
-    } else if (!NameOfCopy(name)) {
+    } else if (!NameOfCopy(name) && !IsOfferableIndex(name)) {
       return Error(Code::kNotFound, "the store has no such file");
     }
   }

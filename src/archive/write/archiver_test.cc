@@ -207,8 +207,9 @@ TEST_F(ArchiverTest, ARepositoryThatIsArchivedIsNotOpened) {
 TEST_F(ArchiverTest, TheLagIsTheAgeOfTheOldestChangeThatIsMissing) {
   const Handle repository = world_.Create("a").value();
   const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();  // With its position and the manifest, whose lag counts too.
   Start();
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
   std::filesystem::rename(target_, target_ + ".away");
   world_.clock.ahead = std::chrono::hours(1);
   Push(*repository, "second", {first});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "objects/internal/pack_names.h"
 
@@ -44,6 +45,17 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
   }
   packs.resize(count);
   return packs;
+}
+
+std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index) {
+  constexpr std::uint64_t kLargeIndexObjects = 100'000;
+  constexpr std::size_t kSparedPacksMax = 32;
+  if (index.objects >= kLargeIndexObjects && index.packs.size() <= kSparedPacksMax) {
+    std::erase_if(packs, [&index](const PackFile& pack) {
+      return std::ranges::count(index.packs, pack.name) > 0;
+    });
+  }
+  return ChooseMerge(std::move(packs));
 }
 
 }  // namespace quorate::objects::internal

@@ -13,4 +13,8 @@ namespace quorate::objects::internal {
 // So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often.
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 
+// The same for a store whose `index` is still good. Replacing one of its packs means writing it again, which costs
+// by the size of the store. So the few packs of a large index stay until it is renewed anyway.
+std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index);
+
 }  // namespace quorate::objects::internal

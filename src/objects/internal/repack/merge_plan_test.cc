@@ -64,5 +64,15 @@ TEST(PackNamesTest, TheNewestEntryIsInTheName) {
   EXPECT_EQ(NewestEntryOf("multi-pack-index"), std::nullopt);
 }
 
+TEST(MergePlanTest, ThePacksOfALargeIndexStay) {
+  const std::vector<PackFile> packs = {
+      {"pack-large", 1'000'000}, {"pack-indexed", 10}, {"pack-a", 10}, {"pack-b", 10}};
+  MultiPackIndex index{.packs = {"pack-large", "pack-indexed"}, .objects = 1'000'010};
+
+  EXPECT_EQ(ChooseMergeBeside(packs, index).size(), 2U);
+  index.objects = 1000;
+  EXPECT_EQ(ChooseMergeBeside(packs, index).size(), 3U);
+}
+
 }  // namespace
 }  // namespace quorate::objects::internal

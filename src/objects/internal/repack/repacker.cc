@@ -67,6 +67,14 @@ bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
   return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
 }
 
+std::vector<PackFile> ChooseJoin(StoreContext& context, const std::vector<PackFile>& all,
+                                 const std::vector<PackFile>& removable) {
+  const MultiPackIndex index = ReadMultiPackIndex(context.files, context.packs());
+  return IsIndexDue(all, index, context.options.indexed_objects_min)
+             ? ChooseMerge(removable)
+             : ChooseMergeBeside(removable, index);
+}
+
 std::string JoinLines(const std::vector<std::string>& lines) {
   std::string joined;
   for (const std::string& line : lines) {
@@ -98,7 +106,7 @@ void Tell(const RepackRequest& request, const std::string& line) {
 
 Result<RepackNeed> Repacker::Need() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
-  const std::vector<PackFile> to_join = ChooseMerge(packs);
+  const std::vector<PackFile> to_join = ChooseJoin(context_, packs, packs);
   bool has_dropped = false;
   {
     const MutexLock lock(mutex_);
@@ -188,7 +196,8 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   const std::vector<PackFile> with_dropped = QUORATE_TRY(FindDropped(packs, request));
   const bool without_dropped = !with_dropped.empty();
   if (!request.everything) {
-    packs = without_dropped ? with_dropped : ChooseMerge(std::move(packs));
+    const std::vector<PackFile> all = QUORATE_TRY(List());
+    packs = without_dropped ? with_dropped : ChooseJoin(context_, all, packs);
   }
   if (!packs.empty() &&
       (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name))) {
@@ -484,7 +493,7 @@ Result<StoreFigures> Repacker::Measure() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   figures.packs = packs.size();
   figures.objects = CountObjects(packs);
-  const std::size_t to_join = ChooseMerge(packs).size();
+  const std::size_t to_join = ChooseJoin(context_, packs, packs).size();
   figures.joinable = to_join > 1 ? to_join : 0;
   figures.indexed = ReadMultiPackIndex(context_.files, context_.packs()).objects;
   figures.loose_objects =

@@ -1,7 +1,6 @@
 // How the bytes of objects leave the packs, after an entry of the log has removed the objects.
 #include <algorithm>
 #include <type_traits>
-#include <type_traits>
 #include <utility>
 
 #include "env/posix/hard_link.h"

@@ -10,6 +10,7 @@
 #include <future>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -142,6 +143,32 @@ TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   }));
   EXPECT_TRUE(Serves(1, bytes));
   EXPECT_FALSE(repository->objects().lfs().IsLost(id));
+}
+
+TEST_F(ClusterLfsTest, AFileThatComesBackDuringACheckCostsNoReplica) {
+  configure_ = [](NodeOptions& options) { options.scrub_interval = {}; };
+  Replicate("art");
+  const std::string bytes = Content(0);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(0, bytes) && Serves(1, bytes) && Serves(2, bytes));
+  const std::vector<std::string> paths = {PathOf(0, bytes), PathOf(1, bytes), PathOf(2, bytes)};
+  for (const std::string& path : paths) {
+    std::fstream(path, std::ios::in | std::ios::out) << "rot";
+  }
+  const auto bring_back = [&](std::string_view step) {
+    if (step.starts_with("hashing LFS files")) {
+      EXPECT_TRUE(Eventually([&] { return ReportsDamage(1) && ReportsDamage(2); }));
+      std::ofstream(paths[0]) << bytes;
+    }
+  };
+
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "art"), {.on_step = bring_back}));
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "art"), {}));
+
+  for (std::size_t node = 0; node < 3; ++node) {
+    EXPECT_TRUE(Serves(node, bytes)) << node;
+    EXPECT_EQ(PathOf(node, bytes), paths[node]);
+  }
 }
 
 TEST_F(ClusterLfsTest, ACopyGoesOnWithoutALostFileAndReportsIt) {

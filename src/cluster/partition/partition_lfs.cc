@@ -68,11 +68,20 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
+    bool delivers = false;
     const auto read = [&](std::uint64_t offset) {
-      return ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
+      Result<std::string> piece = ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
+      delivers = piece.has_value();
+      return piece;
     };
-    if (ReplaceLfsFile(id, node, read)) {
+    const Status replaced = ReplaceLfsFile(id, node, read);
+    if (replaced) {
       return Ok();
+    }
+    // A file that this node cannot store is not lost.
+    const Code code = replaced.error().code();
+    if (delivers && (code == Code::kInternal || code == Code::kNotFound)) {
+      return Error(Code::kInternal, replaced.error().message());
     }
   }
   objects_->lfs().NoteLost(id);

@@ -31,6 +31,20 @@ Result<bool> HasLfsFileNow(Repository& repository, const Sha256Digest& id) {
   return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value();
 }
 
+objects::Damage DescribeLfsDamage(const Sha256Digest& id, const Error& found,
+                                  const Status& repaired) {
+  using Kind = objects::Damage::Kind;
+  if (!repaired && repaired.error().code() == Code::kInternal) {
+    // The folders of the replica are damaged. As with a pack, only a copy of the replica helps.
+    return {.kind = Kind::kPack,
+            .name = objects::NameOfLfsFile(id),
+            .reason = repaired.error().message()};
+  }
+  return {.kind = repaired ? Kind::kRepairedLfsFile : Kind::kLfsFile,
+          .name = id.ToHex(),
+          .reason = found.message()};
+}
+
 }  // namespace
 
 Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
@@ -51,13 +65,10 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
     if (checked || !QUORATE_TRY(HasLfsFileNow(repository, ids[i]))) {
       continue;
     }
-    const bool repaired = static_cast<bool>(repository.RepairLfsFile(ids[i]));
+    const Status repaired = repository.RepairLfsFile(ids[i]);
     report.found += repaired ? 0 : 1;
     if (report.damages.size() < objects::FsckReport::kDamagesMax) {
-      report.damages.push_back({.kind = repaired ? objects::Damage::Kind::kRepairedLfsFile
-                                                 : objects::Damage::Kind::kLfsFile,
-                                .name = ids[i].ToHex(),
-                                .reason = checked.error().message()});
+      report.damages.push_back(DescribeLfsDamage(ids[i], checked.error(), repaired));
     }
   }
   return Ok();

@@ -58,6 +58,15 @@ bool IsComplete(const CheckedReplica& replica) {
   return replica.not_checked.empty() && replica.found.found == 0;
 }
 
+// The check has asked all replicas for each damaged LFS file, and a copy would ask the same ones. If one of them reports no
+// damage, the file was uploaded, purged or lost between the two checks.
+bool NeedsCopyOfReplica(const CheckedReplica& replica) {
+  return std::ranges::any_of(replica.found.damages, [](const objects::Damage& damage) {
+    return damage.kind != objects::Damage::Kind::kLfsFile &&
+           damage.kind != objects::Damage::Kind::kRepairedLfsFile;
+  });
+}
+
 // A replica that lags may be whole only because it lacks the entry of what is lost. This node's is the first; it had applied
 // `begun_at` before the checks, and has applied `applied` now.
 bool HasIntactSource(const std::vector<CheckedReplica*>& replicas,
@@ -151,14 +160,15 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   }
   // Of two that stop at the same entry none would be replaced: the entry might be the cause.
   for (CheckedReplica& replica : report.replicas) {
-    if (replica.found.found > 0 && replica.node != deps_.self) {
+    if (NeedsCopyOfReplica(replica) && replica.node != deps_.self) {
       Replace(repository.partition(), options, replica);
       if (!replica.replaced) {
         return report;
       }
     }
   }
-  report.replace_here = !IsComplete(report.replicas.front()) && !options.cancelled.stop_requested();
+  report.replace_here =
+      NeedsCopyOfReplica(report.replicas.front()) && !options.cancelled.stop_requested();
   return report;
 }
 

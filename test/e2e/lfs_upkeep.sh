@@ -9,12 +9,14 @@ repo() { "$QUORATE" repo "$@" --server "$url"; }
 id_of() { sha256sum <"$1" | cut -c1-64; }
 # add FILE BYTES: commits random bytes in w, and keeps a copy outside.
 add() { head -c "$2" /dev/urandom >"$1" && cp "$1" w/ && git -C w add -A && git -C w commit -qm "$1"; }
-stored() { find "$data" "$data-2" "$data-3" -path '*/lfs/*' -name "$(id_of "$1")" "${@:2}"; }
+stored() { find "$data"{,-2,-3}/partitions/*/lfs -name "$(id_of "$1")" "${@:2}"; }
 has_copies() { same "$(stored "$1" | wc -l)" "$2"; }
 count_intact() { for copy in $(stored "$1"); do cmp -s "$copy" "$1" && echo; done | wc -l; }
 # is_mended FILE: a majority has it now, and the last node follows.
 is_mended() { (($(count_intact "$1") >= 2)) && eventually all_intact "$1"; }
 all_intact() { same "$(count_intact "$1")" 3; }
+# A node checks and repairs a replica by itself while it suspects it, which would undo half of the next damage.
+is_unsuspected() { repo fsck art && [[ ! -e $data/suspects && ! -e $data-2/suspects && ! -e $data-3/suspects ]]; }
 # serves REPOSITORY FILE: by its id, whatever the history has.
 serves() {
   rm -rf probe && git init -q probe && git -C probe remote add origin "$url/$1.git" &&
@@ -92,11 +94,11 @@ test_expect_success 'fsck reports files that no node has intact, and a clone bri
   git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && repo fsck art && clones art'
 
 test_expect_success 'a push brings back lost files that no check has found yet' '
-  stored dropped.bin -delete && stored tiny.bin -delete &&
+  eventually is_unsuspected && stored dropped.bin -delete && stored tiny.bin -delete &&
   git -C w lfs push --all origin && is_mended dropped.bin && is_mended tiny.bin && serves art dropped.bin && serves art tiny.bin'
 
 test_expect_success 'an upload replaces a small file whose damage the node has not noticed' '
-  repo fsck art && for file in $(stored tiny.bin); do damage "$file" || return 1; done &&
+  eventually is_unsuspected && for file in $(stored tiny.bin); do damage "$file" || return 1; done &&
   curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && is_mended tiny.bin &&
   serves art tiny.bin'
 

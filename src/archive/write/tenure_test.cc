@@ -107,14 +107,21 @@ TEST_F(SecondWriterTest, ACopyThatRunsOnYieldsAndDeletesNothing) {
   StartCopy(std::chrono::seconds(1));
 
   EXPECT_TRUE(Fails("a second writer uses the target"));
-  EXPECT_TRUE(Eventually([&] { return !second_->Describe().failing.empty(); }));
-  copy_.clock.ahead = world_.clock.ahead = 2 * Contest::kSettlesIn;
+  // Until the copy sees the new timeline, it may report a second writer, too.
+  const auto has_yielded = ::testing::ElementsAre(
+      ::testing::Pair(::testing::_, ::testing::HasSubstr("was there first")));
+  EXPECT_TRUE(
+      Eventually([&] { return ::testing::Value(second_->Describe().failing, has_yielded); }));
+  // The contest lasts longer if the server has yet to find the last manifest of the copy.
+  EXPECT_TRUE(Eventually([&] {
+    const int sightings = world_.logger.Count("second writer in the archive");
+    copy_.clock.ahead = world_.clock.ahead = sightings * 2 * Contest::kSettlesIn;
+    return archiver_->Describe().failing.empty();
+  }));
   Push(*copy_.Find("a").value(), "trial", {first_});
   Finish();
   EXPECT_THAT(archiver_->Describe().failing, ::testing::IsEmpty());
-  EXPECT_THAT(second_->Describe().failing,
-              ::testing::ElementsAre(
-                  ::testing::Pair(::testing::_, ::testing::HasSubstr("was there first"))));
+  EXPECT_THAT(second_->Describe().failing, has_yielded);
   EXPECT_EQ(copy_.logger.Count("archive expired"), 0);
   ExpectRestored({}, {{"a", first_}, {"b", other}});
 }

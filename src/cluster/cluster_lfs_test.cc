@@ -171,6 +171,21 @@ TEST_F(ClusterLfsTest, AFileThatComesBackDuringACheckCostsNoReplica) {
   }
 }
 
+TEST_F(ClusterLfsTest, AReplicaThatCannotStoreAFileIsReplaced) {
+  configure_ = [](NodeOptions& options) { options.scrub_interval = {}; };
+  Replicate("art");
+  ASSERT_TRUE(Upload(0, Content(0)));
+  ASSERT_TRUE(Serves(2, Content(0)));
+  const std::filesystem::path folder = std::filesystem::path(PathOf(2, Content(0))).parent_path();
+  Stop(2);
+  std::filesystem::remove_all(folder);
+  std::ofstream(folder) << "no folder";
+
+  Start(2);
+
+  EXPECT_TRUE(Eventually([&] { return Serves(2, Content(0)); }));
+}
+
 TEST_F(ClusterLfsTest, ACopyGoesOnWithoutALostFileAndReportsIt) {
   ASSERT_TRUE(Start(0).Create("art"));
   ASSERT_TRUE(Upload(0, Content(0)));

@@ -157,6 +157,17 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
     return names;
   }
 
+  static Status CommitPack(Repository& repository, const git::SmallPush& push) {
+    const auto receiver = repository.objects().NewReceiver();
+    QUORATE_TRY(receiver->Write(push.pack));
+    auto pack = QUORATE_TRY(receiver->Finish());
+    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
+    QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));
+    auto [done, committed] = World::Promise<Result<txn::CommitOutcome>>();
+    repository.transactions().Commit(std::move(transaction), std::move(done));
+    QUORATE_TRY(committed.get());
+    return Ok();
+  }
   double open_partitions() { return world_.metrics.Value("quorate_partitions_open").value(); }
 
   const env::TemporaryFolder folder_;
@@ -222,17 +233,6 @@ TEST_P(NodeFaultsTest, ADamagedEntryFencesOneRepositoryAndItsNeighboursGoOn) {
 TEST_P(NodeFaultsTest, ARepositoryOpensAgainWhenADiskErrorIsOver) {
   BrokenFolders files(world_.files);
   world_.node = OpenOver(files);
-  const auto commit = [](Repository& repository, const git::SmallPush& push) -> Status {
-    const auto receiver = repository.objects().NewReceiver();
-    QUORATE_TRY(receiver->Write(push.pack));
-    auto pack = QUORATE_TRY(receiver->Finish());
-    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
-    QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));
-    auto [done, committed] = World::Promise<Result<txn::CommitOutcome>>();
-    repository.transactions().Commit(std::move(transaction), std::move(done));
-    QUORATE_TRY(committed.get());
-    return Ok();
-  };
   git::SmallPush last;
   {
     const auto repository = world_.Create("a").value();
@@ -240,7 +240,7 @@ TEST_P(NodeFaultsTest, ARepositoryOpensAgainWhenADiskErrorIsOver) {
     // So many that they no longer fit into memory.
     for (int i = 0; i < 400; ++i) {
       git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, std::to_string(i));
-      if (!commit(*repository, push)) {
+      if (!CommitPack(*repository, push)) {
         break;
       }
       last = std::move(push);
@@ -351,6 +351,31 @@ TEST_P(NodeFaultsTest, ARepositoryThatNobodyUsesIsClosedAndOpenedWhenAskedFor) {
 
   EXPECT_TRUE(World::Write(*held, "k", "v"));  // The round that closed the other left it alone.
   EXPECT_EQ(World::Read(*world_.Find("unused").value(), "k").value(), "v");
+}
+
+// Indexing a large repository takes longer than the time after which it counts as unused.
+TEST_P(NodeFaultsTest, AnUnusedRepositoryStaysOpenUntilItsRepackEnds) {
+  world_.options.sync_interval = std::chrono::milliseconds(1);
+  world_.options.idle_close_after = std::chrono::nanoseconds(0);
+  ASSERT_TRUE(world_.Open());
+  std::shared_ptr<Repository> held = world_.Create("large").value();
+  Repository& large = *held;
+  bool has_paused = false;
+  const auto release_for_a_round = [&](std::string_view /*step*/) {
+    const std::weak_ptr<Repository> released = std::exchange(held, nullptr);
+    has_paused = true;
+    EXPECT_TRUE(world_.Create("unused"));
+    while (open_partitions() > 1) {
+      std::this_thread::yield();
+    }
+    held = released.lock();
+  };
+
+  for (int push = 0; !has_paused; ++push) {  // Housekeeping may have done the work.
+    ASSERT_TRUE(
+        CommitPack(large, git::MakeSmallPush(git::ObjectFormat::kSha1, std::to_string(push))));
+    ASSERT_TRUE(large.Repack({.on_step = release_for_a_round}));
+  }
 }
 
 // Removing a large repository takes long. Others must not wait for it, however many are removed.

@@ -1,5 +1,7 @@
 #include "cluster/partition/partition.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -346,6 +348,13 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_repack_.get_token(), cancel);
+  const absl::Cleanup ended = [this] { repacking_ = false; };
+  const auto on_step = [this, &options](std::string_view line) {
+    repacking_ = true;
+    if (options.on_step) {
+      options.on_step(line);
+    }
+  };
   objects::RepackRequest request{
       .durable = std::min(durable, in_no_log),
       .durable_here = durable,
@@ -353,7 +362,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .everything = options.everything,
       .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
       .cancelled = cancelled.get_token(),
-      .on_step = std::move(options.on_step)};
+      .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());
   const objects::RepackReport report = QUORATE_TRY(objects_->Repack(request));
   if (report.packs_joined > 0) {

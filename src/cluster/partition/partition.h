@@ -133,6 +133,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   //   kCancelled     `options.cancelled` was requested, or the partition stops
   Result<objects::RepackReport> RepackObjects(RepackOptions options);
   Result<objects::RepackNeed> NeedsRepack();
+  // Whether Stop() would lose the work of a repack.
+  bool is_repacking() const { return repacking_; }
   // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next repack of each. Blocks as the
   // above.
   //   kNotLeader     another node has to do it
@@ -335,7 +337,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Mutex repack_mutex_;                  // Held while packs are joined.
   std::atomic<int> purges_waiting_{0};  // For that mutex.
   bool correction_failed_ QUORATE_GUARDED_BY(repack_mutex_) = false;
-  Mutex sweep_mutex_;  // Held during SweepLfsFiles().
+  std::atomic<bool> repacking_{false};  // From its first step on.
+  Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);

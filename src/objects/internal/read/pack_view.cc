@@ -127,8 +127,9 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
     object = SharedObject::Of(
         object->type, QUORATE_TRY(AsStored(git::ApplyDelta(object->content, delta, bytes_max))));
     work += delta.size() + kLinkWork + (deltas.size() > 1 ? object->content.size() : 0);
+    const bool is_costly = 4 * delta.size() >= object->content.size();  // To inflate again.
     // Fresh memory costs more than applying a few deltas again, so most links of a long chain are not kept.
-    if (deltas.size() <= 2 || deltas.size() % kKeptLinks == 0) {
+    if (deltas.size() <= 2 || deltas.size() % kKeptLinks == 0 || is_costly) {
       Remember(deltas.back().offset, *object, deltas.size() > 1);
     }
   }

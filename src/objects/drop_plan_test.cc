@@ -34,7 +34,7 @@ class DropPlanTest : public ObjectStoreFixture {
     Install(push.pack);
     return push.commit;
   }
-  std::unique_ptr<DropPlan> Plan(DropRequest request) {
+  std::unique_ptr<DropPlan> Plan(const DropRequest& request) {
     Result<std::unique_ptr<DropPlan>> plan = store_->PlanDrop(request);
     EXPECT_TRUE(plan) << plan.error().ToString();
     return plan ? *std::move(plan) : nullptr;
@@ -46,7 +46,7 @@ class DropPlanTest : public ObjectStoreFixture {
     newest_ = newest_.Next();
     ASSERT_TRUE(store_->Drop(newest_, plan->names()));
   }
-  Code RefusalOf(DropRequest request) {
+  Code RefusalOf(const DropRequest& request) {
     const Result<std::unique_ptr<DropPlan>> plan = store_->PlanDrop(request);
     return plan ? Code::kInternal : plan.error().code();
   }
@@ -122,6 +122,7 @@ TEST_P(DropPlanTest, ALargePackMayNotBuildOnWhatIsGoneEither) {
   DropAllBut({kept});
   git::PackBuilder builder(GetParam());
   std::vector<git::TreeItem> items;
+  items.reserve(200);
   for (int i = 0; i < 200; ++i) {
     items.push_back({"100644", std::to_string(i + 1000), builder.Blob(std::to_string(i))});
   }

@@ -169,7 +169,7 @@ Result<std::string> Runner::Run(std::string_view script) {
 }
 
 Status Runner::Execute(const std::string& line) {
-  static const std::map<std::string, Command> kCommands = {
+  static const std::map<std::string, Command> commands = {
       {"start", &Runner::DoStart},        {"campaign", &Runner::DoCampaign},
       {"forget", &Runner::DoForget},      {"tick", &Runner::DoTick},
       {"append", &Runner::DoAppend},      {"read", &Runner::DoRead},
@@ -182,8 +182,8 @@ Status Runner::Execute(const std::string& line) {
       {"change", &Runner::DoChange},      {"members", &Runner::DoMembers},
       {"print", &Runner::DoPrint},        {"state", &Runner::DoState}};
   const Words words = Split(line);
-  const auto command = kCommands.find(words.front());
-  if (command == kCommands.end()) {
+  const auto command = commands.find(words.front());
+  if (command == commands.end()) {
     return Error(Code::kInvalidArgument, "unknown command " + words.front());
   }
   if (cluster_ == nullptr && words.front() != "start") {

@@ -21,12 +21,13 @@ history() {
 # clones_like_git REPOSITORY OPTION...
 clones_like_git() {
   rm -rf ours theirs && git clone --quiet --bare "${@:2}" "$url/$1.git" ours && git clone --quiet --bare "${@:2}" "file://$PWD/a" theirs &&
-    git -C ours fsck --strict --no-dangling && same "$(objects_in ours)" "$(objects_in theirs)"
+    git -C ours fsck --strict --no-dangling && diff <(objects_in ours) <(objects_in theirs)
 }
 
+# The tagged tree is not the top of a commit. Git's walk would leave that one out of a clone without trees.
 test_expect_success 'a repository with a hidden commit, tags of all types, and a push after its bitmaps' '
   git init --quiet a && history | git -C a fast-import --quiet && git -C a reset --quiet --hard && git -C a config uploadpack.allowFilter true &&
-  git -C a tag -m t of-commit main~9 && git -C a tag -m t of-tree main~9: && git -C a tag -m t of-blob main:d0/f0 &&
+  git -C a tag -m t of-commit main~9 && git -C a tag -m t of-tree main~9:d1 && git -C a tag -m t of-blob main:d0/f0 &&
   seq 100 >>a/d0/f10 && git -C a commit --quiet -am secret && secret=$(git -C a rev-parse main:d0/f10) &&
   git -C a update-ref refs/hidden/x main && git -C a reset --quiet --hard main~ && git -C a repack -qadf &&
   git -C a push --quiet --mirror "$url/a.git" && repo config set a uploadpack.hideRefs refs/hidden && repo gc a &&

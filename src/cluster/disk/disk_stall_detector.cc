@@ -55,6 +55,9 @@ void DiskStallDetector::Tick() {
       verdict.hangs = true;
     }
     verdict.sync_time = std::max(verdict.sync_time, volume.sync_time);
+    if (volume.name == "db" && volume.syncs_often) {
+      verdict.log_sync_time = volume.sync_time;
+    }
     if (slow) {  // A sync that does not end leaves no sample.
       verdict.sync_time = std::max<std::chrono::microseconds>(verdict.sync_time, volume.oldest);
     }
@@ -84,6 +87,11 @@ bool DiskStallDetector::Hangs() const {
 std::chrono::microseconds DiskStallDetector::SyncTime() const {
   const MutexLock lock(mutex_);
   return verdict_.sync_time;
+}
+
+std::chrono::microseconds DiskStallDetector::BusyLogSyncTime() const {
+  const MutexLock lock(mutex_);
+  return verdict_.log_sync_time;
 }
 
 std::string DiskStallDetector::Problem() const {

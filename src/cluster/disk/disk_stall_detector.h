@@ -35,6 +35,8 @@ class DiskStallDetector {
   bool Hangs() const;
   // The typical recent sync of the slowest volume, or 0 if it is not known.
   std::chrono::microseconds SyncTime() const;
+  // The same for the log alone, while it syncs many times a second.
+  std::chrono::microseconds BusyLogSyncTime() const;
   // Such as "its volume DIR/db (log) does not answer". Empty unless IsSlow().
   std::string Problem() const;
 
@@ -44,6 +46,7 @@ class DiskStallDetector {
     std::string unanswered;  // The volumes that do not answer.
     bool hangs = false;
     std::chrono::microseconds sync_time{0};
+    std::chrono::microseconds log_sync_time{0};
   };
 
   DiskTimes& times_;

@@ -12,6 +12,7 @@ constexpr std::chrono::seconds kMeasuredEvery(1);
 // The median covers the syncs of this time, and older ones if there are too few.
 constexpr std::chrono::seconds kSyncsRecentFor(3);
 constexpr std::size_t kSyncSamplesMin = 3;
+constexpr std::size_t kManySyncSamples = 15;
 constexpr std::chrono::seconds kSyncsKeptFor(15);
 
 }  // namespace
@@ -161,6 +162,7 @@ std::vector<DiskTimes::State> DiskTimes::Tick() {
 DiskTimes::State DiskTimes::Describe(Volume& volume) {
   State state{
       .name = volume.name, .silent = now_ - volume.answered_at, .sync_time = MedianSync(volume)};
+  state.syncs_often = volume.samples.size() >= kManySyncSamples;
   const bool store_is_busy = std::ranges::any_of(
       volume.open, [](const Open& open) { return open.is_of_store() && open.is_large(); });
   for (const Open& open : volume.open) {

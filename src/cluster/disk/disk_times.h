@@ -76,6 +76,7 @@ class DiskTimes {
     bool moves_much_data =
         false;  // An operation is open for which a working disk may need so long.
     std::chrono::microseconds sync_time{0};  // The median of recent small syncs; 0 if unknown.
+    bool syncs_often = false;  // That median has many samples, which probes alone do not give.
   };
 
   // `clock` and `metrics` outlive it.

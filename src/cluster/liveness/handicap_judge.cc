@@ -22,6 +22,10 @@ struct HandicapRule {
   std::optional<std::chrono::milliseconds> urgent{};
 };
 
+Measured LogSyncTimeOf(const HealthReport& report) {
+  return report.log_sync_time.count() > 0 ? Measured(report.log_sync_time) : std::nullopt;
+}
+
 Measured SyncTimeOf(const HealthReport& report) {
   return report.sync_time.count() > 0 ? Measured(report.sync_time) : std::nullopt;
 }
@@ -38,6 +42,8 @@ Measured RoundTripToMajority(const HealthReport& report) {
 }
 
 constexpr HandicapRule kSlowRule{SyncTimeOf, 4, std::chrono::milliseconds(20), 4};
+// The log on a fast SSD can become a hundred times slower, and still pass the rule above.
+constexpr HandicapRule kSlowLogRule{LogSyncTimeOf, 8, std::chrono::milliseconds(5), 4};
 constexpr HandicapRule kFarRule{RoundTripToMajority, 3, std::chrono::milliseconds(30), 5,
                                 std::chrono::milliseconds(800)};
 constexpr int kRecoveryRounds = 30;
@@ -85,8 +91,11 @@ bool FlapsForMost(NodeId self, const std::vector<HealthReport>& others) {
 void HandicapJudge::Judge(NodeId self, const HealthReport& here,
                           const std::vector<HealthReport>& others) {
   handicaps_.clear();
+  const auto of_log = ApplyRule(kSlowLogRule, here, others, slow_log_since_);
   if (const auto times = ApplyRule(kSlowRule, here, others, slow_since_)) {
     handicaps_.push_back({Handicap::kSlow, "its syncs take " + *times});
+  } else if (of_log) {
+    handicaps_.push_back({Handicap::kSlow, "its syncs take " + *of_log});
   }
   if (const auto times = ApplyRule(kFarRule, here, others, far_since_)) {
     handicaps_.push_back({Handicap::kFar, "its round trip to a majority takes " + *times});

@@ -30,6 +30,7 @@ class HandicapJudge {
   std::vector<Handicap> handicaps_;
   // In rounds.
   int slow_since_ = 0;
+  int slow_log_since_ = 0;
   int far_since_ = 0;
   int recovers_for_ = 0;
   int all_slow_for_ = 0;

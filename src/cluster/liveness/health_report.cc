@@ -88,6 +88,7 @@ std::string EncodeHealth(const HealthReport& report) {
   message.set_hung_disk(report.hung_disk);
   message.set_all_slow(report.all_slow);
   message.set_disk_problem(report.disk_problem);
+  message.set_log_sync_micros(report.log_sync_time.count());
   message.set_sync_micros(report.sync_time.count());
   message.set_http_address(report.ports.http);
   message.set_grpc_address(report.ports.grpc);
@@ -114,6 +115,7 @@ std::optional<HealthReport> DecodeHealth(const std::string& bytes) {
                       .run = message.run(),
                       .hung_disk = message.hung_disk(),
                       .all_slow = message.all_slow(),
+                      .log_sync_time = std::chrono::microseconds(message.log_sync_micros()),
                       .disk_problem = message.disk_problem(),
                       .sync_time = std::chrono::microseconds(message.sync_micros()),
                       .ports = {message.http_address(), message.grpc_address()}};

@@ -36,6 +36,7 @@ struct HealthReport {
   std::uint64_t run = 0;   // Changes when the node restarts.
   bool hung_disk = false;  // DiskStallDetector::Check() fails.
   bool all_slow = false;   // No other node has a fast disk, so `slow_log` is no fault of this one.
+  std::chrono::microseconds log_sync_time{0};  // 0 unless the log is busy.
   std::string disk_problem{};
   std::chrono::microseconds sync_time{0};  // 0 if unknown.
   ClientPorts ports{};

@@ -114,6 +114,7 @@ HealthReport NodeHealth::Here() const {
                       .full_disk = full_disk_,
                       .run = run_,
                       .hung_disk = !deps_.log.Check(),
+                      .log_sync_time = deps_.log.BusyLogSyncTime(),
                       .disk_problem = deps_.log.Problem(),
                       .sync_time = deps_.log.SyncTime(),
                       .links = table_->ListLinks()};

@@ -104,6 +104,15 @@ TEST_F(PeerTableTest, ASlowNodeIsAvoidedSoonAndTrustedLate) {
   EXPECT_EQ(FitnessOf(3), Fitness::kFit);
 }
 
+TEST_F(PeerTableTest, AFastLogThatBecomesAHundredTimesSlowerIsAHandicap) {
+  for (auto& [id, node] : nodes_) {
+    node.report.log_sync_time = std::chrono::microseconds(id == 3 ? 15'000 : 150);
+    node.report.sync_time = node.report.log_sync_time + milliseconds(2);
+  }
+  Pass(5);
+  EXPECT_EQ(Handicaps(), "3 slow");
+}
+
 TEST_F(PeerTableTest, ShortAndSmallDelaysAreNoHandicap) {
   for (int burst = 0; burst < 10; ++burst) {
     nodes_[3].distance = milliseconds(burst % 2 == 0 ? 500 : 15);

@@ -13,6 +13,20 @@ TEST(TimeSpanTest, DaysAndHours) {
   }
 }
 
+TEST(TimeSpanTest, OnlyShortSpansHaveMinutesAndSeconds) {
+  EXPECT_FALSE(ParseTimeSpan("6m")) << "it may mean months";
+  EXPECT_EQ(ParseShortTimeSpan("6m").value(), std::chrono::minutes(6));
+  EXPECT_EQ(ParseShortTimeSpan("30s").value(), std::chrono::seconds(30));
+  EXPECT_EQ(ParseShortTimeSpan("2d").value(), std::chrono::days(2));
+  EXPECT_FALSE(ParseShortTimeSpan("5ms"));
+}
+
+TEST(TimeSpanTest, ADescriptionIsNeverShorter) {
+  EXPECT_EQ(DescribeTimeSpan(std::chrono::seconds(119)), "119 seconds");
+  EXPECT_EQ(DescribeTimeSpan(std::chrono::seconds(121)), "3 minutes");
+  EXPECT_EQ(DescribeTimeSpan(std::chrono::hours(48)), "2 days");
+}
+
 TEST(TimeSpanTest, AMomentIsADateOrASpanAgo) {
   EXPECT_EQ(ParseMoment("1970-01-02 00:01", 0).value(), 86'460);
   EXPECT_EQ(ParseMoment("2026-12-31T23:59:59Z", 0).value(), 1'798'761'599);

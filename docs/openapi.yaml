@@ -178,6 +178,7 @@ paths:
       operationId: showReady
       tags: [server]
       summary: Whether clients should use this node
+      parameters: [{name: stale, in: query, description: A node that serves stale reads counts as ready, schema: {type: boolean}}]
       security: []
       responses: {'200': {description: OK, content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /livez:

@@ -216,8 +216,13 @@ Status AccessTable::CheckCurrent() const {
   return Ok();
 }
 
+std::optional<std::chrono::nanoseconds> AccessTable::confirmed_at() const {
+  const std::chrono::nanoseconds confirmed = confirmed_.load();
+  return confirmed == kNever ? std::nullopt : std::optional(confirmed);
+}
+
 Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
-  QUORATE_TRY(CheckCurrent());
+  QUORATE_TRY(CheckUsable());
   const MutexLock lock(mutex_);
   const auto found = ssh_keys_.find(KeyPrefix(Key::Kind::kSshKey) + std::string(digest));
   if (found == ssh_keys_.end() || !users_.contains(found->second.user)) {
@@ -230,7 +235,7 @@ Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
 }
 
 Result<Caller> AccessTable::FindAuthenticated(std::string_view name) const {
-  QUORATE_TRY(CheckCurrent());
+  QUORATE_TRY(CheckUsable());
   const Result<std::string> user = ParseName(name);
   const MutexLock lock(mutex_);
   if (!user || !users_.contains(*user)) {
@@ -252,7 +257,7 @@ Result<Caller> AccessTable::FindRobot(std::string_view name, std::string job) co
 
 Result<Caller> AccessTable::Authenticate(std::string_view token) {
   if (IsToken(token)) {
-    QUORATE_TRY(CheckCurrent());
+    QUORATE_TRY(CheckUsable());
   }
   return AuthenticateUnconfirmed(token);
 }
@@ -269,7 +274,7 @@ Result<Caller> AccessTable::AuthenticateRecord(const std::string& record) {
   if (const std::optional<Key> key = ParseKey(record); key && key->kind == Key::Kind::kSshKey) {
     return AuthenticateKey(key->first);
   }
-  QUORATE_TRY(CheckCurrent());
+  QUORATE_TRY(CheckUsable());
   return OwnerOfToken(record);
 }
 

@@ -76,6 +76,11 @@ class AccessTable {
   // kUnavailable: the last Confirm() is more than five minutes old, or there was none since the
   // start. The table may then lack any change, even the first user.
   Status CheckCurrent() const;
+  // The monotonic time of the last Confirm().
+  std::optional<std::chrono::nanoseconds> confirmed_at() const;
+  // For a node that serves stale reads: credentials are looked up without CheckCurrent(). Callers then
+  // decide for each request whether the table is current enough.
+  void AllowUnconfirmed() { allows_unconfirmed_ = true; }
 
   bool has_users() const { return has_users_.load(); }
 
@@ -198,12 +203,14 @@ class AccessTable {
   // When the user or group was created; 0: it is a word that every rule knows. Nothing: there is none.
   std::optional<std::int64_t> CreationOf(std::string_view name) const QUORATE_REQUIRES(mutex_);
   bool Has(const git::RefProtection::Holder& holder) const QUORATE_REQUIRES(mutex_);
+  Status CheckUsable() const { return allows_unconfirmed_ ? Ok() : CheckCurrent(); }
   Result<Caller> OwnerOfToken(const std::string& key);
   std::string NearestName(std::string_view name) const;
   std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
 
   const env::Clock& clock_;
   std::atomic<std::chrono::nanoseconds> confirmed_{kNever};
+  std::atomic<bool> allows_unconfirmed_{false};
   std::atomic<bool> has_users_{false};
   std::atomic<bool> has_quotas_{false};
 

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/host_port.h"
+#include "base/stale_answer.h"
 
 namespace quorate::cli {
 namespace {
@@ -208,6 +209,9 @@ Result<std::string> ApiClient::BodyOf(Answer answer) {
         .value_or(Error(Code::kInternal,
                         fmt::format("the server answered with status {}: {}", answer.status,
                                     Printable(text.substr(0, text.find('\n'))))));
+  }
+  if (answer.stale_age && !std::exchange(warned_of_age_, true)) {
+    fmt::print(stderr, "{}", StaleWarning(*answer.stale_age));
   }
   return std::move(answer.body);
 }

@@ -82,6 +82,7 @@ class ApiClient {
   long last_status_ = 0;
   std::string authority_;  // PEM file; empty: those of this machine.
   bool looked_ = false;    // For a credential and an authority.
+  bool warned_of_age_ = false;
   bool keeps_connection_ = false;
   std::shared_ptr<http_client::HttpClient> kept_;
 };

@@ -57,6 +57,7 @@ quorate_module(cluster
     liveness/node_capacity.h
     liveness/node_health.h
     liveness/peer_table.h
+    liveness/stale_reads.h
     liveness/rollback_detector.h
     meta/catalog.h
     meta/catalog_record.h
@@ -176,6 +177,7 @@ quorate_module(cluster
     liveness/node_capacity.cc
     liveness/node_health.cc
     liveness/peer_table.cc
+    liveness/stale_reads.cc
     liveness/rollback_detector.cc
     meta/catalog.cc
     meta/catalog_record.cc
@@ -188,6 +190,7 @@ quorate_module(cluster
     node_disks.cc
     node_objects.cc
     node_opening.cc
+    node_stale_reads.cc
     node_status.cc
     other_nodes.cc
     own_identity.cc
@@ -292,6 +295,7 @@ quorate_module(cluster
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
     liveness/peer_table_test.cc
+    liveness/stale_reads_test.cc
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
     meta/node_table_test.cc

@@ -71,6 +71,9 @@ void Node::Impl::StartTasks() {
     ConfirmAccess();
     return MarkUsers();
   });
+  if (stale_reads_ != nullptr) {
+    local_tasks_.Add("note_contacts", {std::chrono::seconds(1)}, [this] { return NoteContacts(); });
+  }
   local_tasks_.Add("mark_volumes", round, [this] { MarkVolumes(); });
   local_tasks_.Add("mark_other_nodes", {std::chrono::seconds(1)}, [this] {
     if (NoteOthersInMarks()) {

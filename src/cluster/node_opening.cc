@@ -45,6 +45,7 @@ Status Node::Impl::Open() {
   QUORATE_TRY(access_.Load(meta_->transactions()));
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
+    QUORATE_TRY(OpenStaleReads());
     others_->Serve(
         {.meta = meta_->transactions(),
          .catalog = *catalog_,

@@ -62,6 +62,7 @@ quorate_module(git
     protocol/fetch_conversation.h
     protocol/fetch_request.h
     protocol/pkt_line.h
+    protocol/sideband_notice.h
     protocol/protocol.h
     protocol/push_report.h
     protocol/push_request.h
@@ -121,6 +122,7 @@ quorate_module(git
     protocol/fetch_conversation.cc
     protocol/fetch_request.cc
     protocol/pkt_line.cc
+    protocol/sideband_notice.cc
     protocol/protocol.cc
     protocol/push_report.cc
     protocol/push_request.cc
@@ -158,6 +160,7 @@ quorate_module(git
     protocol/fetch_conversation_test.cc
     protocol/fetch_request_test.cc
     protocol/pkt_line_test.cc
+    protocol/sideband_notice_test.cc
     protocol/push_report_test.cc
     protocol/push_request_test.cc
     ref_name_test.cc

@@ -49,6 +49,7 @@ quorate_module(http
     common/relay.h
     common/request.h
     common/server_url.h
+    common/stale_answers.h
     common/text_answers.h
     dispatch.h
     git/git_channel.h
@@ -113,6 +114,7 @@ quorate_module(http
     common/relay.cc
     common/request.cc
     common/server_url.cc
+    common/stale_answers.cc
     common/text_answers.cc
     dispatch.cc
     git/git_channel.cc

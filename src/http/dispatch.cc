@@ -10,6 +10,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
+#include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
 #include "http/git/http_path.h"
 #include "http/git/receive_pack.h"
@@ -205,6 +206,10 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   if (Status allowed = Admit(route); !allowed) {
     co_return co_await Refuse(route, std::move(allowed).error());
   }
+  request_.context.may_be_stale = MayBeStale(exchange_.head(), route.action);
+  if (request_.name.empty()) {
+    AllowStaleAnswer(request_, exchange_, request_.repository);
+  }
   if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
     const bool is_here = co_await FindReplica(route);
     if (!is_here) {
@@ -265,6 +270,7 @@ Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
   }
   if (found) {
     request_.repository = *std::move(found);
+    AllowStaleAnswer(request_, exchange_, request_.repository);
     co_return true;
   }
   Status answered = found.error();
@@ -306,8 +312,7 @@ Awaitable<void> Dispatcher::RunBlocking(const Route& route) {
     request_.body = *std::move(body);
   }
   if (route.runs == Runs::kAtCurrentReplica) {  // Waits without a thread.
-    Result<txn::Snapshot> snapshot =
-        co_await service::TakeSnapshot(request_.repository->transactions());
+    Result<txn::Snapshot> snapshot = co_await service::TakeSnapshot(*request_.repository);
     if (!snapshot) {
       co_return co_await SendJsonError(exchange_, snapshot.error());
     }

@@ -73,7 +73,8 @@ struct Response {
   std::string body{};  // Cut at `body_bytes_max` unless the status is 2xx.
   std::string etag{};  // As the server wrote it.
   std::chrono::seconds retry_after{0};
-  std::optional<std::chrono::sys_seconds> date{};  // The server's clock, if it says so.
+  std::optional<std::chrono::sys_seconds> date{};   // The server's clock, if it says so.
+  std::optional<std::chrono::seconds> stale_age{};  // base/stale_answer.h
 
   bool ok() const { return status / 100 == 2; }
 };

@@ -11,6 +11,7 @@
 
 #include "archive/write/expiry.h"
 #include "base/edit_distance.h"
+#include "base/time_span.h"
 #include "http_client/url.h"
 #include "server/config_error.h"
 #include "server/gitlab_options.h"
@@ -96,6 +97,7 @@ const std::vector<Key>& Keys() {
       {"cluster.election_timeout_ms", &Config::election_timeout_ms, 1'000, 30'000},
       {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
       {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},
+      {"cluster.stale_reads", &Config::stale_reads},
       {"scrub.interval_ms", &Config::scrub_interval_ms, 0, 365 * 86'400'000LL},
       {"scrub.bytes_per_second", &Config::scrub_bytes_per_second, 1 << 20, 1 << 30},
       {"log.mode", &Config::log_mode},
@@ -367,6 +369,9 @@ Status CheckConfig(const Config& config) {
   }
   if (Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep); !keep) {
     return std::move(keep).error().Wrap("backup.keep");
+  }
+  if (auto age = ParseShortTimeSpan(config.stale_reads); !age && !config.stale_reads.empty()) {
+    return std::move(age).error().Wrap("cluster.stale_reads");
   }
   if (!config.url.empty() && !http_client::EndpointOf(config.url)) {
     return Error(Code::kInvalidArgument,

@@ -45,6 +45,7 @@ struct Config {
   std::int64_t election_timeout_ms = 1'000;
   std::int64_t replace_after_ms = 600'000;
   std::int64_t copy_bytes_per_second = 256 << 20;
+  std::string stale_reads;  // A time span; empty: none.
 
   // [scrub]
   std::int64_t scrub_interval_ms = 604'800'000;

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/time_span.h"
 #include "env/posix/resources.h"
 #include "objects/object_cache.h"
 #include "server/memory_plan.h"
@@ -40,6 +41,9 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.election_timeout = std::chrono::milliseconds(config.election_timeout_ms);
   options.replace_after = std::chrono::milliseconds(config.replace_after_ms);
   options.copy_bytes_per_second = static_cast<std::uint64_t>(config.copy_bytes_per_second);
+  if (const Result<std::chrono::seconds> age = ParseShortTimeSpan(config.stale_reads)) {
+    options.stale_reads = *age;
+  }
   options.scrub_interval = std::chrono::milliseconds(config.scrub_interval_ms);
   options.scrub_bytes_per_second = static_cast<std::uint64_t>(config.scrub_bytes_per_second);
   if (config.cluster_version > 0) {

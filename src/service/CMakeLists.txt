@@ -93,6 +93,8 @@ quorate_module(service
     service_child.h
     service_metrics.h
     services.h
+    stale_read.h
+    wrapped_repository.h
     write/apply_patches.h
     write/branch_changes.h
     write/branch_write.h
@@ -182,6 +184,7 @@ quorate_module(service
     service_child.cc
     service_metrics.cc
     services.cc
+    stale_read.cc
     write/apply_patches.cc
     write/branch_changes.cc
     write/branch_write.cc

@@ -83,7 +83,10 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
       co_return known;
     }
   }
-  if (!table.CheckCurrent() && (table.has_users() || !credential.is_for_recovery)) {
+  cluster::Node& node = services.deps.node;
+  const bool is_usable =
+      table.CheckCurrent() || (credential.may_be_stale && node.FindStaleAge(node.meta()));
+  if (!is_usable && (table.has_users() || !credential.is_for_recovery)) {
     const Status confirmed = co_await ConfirmAccess(services);
     if (!confirmed) {
       co_return confirmed.error();

@@ -26,6 +26,7 @@ struct Credential {
   bool is_for_recovery = false;
   // The request only reads the metrics or the status. The last known tokens count for it, however old they are.
   bool is_for_monitoring = false;
+  bool may_be_stale = false;  // As in RequestContext.
 };
 
 //   kUnauthenticated  the credential does not count

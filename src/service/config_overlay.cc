@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "git/config/config_variables.h"
+#include "service/wrapped_repository.h"
 
 namespace quorate::service {
 namespace {
@@ -27,35 +27,14 @@ void AppendValues(std::vector<git::ConfigEntry>& entries, const git::ConfigEntry
   }
 }
 
-class OverlaidRepository final : public cluster::Repository {
+class OverlaidRepository final : public WrappedRepository {
  public:
   OverlaidRepository(RepositoryHandle inner, std::shared_ptr<const ConfigOverlay> overlay)
-      : inner_(std::move(inner)), overlay_(std::move(overlay)) {}
+      : WrappedRepository(std::move(inner)), overlay_(std::move(overlay)) {}
 
   const ConfigOverlay* overlay() const { return overlay_.get(); }
 
-  const std::string& name() const override { return inner_->name(); }
-  PartitionId partition() const override { return inner_->partition(); }
-  RepositoryId id() const override { return inner_->id(); }
-  git::ObjectFormat format() const override { return inner_->format(); }
-  txn::TransactionManager& transactions() override { return inner_->transactions(); }
-  objects::ObjectStore& objects() override { return inner_->objects(); }
-  Result<cluster::StorageDescription> DescribeStorage() override {
-    return inner_->DescribeStorage();
-  }
-  Result<objects::RepackReport> Repack(cluster::RepackOptions options) override {
-    return inner_->Repack(std::move(options));
-  }
-  Result<cluster::PruneReport> Prune(cluster::PruneOptions options) override {
-    return inner_->Prune(std::move(options));
-  }
-  Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
-  Status RepairLfsFile(const Sha256Digest& id) override { return inner_->RepairLfsFile(id); }
-  Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
-  std::stop_token closing() const override { return inner_->closing(); }
-
  private:
-  const RepositoryHandle inner_;
   const std::shared_ptr<const ConfigOverlay> overlay_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "service/stale_read.h"
+
 namespace quorate::service {
 
 Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name) {
@@ -22,6 +24,17 @@ Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions) {
   auto start = [&transactions](Callback<Result<txn::Snapshot>> done) {
     transactions.ReadSnapshot(std::move(done));
+  };
+  co_return co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
+}
+
+Awaitable<Result<txn::Snapshot>> TakeSnapshot(cluster::Repository& repository) {
+  txn::TransactionManager& transactions = repository.transactions();
+  if (!ReadsStale(repository)) {
+    co_return co_await TakeSnapshot(transactions);
+  }
+  auto start = [&transactions](Callback<Result<txn::Snapshot>> done) {
+    transactions.ReadStale(std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<txn::Snapshot>>(std::move(start));
 }

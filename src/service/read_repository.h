@@ -26,6 +26,8 @@ struct RepositoryView {
 Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapshot snapshot);
 // Returns a snapshot with everything that was committed before this call.
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions);
+// The same, unless the request may read without a majority (stale_read.h).
+Awaitable<Result<txn::Snapshot>> TakeSnapshot(cluster::Repository& repository);
 
 // The second half of ReadRepository(). REQUIRES: `snapshot` is from TakeSnapshot(), or CurrentLsn() has returned a value.
 template <class Read>
@@ -53,7 +55,7 @@ Awaitable<std::invoke_result_t<Read&, const RepositoryView&>> ReadRepository(
   // current, one task on the pool takes the snapshot and reads it.
   std::optional<txn::Snapshot> asked;
   if (!repository.transactions().CurrentLsn()) {
-    Result<txn::Snapshot> snapshot = co_await TakeSnapshot(repository.transactions());
+    Result<txn::Snapshot> snapshot = co_await TakeSnapshot(repository);
     if (!snapshot) {
       co_return std::move(snapshot).error();
     }

@@ -20,6 +20,8 @@ struct RequestContext {
   bool may_be_committed = false;
   // The request has shown GitLab's token, which opens the storages and nothing else.
   bool is_gitlab = false;
+  // The request only reads, and its protocol marks an answer that is given without a majority.
+  bool may_be_stale = false;
 };
 
 }  // namespace quorate::service

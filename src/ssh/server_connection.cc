@@ -98,6 +98,10 @@ Result<unsigned> ServerConnection::ReadHead() {
   return impl_->answer.get().result_int();
 }
 
+std::string ServerConnection::FindHeader(std::string_view name) const {
+  return std::string(impl_->answer.get()[std::string(name)]);
+}
+
 Result<std::string_view> ServerConnection::Read() {
   auto& body = impl_->answer.get().body();
   while (!impl_->answer.is_done()) {

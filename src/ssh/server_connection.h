@@ -32,6 +32,8 @@ class ServerConnection {
 
   // Returns the status of the answer.
   Result<unsigned> ReadHead();
+  // Empty if the answer has no such header.
+  std::string FindHeader(std::string_view name) const;
   // Returns the next bytes of the body, valid until the next call, and none at its end.
   Result<std::string_view> Read();
   Result<std::string> ReadAll();

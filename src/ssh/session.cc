@@ -14,6 +14,7 @@
 
 #include "base/digest.h"
 #include "base/percent.h"
+#include "base/stale_answer.h"
 #include "base/time_span.h"
 #include "git/object/object_id.h"
 #include "git/pack/pack_end.h"
@@ -209,6 +210,9 @@ Result<std::string> Session::Ask(std::string_view method, std::string_view targe
   std::string answer = QUORATE_TRY(server.ReadAll());
   if (status / 100 != 2) {
     return RefusalIn(answer);
+  }
+  if (const auto age = ParseStaleAge(server.FindHeader(kStaleHeader))) {
+    QUORATE_TRY(WriteAll(STDERR_FILENO, StaleWarning(*age)));
   }
   return answer;
 }

@@ -112,6 +112,11 @@ Result<unsigned> ServerConnection::ReadHead() {
   return impl_->request.target.starts_with("/no") ? 403U : 200U;
 }
 
+std::string ServerConnection::FindHeader(std::string_view /*name*/) const {
+  QUORATE_CHECK(impl_->complete);
+  return "";
+}
+
 Result<std::string_view> ServerConnection::Read() {
   const std::string_view piece = impl_->unread.substr(0, 9);
   impl_->unread.remove_prefix(piece.size());

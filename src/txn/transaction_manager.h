@@ -245,6 +245,8 @@ class TransactionManager final : private log::StateMachine,
   // Like ReadSnapshot(), but asks no other replica. The snapshot contains everything that this one
   // knows to be committed, with the commits that it has answered. Others may know of more.
   void ReadKnown(Callback<Result<Snapshot>> done);
+  // The same without a majority. It lacks answered commits whose entries have not arrived.
+  void ReadStale(Callback<Result<Snapshot>> done);
 
   // Any thread. Takes a snapshot of what is applied on this replica, however old that is.
   Result<Snapshot> LocalSnapshot() const;

@@ -116,6 +116,19 @@ void TransactionManager::ReadKnown(ReadDone done) {
   });
 }
 
+void TransactionManager::ReadStale(ReadDone done) {
+  deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
+    if (Status serving = self->status_->Serving(); !serving) {
+      std::move(done)(std::move(serving).error());
+      return;
+    }
+    const Position answered = self->router_ != nullptr ? self->router_->newest() : Position();
+    std::optional<Lsn> known = self->deps_.log.DeliverKnown(answered);
+    known = known ? known : self->deps_.log.DeliverKnown(Position());
+    self->OnBarrier(known.value_or(Lsn{}), std::move(done));
+  });
+}
+
 void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
   deps_.strand.AssertCurrent();
   if (!barrier) {

@@ -29,6 +29,7 @@ enum class Kind : char {
   kInventory = 'P',
   kRecovery = 'R',
   kSize = 'S',
+  kContacts = 'T',
   kMarks = 'V'
 };
 
@@ -313,6 +314,31 @@ void LocalRecords::PutHeard(const Heard& heard, kv::WriteBatch& batch) {
     AppendBigEndian64(value, known.synced);
   }
   batch.Put(Family::kState, Key(Kind::kHeard), std::move(value));
+}
+
+Result<LocalRecords::Contacts> LocalRecords::ReadContacts() const {
+  const std::string value = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kContacts)))
+                                .value_or(std::string(1, kFormatVersion));
+  if (value.size() % 16 != 1 || value[0] != kFormatVersion) {
+    return Damaged("the times of its last contacts cannot be read");
+  }
+  Contacts contacts;
+  for (std::string_view rest = std::string_view(value).substr(1); !rest.empty();
+       rest.remove_prefix(16)) {
+    contacts.emplace(NodeId{ReadBigEndian64(rest)}, ReadBigEndian64(rest.substr(8)));
+  }
+  return contacts;
+}
+
+Status LocalRecords::SaveContacts(const Contacts& contacts) {
+  std::string value(1, kFormatVersion);
+  for (const auto& [node, time] : contacts) {
+    AppendBigEndian64(value, node.value);
+    AppendBigEndian64(value, static_cast<std::uint64_t>(time.count()));
+  }
+  kv::WriteBatch batch;
+  batch.Put(Family::kState, Key(Kind::kContacts), std::move(value));
+  return store_.Write(std::move(batch), {});
 }
 
 Status LocalRecords::SaveHeard(const Heard& heard) {

@@ -8,6 +8,7 @@
 // docs/formats/data_directory.md. Safe from any thread; writes block.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -135,6 +136,11 @@ class LocalRecords {
 
   Result<MarkRecord> ReadMarks() const;
   Status SaveMarks(const MarkRecord& marks, kv::WriteOptions options);
+
+  // For StaleReads: times since 1970, by node. Unsynced.
+  using Contacts = std::map<NodeId, std::chrono::seconds>;
+  Result<Contacts> ReadContacts() const;
+  Status SaveContacts(const Contacts& contacts);
 
   // For RollbackDetector. As Load() found them.
   const Heard& heard() const { return heard_; }

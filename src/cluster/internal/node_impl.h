@@ -30,6 +30,7 @@
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/prune_due.h"
 #include "cluster/housekeeping/quotas.h"
+#include "cluster/liveness/stale_reads.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/upgrade_finalizer.h"
@@ -88,6 +89,7 @@ class Node::Impl {
   const Catalog& catalog() const { return *catalog_; }
   txn::TransactionManager& meta() { return meta_->transactions(); }
   access::AccessTable& access() { return access_; }
+  std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   ClusterVersion& version() { return version_; }
   access::AccessChanges ChangeAccess(std::string by) {
     return {meta_->transactions(), env_.random, env_.clock, std::move(by)};
@@ -149,6 +151,8 @@ class Node::Impl {
   void StartTasks();
   void UpdateAllMetrics();
   void ConfirmAccess();
+  Status OpenStaleReads();
+  Status NoteContacts();
   Status MarkUsers();
   void DropStraysLater();
 
@@ -185,7 +189,9 @@ class Node::Impl {
   std::unique_ptr<LocalRecords> records_;
   PartitionRegistry registry_;
   std::unique_ptr<LiveRecovery> recovery_;
-  std::unique_ptr<OtherNodes> others_;  // Null for a node that stands alone for ever.
+  std::unique_ptr<OtherNodes> others_;       // Null for a node that stands alone for ever.
+  std::unique_ptr<StaleReads> stale_reads_;  // Null without others_.
+  bool serves_stale_ = false;                // As NoteContacts() has logged it.
   std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
   std::unique_ptr<UpgradeFinalizer> finalizer_;

@@ -116,8 +116,7 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
 
 Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchange,
                                        service::Worker& worker, Handler handler) {
-  const txn::Snapshot snapshot =
-      QUORATE_TRY(worker.CurrentSnapshot(request.repository->transactions()));
+  const txn::Snapshot snapshot = QUORATE_TRY(worker.SnapshotOf(*request.repository));
   const std::unique_ptr<service::RepositoryReader> reader =
       QUORATE_TRY(service::RepositoryReader::Open(worker, request.context, request.repository,
                                                   {.snapshot = &snapshot}));

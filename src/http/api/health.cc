@@ -3,9 +3,19 @@
 #include <utility>
 
 #include "http/common/text_answers.h"
+#include "http/transport/uri.h"
 #include "net/hop.h"
 
 namespace quorate::http {
+namespace {
+
+// For the pool that a load balancer uses when no node is ready.
+bool OffersStaleReads(const Request& request) {
+  return FindQueryValue(request.query, "stale") == "true" &&
+         request.node().FindStaleAge(request.node().meta());
+}
+
+}  // namespace
 
 Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
   Status ready = Ok();
@@ -14,7 +24,7 @@ Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
   }
   if (request.services.stopping.load()) {
     ready = Error(Code::kUnavailable, "stopping");
-  } else if (request.frontend.deps.ready) {
+  } else if (request.frontend.deps.ready && !OffersStaleReads(request)) {
     ready = request.frontend.deps.ready();
   }
   if (ready) {

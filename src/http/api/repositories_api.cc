@@ -128,7 +128,9 @@ Json ShiftJson(const access::AccessShift& shift) {
 }  // namespace
 
 Result<Json> ListRepositories(Request& request) {
-  QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
+  if (!request.stale_age) {
+    QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
+  }
   Json list = Json::array();
   for (const cluster::RepositoryDescription& one : QUORATE_TRY(request.node().ListRepositories())) {
     if (request.Allows(service::Action::kRead, one.name)) {

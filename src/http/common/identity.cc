@@ -9,6 +9,7 @@
 #include "http/common/client_address.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
+#include "http/common/stale_answers.h"
 #include "http/transport/uri.h"
 #include "service/admission/admission.h"
 #include "service/authenticate.h"
@@ -134,6 +135,7 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
   const net::Peer& peer = exchange.peer();
   service::Credential credential = CredentialOf(frontend.options, exchange);
   credential.from_this_machine = IsLoopback(peer.address);
+  credential.may_be_stale = MayBeStale(exchange.head(), action);
   credential.is_for_monitoring =
       action == service::Action::kShowCluster || action == service::Action::kReadMetrics;
   credential.is_for_recovery =

@@ -1,6 +1,7 @@
 // Request: what the handler of a route gets. Its caller is identified and authorized by then.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -38,6 +39,7 @@ struct Request {
   std::string
       former_name{};  // If the route runs at a replica, and the client has used one in place of `name`.
   LfsClient lfs{};
+  std::optional<std::chrono::seconds> stale_age{};  // stale_answers.h
 
   service::RepositoryHandle repository{};         // If the route runs at a replica.
   std::optional<service::RepositoryView> view{};  // With Runs::kAtCurrentReplica.

@@ -57,10 +57,11 @@ Awaitable<Status> GitChannel::Write(std::string_view piece) {
   if (!started()) {
     exchange_.response().Start(GitHead(ContentType("result")));
   }
-  return exchange_.response().Write(piece);
+  return exchange_.response().Write(notice_.Pass(piece, /*is_last=*/false));
 }
 
 Awaitable<Status> GitChannel::Finish(std::string_view piece) {
+  piece = notice_.Pass(piece, /*is_last=*/true);
   ResponseWriter& response = exchange_.response();
   if (!started()) {
     ResponseHead head = GitHead(ContentType("result"));

@@ -5,8 +5,10 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "git/protocol/protocol.h"
+#include "git/protocol/sideband_notice.h"
 #include "http/transport/exchange.h"
 #include "service/channel.h"
 
@@ -26,6 +28,8 @@ class GitChannel final : public service::Channel {
   Awaitable<bool> Accept();
   // The next Read() returns these bytes again. REQUIRES: they are the end of the last ones.
   void Unread(std::string_view bytes) { unread_ = bytes; }
+  // Git shows this line if the answer has a side band. REQUIRES: no answer has begun.
+  void Warn(std::string line) { notice_ = git::SidebandNotice(std::move(line)); }
   // Answers with the error, unless an answer has begun.
   Awaitable<void> Fail(const Error& error);
 
@@ -45,6 +49,7 @@ class GitChannel final : public service::Channel {
   Exchange& exchange_;
   const std::string_view service_;
   std::string_view unread_;
+  git::SidebandNotice notice_;
   bool ended_ = false;
 };
 

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "base/stale_answer.h"
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
+#include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
 #include "http/git/git_channel.h"
 #include "http/git/receive_pack.h"
@@ -43,6 +45,9 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
       co_return std::nullopt;
     }
   }
+  if (found) {
+    AllowStaleAnswer(request, exchange, *found);
+  }
   co_return std::optional<Result<service::RepositoryHandle>>(std::move(found));
 }
 
@@ -81,7 +86,11 @@ Awaitable<void> ServeFetch(Request& request, Exchange& exchange) {
   std::optional<Result<service::RepositoryHandle>> found =
       co_await FindOrForward(request, exchange, git::Service::kUploadPack);
   if (found) {
-    co_await HandleUploadPack(request.frontend, exchange, request.context, *std::move(found));
+    // Over SSH the client has had its warning with the references.
+    const bool warns = request.stale_age && !request.context.caller.over_ssh;
+    std::string warning = warns ? StaleWarning(*request.stale_age) : "";
+    co_await HandleUploadPack(request.frontend, exchange, request.context, *std::move(found),
+                              std::move(warning));
   }
 }
 
@@ -108,6 +117,7 @@ Awaitable<void> ServeArchive(Request& request, Exchange& exchange) {
   if (!*found) {
     co_return co_await channel.Fail(found->error());
   }
+  channel.Warn(request.stale_age ? StaleWarning(*request.stale_age) : "");
   bool refused = false;
   const Status answered = co_await service::RunUploadArchive(request.services, request.context,
                                                              **found, channel, refused);

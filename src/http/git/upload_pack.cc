@@ -61,8 +61,10 @@ Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
 
 Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
                                  const service::RequestContext& context,
-                                 Result<service::RepositoryHandle> repository) {
+                                 Result<service::RepositoryHandle> repository,
+                                 std::string warning) {
   GitChannel channel(exchange, git::Service::kUploadPack);
+  channel.Warn(std::move(warning));
   const bool accepted = co_await channel.Accept();
   if (!accepted) {
     co_return;

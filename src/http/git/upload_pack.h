@@ -18,6 +18,6 @@ Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
 
 Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
                                  const service::RequestContext& context,
-                                 Result<service::RepositoryHandle> repository);
+                                 Result<service::RepositoryHandle> repository, std::string warning);
 
 }  // namespace quorate::http

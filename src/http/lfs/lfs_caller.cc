@@ -14,6 +14,7 @@
 #include "http/common/forward.h"
 #include "http/common/identity.h"
 #include "http/common/server_url.h"
+#include "http/common/stale_answers.h"
 #include "http/lfs/lfs_route.h"
 #include "http/transport/uri.h"
 #include "service/authorize.h"
@@ -47,9 +48,10 @@ std::string LfsUrlOf(const Frontend& frontend, const Exchange& exchange) {
       .append(path.substr(0, path.rfind(kFolder) + kFolder.size() - 1));
 }
 
-Awaitable<Status> IdentifyByLfsCredential(Request& request, std::string credential) {
+Awaitable<Status> IdentifyByLfsCredential(Request& request, std::string credential,
+                                          bool may_be_stale) {
   Result<service::PermittedCaller> permitted =
-      co_await service::AuthenticateLfs(request.services, std::move(credential));
+      co_await service::AuthenticateLfs(request.services, std::move(credential), may_be_stale);
   if (!permitted) {
     co_return std::move(permitted).error();
   }
@@ -81,7 +83,8 @@ Awaitable<Status> IdentifyLfsCaller(Request& request, Exchange& exchange) {
   std::string token = authorization.empty() ? std::string(head.Find(kLfsLinkHeader))
                                             : TokenIn(authorization).value_or("");
   if (!forwarded && service::IsLfsCredential(token)) {
-    co_return co_await IdentifyByLfsCredential(request, std::move(token));
+    co_return co_await IdentifyByLfsCredential(request, std::move(token),
+                                               MayBeStale(head, request.lfs.action));
   }
   Result<service::RequestContext> context =
       co_await Identify(request.frontend, exchange, request.lfs.action, request.name);
@@ -109,6 +112,9 @@ Status AuthorizeLfs(const Request& request, std::string_view operation) {
   if (!request.lfs.operation.empty() && request.lfs.operation != operation) {
     return Error(Code::kPermissionDenied,
                  fmt::format("the credential is only for {}s", request.lfs.operation));
+  }
+  if (operation == "upload" && request.stale_age) {
+    return Error(Code::kUnavailable, "this node has no majority, and only serves reads");
   }
   return service::Authorize(request.node().access(), request.context,
                             operation == "upload" ? service::Action::kPush : service::Action::kRead,

@@ -13,6 +13,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "http/common/error_map.h"
 #include "http/common/forward.h"
+#include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
 #include "http/lfs/lfs_caller.h"
 #include "http/transport/uri.h"
@@ -113,6 +114,7 @@ Awaitable<bool> FindLfsReplica(Request& request, Exchange& exchange, IfCreatable
   }
   if (found) {
     request.repository = *std::move(found);
+    AllowStaleAnswer(request, exchange, request.repository);
     co_return true;
   }
   Status answered = found.error();

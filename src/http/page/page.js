@@ -48,7 +48,15 @@ async function request(path, {method, body, signal} = {signal: leaving.signal}) 
     const {error} = await answer.json().catch(() => ({}));
     throw new Refused(answer.status, error?.message ?? `The server answered ${answer.status}.`);
   }
+  showStale(answer.headers.get('Quorate-Stale'));
   return answer;
+}
+
+function showStale(seconds) {
+  const line = document.getElementById('stale');
+  const since = new Date(Date.now() - 1000 * seconds).toLocaleString();
+  line.hidden = seconds === null;
+  line.textContent = line.hidden ? '' : `This data may be stale: the server has had no majority since ${since}.`;
 }
 
 async function ask(path, options) {

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/catch_exceptions.h"
+#include "base/stale_answer.h"
 #include "http_client/authorities.h"
 #include "http_client/http_client.h"
 #include "http_client/internal/address_text.h"
@@ -152,6 +153,11 @@ class Transfer {
     curl_header* etag = nullptr;
     if (curl_easy_header(curl_, "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK) {
       response_.etag = etag->value;
+    }
+    curl_header* stale = nullptr;
+    if (curl_easy_header(curl_, std::string(kStaleHeader).c_str(), 0, CURLH_HEADER, -1, &stale) ==
+        CURLHE_OK) {
+      response_.stale_age = ParseStaleAge(stale->value);
     }
     curl_header* date = nullptr;
     if (curl_easy_header(curl_, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK) {

@@ -53,7 +53,7 @@ Awaitable<Result<ListingReader>> ReadListing(const Services& services,
   std::optional<txn::Snapshot> snapshot;
   std::optional<Lsn> current = repository.transactions().CurrentLsn();
   if (!current) {
-    Result<txn::Snapshot> taken = co_await TakeSnapshot(repository.transactions());
+    Result<txn::Snapshot> taken = co_await TakeSnapshot(repository);
     if (!taken) {
       co_return std::move(taken).error();
     }

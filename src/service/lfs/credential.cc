@@ -135,8 +135,8 @@ bool IsLfsCredential(std::string_view token) {
   return token.starts_with(kLfsCredentialPrefix);
 }
 
-Awaitable<Result<PermittedCaller>> AuthenticateLfs(const Services& services,
-                                                   std::string credential) {
+Awaitable<Result<PermittedCaller>> AuthenticateLfs(const Services& services, std::string credential,
+                                                   bool may_be_stale) {
   const std::string_view text = std::string_view(credential).substr(kLfsCredentialPrefix.size());
   const std::size_t dot = text.find('.');
   const std::optional<LfsPermit> permit =
@@ -144,7 +144,8 @@ Awaitable<Result<PermittedCaller>> AuthenticateLfs(const Services& services,
   if (dot == std::string_view::npos || !permit || permit->expires_unix <= UnixSecondsOf(services)) {
     co_return BadLfsCredential();
   }
-  const Credential none;  // Makes this node confirm that it knows the current users.
+  // Makes this node confirm that it knows the current users.
+  const Credential none{.may_be_stale = may_be_stale};
   const Result<access::Caller> confirmed = co_await Authenticate(services, none);
   if (!confirmed) {
     co_return confirmed.error();

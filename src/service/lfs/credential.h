@@ -37,7 +37,7 @@ struct PermittedCaller {
 };
 
 // Fails like Authenticate(). The caller compares the repository and the operation with its request.
-Awaitable<Result<PermittedCaller>> AuthenticateLfs(const Services& services,
-                                                   std::string credential);
+Awaitable<Result<PermittedCaller>> AuthenticateLfs(const Services& services, std::string credential,
+                                                   bool may_be_stale = false);
 
 }  // namespace quorate::service

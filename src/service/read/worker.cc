@@ -6,6 +6,7 @@
 #include "base/mutex.h"
 #include "service/channel.h"
 #include "service/read_repository.h"
+#include "service/stale_read.h"
 
 namespace quorate::service {
 
@@ -73,6 +74,13 @@ Result<txn::Snapshot> Worker::CurrentSnapshot(txn::TransactionManager& transacti
   }
   return fiber_.Await<Result<txn::Snapshot>>(
       [&transactions] { return TakeSnapshot(transactions); });
+}
+
+Result<txn::Snapshot> Worker::SnapshotOf(cluster::Repository& repository) {
+  if (!ReadsStale(repository)) {
+    return CurrentSnapshot(repository.transactions());
+  }
+  return fiber_.Await<Result<txn::Snapshot>>([&repository] { return TakeSnapshot(repository); });
 }
 
 }  // namespace quorate::service

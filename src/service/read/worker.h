@@ -44,6 +44,8 @@ class Worker {
   Result<std::shared_ptr<const void>> Charge(std::uint64_t bytes);
   // Returns everything that was committed before this call.
   Result<txn::Snapshot> CurrentSnapshot(txn::TransactionManager& transactions);
+  // The same, unless the request may read without a majority (stale_read.h).
+  Result<txn::Snapshot> SnapshotOf(cluster::Repository& repository);
 
   // Runs a function that waits for other nodes on the pool `commands`.
   template <class Work>

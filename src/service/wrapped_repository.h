@@ -1,0 +1,40 @@
+// WrappedRepository: the base of handles that carry a property of one request to all code that reads for it.
+#pragma once
+
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "service/services.h"
+
+namespace quorate::service {
+
+class WrappedRepository : public cluster::Repository {
+ public:
+  explicit WrappedRepository(RepositoryHandle inner) : inner_(std::move(inner)) {}
+
+  const std::string& name() const override { return inner_->name(); }
+  PartitionId partition() const override { return inner_->partition(); }
+  RepositoryId id() const override { return inner_->id(); }
+  git::ObjectFormat format() const override { return inner_->format(); }
+  txn::TransactionManager& transactions() override { return inner_->transactions(); }
+  objects::ObjectStore& objects() override { return inner_->objects(); }
+  Result<cluster::StorageDescription> DescribeStorage() override {
+    return inner_->DescribeStorage();
+  }
+  Result<objects::RepackReport> Repack(cluster::RepackOptions options) override {
+    return inner_->Repack(std::move(options));
+  }
+  Result<cluster::PruneReport> Prune(cluster::PruneOptions options) override {
+    return inner_->Prune(std::move(options));
+  }
+  Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
+  Status RepairLfsFile(const Sha256Digest& id) override { return inner_->RepairLfsFile(id); }
+  Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
+  std::stop_token closing() const override { return inner_->closing(); }
+
+ private:
+  const RepositoryHandle inner_;
+};
+
+}  // namespace quorate::service

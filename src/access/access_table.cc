@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/mirrors.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
 #include "base/edit_distance.h"
@@ -34,6 +35,7 @@ void AccessTable::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
     }
   }
   has_quotas_ = !quotas_.empty();  // Not between the two keys of a rename.
+  has_mirrors_ = !mirrors_.empty();
 }
 
 Status AccessTable::Load(const txn::TransactionManager& meta) {
@@ -42,7 +44,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
   for (const Key::Kind kind :
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
-        Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota}) {
+        Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -57,6 +59,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
     }
   }
   has_quotas_ = !quotas_.empty();
+  has_mirrors_ = !mirrors_.empty();
   return Ok();
 }
 
@@ -153,6 +156,9 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
     case Key::Kind::kQuota:
       SetQuota(parsed.first, value);
       break;
+    case Key::Kind::kMirrors:
+      SetMirrors(parsed.first, value);
+      break;
   }
 }
 
@@ -177,6 +183,25 @@ AccessTable::QuotasByScope AccessTable::QuotasOf(std::string_view name) const {
     }
   }
   return covering;
+}
+
+void AccessTable::SetMirrors(const std::string& repository,
+                             const std::optional<std::string>& value) {
+  mirrors_.erase(repository);
+  if (auto mirrors = DecodeMirrors(value.value_or("")); value && mirrors) {
+    mirrors_.emplace(repository, std::make_shared<const std::vector<Mirror>>(*std::move(mirrors)));
+  }
+}
+
+AccessTable::MirrorsByRepository AccessTable::Mirrors() const {
+  const MutexLock lock(mutex_);
+  return mirrors_;
+}
+
+AccessTable::SharedMirrors AccessTable::MirrorsOf(std::string_view repository) const {
+  const MutexLock lock(mutex_);
+  const auto found = mirrors_.find(Resolve(repository));
+  return found != mirrors_.end() ? found->second : std::make_shared<const std::vector<Mirror>>();
 }
 
 std::optional<std::string> AccessTable::FindStorage(std::string_view name) const {

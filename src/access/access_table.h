@@ -32,6 +32,8 @@
 
 namespace quorate::access {
 
+struct Mirror;
+
 inline constexpr std::size_t kGrantsMax = 1'000'000;
 inline constexpr std::size_t kWebhooksMax = 10'000;
 // The repositories of GitLab's storage NAME are below gitlab/NAME/.
@@ -176,6 +178,13 @@ class AccessTable {
   // Those whose scope covers this name.
   QuotasByScope QuotasOf(std::string_view name) const;
 
+  using SharedMirrors = std::shared_ptr<const std::vector<Mirror>>;
+  using MirrorsByRepository = std::map<std::string, SharedMirrors, std::less<>>;
+  bool has_mirrors() const { return has_mirrors_.load(); }
+  MirrorsByRepository Mirrors() const;
+  // Also by a former name. Never null.
+  SharedMirrors MirrorsOf(std::string_view repository) const;
+
   // The keys of tokens that were used today for the first time, each once.
   std::vector<std::string> TakeFirstUses();
 
@@ -191,6 +200,8 @@ class AccessTable {
   void Set(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetQuota(const std::string& scope, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
+  void SetMirrors(const std::string& repository, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   std::string_view Resolve(std::string_view name) const QUORATE_REQUIRES(mutex_);
   Level Granted(std::string_view subject, std::string_view repository, bool prefixes_only) const
@@ -213,6 +224,7 @@ class AccessTable {
   std::atomic<bool> allows_unconfirmed_{false};
   std::atomic<bool> has_users_{false};
   std::atomic<bool> has_quotas_{false};
+  std::atomic<bool> has_mirrors_{false};
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<std::string, User, std::less<>> users_ QUORATE_GUARDED_BY(mutex_);
@@ -233,6 +245,7 @@ class AccessTable {
   std::map<std::string, std::string, std::less<>> present_names_
       QUORATE_GUARDED_BY(mutex_);  // By former name.
   QuotasByScope quotas_ QUORATE_GUARDED_BY(mutex_);
+  MirrorsByRepository mirrors_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
   // The day on which TakeExpired() last returned a token, by key.
   std::map<std::string, std::int64_t> expiry_days_ QUORATE_GUARDED_BY(mutex_);

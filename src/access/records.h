@@ -67,7 +67,8 @@ struct Quota {
 };
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
-// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE"
+// "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE",
+// "mirrors/REPOSITORY"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -81,6 +82,7 @@ struct Key {
     kStorage,     // Of GitLab. The value is its filesystem id.
     kFormerName,  // Of a repository. The value is its present name.
     kQuota,
+    kMirrors,
   };
   Kind kind;
   std::string first;     // What the key names first.

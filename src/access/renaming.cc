@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/mirrors.h"
 #include "access/records.h"
 
 namespace quorate::access {
@@ -120,6 +121,15 @@ Status MoveQuota(txn::Transaction& transaction, const Renaming& renaming) {
   return WriteRecord(transaction, KeyOfQuota(renaming.to), Encode(kept));
 }
 
+Status MoveMirrors(txn::Transaction& transaction, const Renaming& renaming) {
+  auto moved = QUORATE_TRY(transaction.FindKey(KeyOfMirrors(renaming.from).Encode()));
+  if (!moved) {
+    return Ok();
+  }
+  QUORATE_TRY(WriteRecord(transaction, KeyOfMirrors(renaming.from), std::nullopt));
+  return WriteRecord(transaction, KeyOfMirrors(renaming.to), std::move(moved));
+}
+
 struct LevelPair {
   Level before = Level::kNone;
   Level after = Level::kNone;
@@ -149,6 +159,7 @@ Status StageRenaming(txn::Transaction& transaction, const Renaming& renaming) {
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kGrant, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kScript, renaming));
   QUORATE_TRY(MoveQuota(transaction, renaming));
+  QUORATE_TRY(MoveMirrors(transaction, renaming));
   QUORATE_TRY(MoveScopes(transaction, Key::Kind::kToken, &DecodeToken, renaming));
   return MoveScopes(transaction, Key::Kind::kWebhook, &DecodeWebhook, renaming);
 }

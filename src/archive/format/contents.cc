@@ -41,7 +41,8 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
   RecordChanges changes = Difference(contents.server.records, later);
   std::erase_if(changes, [](const auto& change) {
     const std::optional<access::Key> key = access::ParseKey(change.first);
-    return !key || key->kind == access::Key::Kind::kFormerName;
+    return !key || key->kind == access::Key::Kind::kFormerName ||
+           key->kind == access::Key::Kind::kMirrors;
   });
   if (!changes.empty()) {
     ServerFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);

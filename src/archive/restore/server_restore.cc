@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/mirrors.h"
 #include "access/records.h"
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
@@ -159,6 +160,7 @@ class ServerRestorer {
 };
 
 // Webhooks and scripts hear of what follows their creation. That must not be what was restored.
+// Mirrors pause, so that a rehearsal pushes nothing old.
 Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::string& value) {
   if (key.kind == access::Key::Kind::kWebhook) {
     access::Webhook webhook = QUORATE_TRY(access::DecodeWebhook(value));
@@ -168,13 +170,22 @@ Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::strin
     access::Script script = QUORATE_TRY(access::DecodeScript(value));
     script.created_unix_micros = now_unix_micros;
     value = access::Encode(script);
+  } else if (key.kind == access::Key::Kind::kMirrors) {
+    std::vector<access::Mirror> mirrors = QUORATE_TRY(access::DecodeMirrors(value));
+    for (access::Mirror& mirror : mirrors) {
+      mirror.paused = true;
+    }
+    value = access::Encode(mirrors);
   }
   return Ok();
 }
 
-// Its repository was left out, or a restored one has this name.
-bool IsVoidFormerName(const access::Key& key, const std::string& present,
-                      const std::set<std::string>& restored) {
+// Its repository was left out, or a restored one has this former name.
+bool IsVoidRecord(const access::Key& key, const std::string& present,
+                  const std::set<std::string>& restored) {
+  if (key.kind == access::Key::Kind::kMirrors) {
+    return !restored.contains(key.first);
+  }
   return key.kind == access::Key::Kind::kFormerName &&
          (!restored.contains(present) || restored.contains(key.first));
 }
@@ -233,7 +244,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
                               : QUORATE_TRY(WithoutRights(server.records, now_unix_micros));
   for (auto& [key, value] : records) {
     if (const std::optional<access::Key> parsed = access::ParseKey(key);
-        parsed && !IsVoidFormerName(*parsed, value, names)) {
+        parsed && !IsVoidRecord(*parsed, value, names)) {
       QUORATE_TRY(BeginNow(*parsed, now_unix_micros, value));
       values[key] = std::move(value);
     }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/mirrors.h"
 #include "access/records.h"
 #include "access/renaming.h"
 #include "base/bytes.h"
@@ -48,6 +49,14 @@ Status StageTakingOfName(txn::Transaction& transaction, const std::string& name,
   }
   return reuses_name ? transaction.StageKey(key, std::nullopt, std::nullopt)
                      : Status(access::FormerNameInUse(name));
+}
+
+// Unlike other settings, mirrors must not pass to the next repository of this name.
+Status StageRemovalOfMirrors(txn::Transaction& transaction, const std::string& name) {
+  const std::string key = access::KeyOfMirrors(name).Encode();
+  return QUORATE_TRY(transaction.FindKey(key))
+             ? transaction.StageKey(key, std::nullopt, std::nullopt)
+             : Ok();
 }
 
 // Whether only the count of a quota is outdated, and not the name itself.
@@ -514,7 +523,10 @@ void Catalog::Update(PartitionId partition, Wanted wanted, int attempt, ChangeDo
     } else {
       after.reset();
     }
-    const auto free_names = [&](txn::Transaction& transaction) {
+    const auto free_names = [&](txn::Transaction& transaction) -> Status {
+      if (!state || *state == kDeleting) {
+        QUORATE_TRY(StageRemovalOfMirrors(transaction, named->first));
+      }
       return state ? Ok() : StageRemovalOfFormerNames(transaction, named->first);
     };
     Change(named->first, named->second, std::move(after), free_names,

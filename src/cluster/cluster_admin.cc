@@ -173,19 +173,27 @@ std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll(ProbeTopic topic) {
   AppendBigEndian64(salt, env_.random.Next());
   AppendBigEndian64(salt, env_.random.Next());
   if (others_ == nullptr) {
-    return probe_.AskAll(topic, id(), {}, nullptr, salt);
+    return probe_.AskAll(topic, id(), {id()}, nullptr, salt);
   }
-  std::vector<NodeId> others;
+  std::vector<NodeId> nodes = {id()};
   for (const NodeDescription& node : others_->services().ListNodes()) {
     if (node.id != id()) {
-      others.push_back(node.id);
+      nodes.push_back(node.id);
     }
   }
-  return probe_.AskAll(topic, id(), others, others_->links(), salt);
+  return probe_.AskAll(topic, id(), nodes, others_->links(), salt);
 }
 
 std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll(ProbeTopic topic) const {
   return impl_->ProbeAll(topic);
+}
+
+std::map<NodeId, Result<std::string>> ClusterAdmin::Probe(ProbeTopic topic,
+                                                          const std::vector<NodeId>& nodes,
+                                                          const std::string& question) const {
+  OtherNodes* const others = impl_->others();
+  return impl_->probe().AskAll(topic, impl_->id(), nodes,
+                               others != nullptr ? others->links() : nullptr, question);
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

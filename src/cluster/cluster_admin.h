@@ -28,6 +28,9 @@ class ClusterAdmin {
   void SetProbe(ProbeTopic topic, std::function<std::string(const std::string& salt)> probe);
   // The answers of all nodes, or why they gave none. Blocks for ten seconds at most.
   std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic) const;
+  // The same for some nodes, whose probes get `question` in place of the salt.
+  std::map<NodeId, Result<std::string>> Probe(ProbeTopic topic, const std::vector<NodeId>& nodes,
+                                              const std::string& question) const;
 
   // Makes the replica on `to` the leader of a partition, and has the balancer leave it there (ChosenLeaders).
   // Ok: the leader has begun to hand over. Blocks.

@@ -21,6 +21,8 @@ void ProcessProbe::Register(RpcServer& rpc) {
              [this](const Call& call) { return AskHere(ProbeTopic::kGitLab, call.request); });
   rpc.Handle({internal::kDescribeUsage}, Pool::kRemote,
              [this](const Call& call) { return AskHere(ProbeTopic::kUsage, call.request); });
+  rpc.Handle({internal::kRunMirrors}, Pool::kWatch,
+             [this](const Call& call) { return AskHere(ProbeTopic::kMirrors, call.request); });
 }
 
 Result<std::string> ProcessProbe::AskHere(ProbeTopic topic, const std::string& question) const {
@@ -36,19 +38,23 @@ Result<std::string> ProcessProbe::AskHere(ProbeTopic topic, const std::string& q
 }
 
 std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, NodeId self,
-                                                           const std::vector<NodeId>& others,
+                                                           const std::vector<NodeId>& nodes,
                                                            peer::Links* links,
                                                            const std::string& question) const {
-  const bool is_test = topic == ProbeTopic::kGitLab;
-  const std::chrono::seconds timeout(is_test ? 10 : 3);
+  constexpr std::array kMethods = {internal::kProbeProcess, internal::kDescribeUsage,
+                                   internal::kRunMirrors};
+  const std::chrono::seconds timeout(topic == ProbeTopic::kGitLab ? 10 : 3);
+  std::vector<NodeId> others = nodes;
+  const bool asks_self = std::erase(others, self) > 0;
   internal::Answers pending =
       links == nullptr
           ? internal::Answers()
-          : internal::CallAll(*links, others,
-                              is_test ? internal::kProbeProcess : internal::kDescribeUsage,
+          : internal::CallAll(*links, others, kMethods.at(static_cast<std::size_t>(topic)),
                               question, timeout);
   std::map<NodeId, Result<std::string>> answers;
-  answers.emplace(self, AskHere(topic, question));
+  if (asks_self) {
+    answers.emplace(self, AskHere(topic, question));
+  }
   for (const NodeId node : others) {
     Result<std::string> answer =
         links == nullptr ? Error(Code::kUnavailable, "the node that was asked has no peer port")

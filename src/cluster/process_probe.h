@@ -25,17 +25,16 @@ class ProcessProbe {
   void Set(ProbeTopic topic, Probe probe);
   void Register(RpcServer& rpc);
 
-  // Asks this node and `others` at the same time. `links` is null if the node stands alone. Blocks.
+  // Asks `nodes`, of which `self` may be one, at the same time. `links` is null if the node stands alone. Blocks.
   std::map<NodeId, Result<std::string>> AskAll(ProbeTopic topic, NodeId self,
-                                               const std::vector<NodeId>& others,
-                                               peer::Links* links,
+                                               const std::vector<NodeId>& nodes, peer::Links* links,
                                                const std::string& question) const;
 
  private:
   Result<std::string> AskHere(ProbeTopic topic, const std::string& question) const;
 
   mutable Mutex mutex_;
-  std::array<Probe, 2> probes_ QUORATE_GUARDED_BY(mutex_);
+  std::array<Probe, 3> probes_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

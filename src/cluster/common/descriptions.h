@@ -80,7 +80,7 @@ struct ProcessDescription {
 };
 
 // What else one node may ask the programs around all nodes.
-enum class ProbeTopic : std::uint8_t { kGitLab, kUsage };
+enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors };
 
 // Why other nodes lead better than this one, although it works (liveness/handicap_judge.h).
 struct Handicap {

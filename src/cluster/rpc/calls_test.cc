@@ -103,6 +103,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"replica-is-gone/1", kReplicaIsGone},
       {"repositories", kOfRepositories},
       {"room/1", kFreeSpace},
+      {"run-mirrors/1", kRunMirrors},
       {"share-lfs-files/1", kShareLfsFiles},
       {"share-objects/1", kShareObjects},
       {"sleep-early/1", kSleepEarly},

@@ -86,6 +86,9 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kMaintain:
     case Action::kDelete:
       return NeedLevel(table, context, scope, Level::kAdmin);
+    case Action::kManageMirrors:
+      QUORATE_TRY(NeedLasting(context));
+      return NeedLevel(table, context, scope, Level::kAdmin);
     case Action::kReuseName:
       return Unless(
           std::max(table.LevelOnScope(caller, scope), table.LevelOf(caller, scope)) ==

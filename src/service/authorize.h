@@ -25,6 +25,7 @@ enum class Action : std::uint8_t {
   kConfigure,
   kMaintain,  // Repack, check, purge.
   kDelete,
+  kManageMirrors,  // Not for jobs.
 
   // The scope is a name that a repository takes. In addition to kCreate.
   kReuseName,           // Level admin on this former name, or on the repository to which it leads.

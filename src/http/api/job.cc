@@ -134,6 +134,8 @@ Awaitable<Result<Json>> JobRunner::Attempt() {
     if (std::exchange(is_first, false)) {
       steps_.Add(job_.work_class == service::WorkClass::kJob
                      ? "waiting: other repositories are being repacked or checked"
+                 : job_.work_class == service::WorkClass::kMirrorJob
+                     ? "waiting: other mirrors are being synced"
                      : "waiting: other listings are running");
     }
     return Tick();

@@ -59,6 +59,7 @@ std::vector<ClassRow> ClassRows(const ServiceOptions& options) {
       // Each job takes a thread for long. One caller gets two places.
       {kJob,               "job",                "long jobs",           PlaceKind::kProcess,      3,               16, 24h},
       {kListingJob,        "listing_job",        "long listings",       PlaceKind::kProcess,      2,               16, 24h},
+      {kMirrorJob,         "mirror_job",         "syncs of mirrors",    PlaceKind::kTask,         4,               0,  24h},
   };
   // clang-format on
 }

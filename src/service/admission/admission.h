@@ -45,6 +45,7 @@ enum class WorkClass : std::uint8_t {
   kLfsDownload,
   kJob,         // Repacks, checks or purges a repository.
   kListingJob,  // A long job that any reader may start.
+  kMirrorJob,   // Waits for a run of a mirror.
 };
 
 enum class ThreadsFor : std::uint8_t { kReads, kWrites, kScripts, kCommands };

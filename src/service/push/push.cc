@@ -393,7 +393,7 @@ Status Push::StageRefs(txn::Transaction& transaction) {
 
 Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   PushValidator validator(*repository_, snapshot, receiver_.get(), request_, pusher.is_among,
-                          pusher.is_lock_owner);
+                          pusher.is_lock_owner, pusher.find_source);
   QUORATE_TRY(validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = validator.settings();

@@ -71,6 +71,7 @@ class Push {
     std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
     bool is_tentative = false;  // Others may know of newer commits than this node.
     PushGate* gate = nullptr;   // It has allowed the push, and it alone moves HEAD.
+    PushValidator::FindSource find_source = nullptr;
   };
 
   // These three block, and are for a push that a gate validates. Lets others read the pack; null if there is none.

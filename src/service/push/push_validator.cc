@@ -74,6 +74,10 @@ Result<std::string> PushValidator::Validate(const git::PushCommand& command, Ver
   if (command.ref.starts_with(kReservedRefPrefix)) {
     return std::string(command.deletes() ? reason::kDeletingHiddenRef : reason::kHiddenRef);
   }
+  if (const std::string source = find_source_ ? find_source_(repository_.name(), command.ref) : "";
+      !source.empty()) {
+    return fmt::format("it is mirrored from {}; push there", source);
+  }
   if (!command.deletes()) {
     if (std::string refusal = QUORATE_TRY(ValidateTarget(command, verdict)); !refusal.empty()) {
       return refusal;

@@ -38,16 +38,20 @@ class PushValidator {
 
   // Whether the one who pushes is among these users and groups.
   using IsAmong = std::function<bool(const git::RefProtection::Holders& holders)>;
+  // The URL from which a mirror pulls this reference of this repository, or an empty one. Null: there is no mirror.
+  using FindSource = std::function<std::string(std::string_view repository, std::string_view ref)>;
 
   // All arguments outlive the validator. `receiver` holds the pack; null if the push has none.
   PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
                 objects::PackReceiver* receiver, const git::PushRequest& request,
-                const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner)
+                const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner,
+                const FindSource& find_source)
       : repository_(repository),
         snapshot_(snapshot),
         receiver_(receiver),
         request_(request),
         is_among_(is_among),
+        find_source_(find_source),
         lfs_(snapshot, is_lock_owner) {}
 
   // Validates all commands. Call it once, before the functions below. Fails if the repository is gone
@@ -84,6 +88,7 @@ class PushValidator {
   objects::PackReceiver* const receiver_;
   const git::PushRequest& request_;
   const IsAmong& is_among_;
+  const FindSource& find_source_;
 
   LfsRules lfs_;
   git::SharedSettings settings_;

@@ -1,10 +1,25 @@
 #include "service/push/pusher.h"
 
+#include "access/mirrors.h"
 #include "hooks/hook_files.h"
 #include "hooks/scripts.h"
 #include "service/lfs/locks.h"
 
 namespace quorate::service {
+namespace {
+
+std::string FindMirroredSource(const access::AccessTable& table, std::string_view repository,
+                               std::string_view ref) {
+  const access::AccessTable::SharedMirrors mirrors = table.MirrorsOf(repository);
+  for (const access::Mirror& mirror : *mirrors) {
+    if (!mirror.pushes && mirror.Covers(ref)) {
+      return mirror.url;
+    }
+  }
+  return "";
+}
+
+}  // namespace
 
 bool RunsScripts(const Services& services, std::string_view repository,
                  const hooks::CustomHooks* custom) {
@@ -26,6 +41,11 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
   if (!context.is_gitlab) {
     pusher.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
       return IsLockOwner(table, context.caller, owner);
+    };
+  }
+  if (table.has_mirrors()) {
+    pusher.find_source = [&table](std::string_view repository, std::string_view ref) {
+      return FindMirroredSource(table, repository, ref);
     };
   }
   if (runs_scripts) {

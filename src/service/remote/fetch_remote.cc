@@ -15,8 +15,6 @@
 namespace quorate::service {
 namespace {
 
-constexpr std::string_view kFetched = "fetched.git";
-
 Status FetchInto(ScratchRepository& scratch, std::string_view name,
                  const RemoteFetchOptions& options) {
   ScratchRepository::Job job{
@@ -88,6 +86,18 @@ Status ProveRemoteHasAll(ScratchRepository& scratch, const ScratchResults& resul
 
 }  // namespace
 
+Result<ScratchResults> FetchIntoScratch(ScratchRepository& scratch, cluster::Repository& repository,
+                                        query::Repo& repo, const RemoteFetchOptions& options) {
+  QUORATE_TRY(scratch.AddRepository(kFetched, repo, ScratchRepository::Contents::kObjectsAndRefs));
+  QUORATE_TRY(FetchInto(scratch, kFetched, options));
+  ScratchResults results =
+      QUORATE_TRY(ScratchResults::Find(scratch, kFetched, repo.format(), &repo));
+  if (results.has_new_values() && QUORATE_TRY(MayUseRemovedObjects(scratch, results, repository))) {
+    QUORATE_TRY(ProveRemoteHasAll(scratch, results, repo, options));
+  }
+  return results;
+}
+
 Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& context,
                                          const RepositoryHandle& repository, const Remote& remote,
                                          const RemoteFetchOptions& options) {
@@ -100,15 +110,8 @@ Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& c
                                                    .time_max = options.time_max,
                                                    .makes_objects = true}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));
-  query::Repo& repo = reader->repo();
-  QUORATE_TRY(scratch->AddRepository(kFetched, repo, ScratchRepository::Contents::kObjectsAndRefs));
-  QUORATE_TRY(FetchInto(*scratch, kFetched, options));
   const ScratchResults results =
-      QUORATE_TRY(ScratchResults::Find(*scratch, kFetched, repo.format(), &repo));
-  if (results.has_new_values() &&
-      QUORATE_TRY(MayUseRemovedObjects(*scratch, results, *repository))) {
-    QUORATE_TRY(ProveRemoteHasAll(*scratch, results, repo, options));
-  }
+      QUORATE_TRY(FetchIntoScratch(*scratch, *repository, reader->repo(), options));
   if (!results.moves().empty()) {
     QUORATE_TRY(ImportPack(
         worker, context, repository,

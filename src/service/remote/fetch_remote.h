@@ -10,6 +10,7 @@
 #include "service/commands/move_refs.h"
 #include "service/read/worker.h"
 #include "service/remote/remote.h"
+#include "service/remote/scratch_results.h"
 #include "service/request_context.h"
 
 namespace quorate::service {
@@ -21,6 +22,13 @@ struct RemoteFetchOptions {
   bool all_tags = false;  // Otherwise only those that a refspec names.
   std::optional<std::chrono::seconds> time_max{};
 };
+
+inline constexpr std::string_view kFetched = "fetched.git";
+
+// The first half of FetchRemote(), for a caller that checks the moves before it imports them. Fetches into the new scratch
+// repository kFetched. `repo` is a state of `repository`.
+Result<ScratchResults> FetchIntoScratch(ScratchRepository& scratch, cluster::Repository& repository,
+                                        query::Repo& repo, const RemoteFetchOptions& options);
 
 // Downloads only what the repository lacks, and returns what has moved. A reference that would need force keeps its value,
 // and that is not a failure. kConflict: another write has moved one of the references meanwhile. Also fails like

@@ -18,6 +18,8 @@
 namespace quorate::service {
 namespace {
 
+constexpr std::uint16_t kSshPort = 22;
+
 struct UrlParts {
   std::string scheme{};  // Empty for HOST:PATH.
   std::string_view user_info{};
@@ -25,6 +27,14 @@ struct UrlParts {
   std::optional<std::uint16_t> port{};
   std::string_view path{};  // With the character that separates it from the host.
 
+  HostPort Endpoint() const {
+    const std::uint16_t usual = scheme == "http"    ? 80
+                                : scheme == "https" ? 443
+                                : scheme == "git"   ? 9418
+                                                    : kSshPort;
+    return {.host = std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host),
+            .port = port.value_or(usual)};
+  }
   std::string HostAndPort(std::string_view name) const {
     return port ? fmt::format("{}:{}", name, *port) : std::string(name);
   }
@@ -123,8 +133,7 @@ RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
     // The wildcard also holds for a host that libcurl spells differently.
     access.config.emplace_back(
         "http.curloptResolve",
-        fmt::format("*:{}:{}", parts.port.value_or(parts.scheme == "http" ? 80 : 443),
-                    Bracketed(remote.resolved_address)));
+        fmt::format("*:{}:{}", parts.Endpoint().port, Bracketed(remote.resolved_address)));
   }
   return access;
 }
@@ -138,11 +147,8 @@ RemoteAccess OverGit(const Remote& remote, const UrlParts& parts) {
 
 // The name under which known_hosts lists the server.
 std::string HostKeyName(const UrlParts& parts) {
-  constexpr std::uint16_t kSshPort = 22;
-  const std::string_view name =
-      parts.host.starts_with('[') ? parts.host.substr(1, parts.host.size() - 2) : parts.host;
-  const std::uint16_t port = parts.port.value_or(kSshPort);
-  return port == kSshPort ? std::string(name) : fmt::format("[{}]:{}", name, port);
+  const auto [name, port] = parts.Endpoint();
+  return port == kSshPort ? name : fmt::format("[{}]:{}", name, port);
 }
 
 // It offers only the given key, and never one of the node's own account.
@@ -166,13 +172,11 @@ Result<RemoteAccess> OverSsh(const Remote& remote, const UrlParts& parts) {
   return RemoteAccess{
       .url = fmt::format("{}{}{}{}{}", parts.scheme.empty() ? "" : "ssh://", user,
                          user.empty() ? "" : "@", parts.HostAndPort(parts.host), parts.path),
-      .environment = {"GIT_SSH_COMMAND=" + command, "GIT_SSH_VARIANT=ssh"}};
+      .environment = {"GIT_SSH_COMMAND=" + command, "GIT_SSH_VARIANT=ssh"},
+      .ssh_command = command};
 }
 
-}  // namespace
-
-Result<RemoteAccess> AccessOf(const Remote& remote) {
-  const UrlParts parts = QUORATE_TRY(SplitUrl(remote.url));
+Result<RemoteAccess> OverItsProtocol(const Remote& remote, const UrlParts& parts) {
   if (HasControlByte(remote.authorization)) {
     return BadRemote("authorization has a control character");
   }
@@ -189,6 +193,25 @@ Result<RemoteAccess> AccessOf(const Remote& remote) {
     return OverSsh(remote, parts);
   }
   return BadRemote("URL is not one of http, https, git and ssh");
+}
+
+}  // namespace
+
+Result<RemoteAccess> AccessOf(const Remote& remote) {
+  const UrlParts parts = QUORATE_TRY(SplitUrl(remote.url));
+  RemoteAccess access = QUORATE_TRY(OverItsProtocol(remote, parts));
+  access.scheme = parts.scheme.empty() ? "ssh" : parts.scheme;
+  access.endpoint = parts.Endpoint();
+  access.user_info = parts.user_info;
+  access.path = parts.path.substr(parts.scheme.empty() ? 1 : 0);
+  return access;
+}
+
+void Conceal(std::string& text, std::string_view secret, std::string_view shown) {
+  for (std::size_t at = secret.empty() ? std::string::npos : text.find(secret);
+       at != std::string::npos; at = text.find(secret, at + shown.size())) {
+    text.replace(at, secret.size(), shown);
+  }
 }
 
 }  // namespace quorate::service

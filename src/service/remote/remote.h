@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/host_port.h"
 #include "base/result.h"
 
 namespace quorate::service {
@@ -31,9 +32,19 @@ struct RemoteAccess {
   Config config{};
   std::vector<std::string> environment{};
   std::vector<std::string> secrets{};  // What no message may repeat.
+
+  // For other programs than Git.
+  std::string scheme{};  // "http", "https", "git" or "ssh".
+  HostPort endpoint{};
+  std::string user_info{};  // As the URL had it.
+  std::string path{};
+  std::string ssh_command{};  // For a shell, without port and host.
 };
 
 // kInvalidArgument: a field is malformed, or the URL has another protocol. The message quotes no field.
 Result<RemoteAccess> AccessOf(const Remote& remote);
+
+// Replaces each occurrence of `secret`.
+void Conceal(std::string& text, std::string_view secret, std::string_view shown);
 
 }  // namespace quorate::service

@@ -41,6 +41,16 @@ Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch) {
   return refs;
 }
 
+Result<RemoteRefs> ListRemoteRefs(ScratchRepository& scratch,
+                                  const std::vector<std::string>& patterns) {
+  ScratchRepository::Job job{.arguments = {"ls-remote", "--symref", "origin"}};
+  job.arguments.insert(job.arguments.end(), patterns.begin(), patterns.end());
+  RemoteRefs refs;
+  QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
+  std::erase_if(refs, [](const auto& ref) { return ref.first.ends_with("^{}"); });
+  return refs;
+}
+
 Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote) {
   const auto scratch = QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote}));
   RemoteRefs refs;

@@ -28,13 +28,6 @@ std::string NewScratchFolder(const Services& services) {
   return fmt::format("{}/workshop-{}", services.options.views_directory, ++folders);
 }
 
-void Conceal(std::string& text, std::string_view secret, std::string_view shown) {
-  for (std::size_t at = secret.empty() ? std::string::npos : text.find(secret);
-       at != std::string::npos; at = text.find(secret, at + shown.size())) {
-    text.replace(at, secret.size(), shown);
-  }
-}
-
 // The checks of objects are those of Gitaly, which accepts three flaws of old histories.
 RemoteAccess::Config ScratchConfig(const Services& services) {
   RemoteAccess::Config config = {{"core.alternateRefsCommand", "true"},
@@ -147,6 +140,7 @@ std::vector<std::string> ScratchRepository::EnvironmentOf(const Job& job) const 
   }
   RemoteAccess::Config config = ScratchConfig(services);
   config.insert(config.end(), access_.config.begin(), access_.config.end());
+  config.insert(config.end(), options_.config.begin(), options_.config.end());
   config.insert(config.end(), job.config.begin(), job.config.end());
   if (!access_.url.empty()) {
     config.emplace_back("remote.origin.url", access_.url);
@@ -172,11 +166,17 @@ Status ScratchRepository::CheckMayContinue() const {
 
 Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Sink& output) {
   QUORATE_TRY(CheckMayContinue());
-  env::ChildOptions command = git::MakeCommand({"-C", folder_}, EnvironmentOf(job));
-  command.argv.insert(command.argv.end(), job.arguments.begin(), job.arguments.end());
+  std::vector<env::ChildOptions> commands;
+  for (const std::vector<std::string>* arguments : {&job.arguments, &job.then}) {
+    if (!arguments->empty()) {
+      auto& argv =
+          commands.emplace_back(git::MakeCommand({"-C", folder_}, EnvironmentOf(job))).argv;
+      argv.insert(argv.end(), arguments->begin(), arguments->end());
+    }
+  }
   const query::Sink ignore = [](std::string_view /*bytes*/) { return Ok(); };
   query::GitOutcome outcome = QUORATE_TRY(RunProcesses(
-      worker_, {std::move(command)},
+      worker_, std::move(commands),
       {.feed = job.feed, .check = [this] { return CheckMayContinue(); }, .limits = permit_.limits},
       output ? output : ignore));
   for (const std::string& secret : access_.secrets) {

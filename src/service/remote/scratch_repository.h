@@ -26,7 +26,8 @@ struct ScratchOptions {
   const Remote* remote = nullptr;  // The processes reach it as "origin".
   std::stop_token closing{};       // Of the repository whose objects they read.
   std::optional<std::chrono::seconds> time_max{};
-  bool makes_objects = false;  // The processes are then ended when the disk is almost full.
+  bool makes_objects = false;     // The processes are then ended when the disk is almost full.
+  RemoteAccess::Config config{};  // For all processes.
 };
 
 // Belongs to its worker. It has one permit for all its processes. Destroying it removes the folder, with the SSH key.
@@ -40,6 +41,7 @@ class ScratchRepository {
     std::vector<std::string> arguments{};
     RemoteAccess::Config config{};
     std::function<Status(const query::Sink& input)> feed{};  // As query::GitCommand::feed.
+    std::vector<std::string> then{};  // The arguments of a second process, which reads the output.
   };
 
   // Fails like AccessOf() and Admission::Admit().
@@ -53,6 +55,7 @@ class ScratchRepository {
   ScratchRepository& operator=(const ScratchRepository&) = delete;
 
   Worker& worker() { return worker_; }
+  const RemoteAccess& access() const { return access_; }
   const std::string& url() const { return access_.url; }
   // Processes start in the folder, so they can use `name` itself.
   std::string PathOf(std::string_view name) const;

@@ -1,6 +1,7 @@
 // Reads what processes have made of a repository in a scratch repository.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,9 @@ class ScratchResults {
   // Each expects the value of `before`. The deletions come first.
   const std::vector<RefMove>& moves() const { return moves_; }
   bool has_new_values() const { return !moves_.empty() && !moves_.back().value.IsZero(); }
+  void DropMoves(const std::function<bool(const RefMove&)>& is_unwanted) {
+    std::erase_if(moves_, is_unwanted);
+  }
   // Writes the new values, one a line, and with `excludes_old` the references of `before` as ^ID.
   Status FeedTips(bool excludes_old, const query::Sink& input) const;
   // Writes a pack with the objects that the moves add, or nothing if they only delete.

@@ -37,6 +37,7 @@ quorate_module(git
     object/object_check.h
     object/object_id.h
     object/parsed_object.h
+    object/small_blobs.h
     object/tree_diff.h
     object/tree_iterator.h
     pack/bit_set.h
@@ -98,6 +99,7 @@ quorate_module(git
     object/object_check.cc
     object/object_id.cc
     object/parsed_object.cc
+    object/small_blobs.cc
     object/tree_diff.cc
     object/tree_iterator.cc
     pack/bitmap_file.cc

@@ -134,6 +134,17 @@ Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta,
   return stored ? std::optional(QUORATE_TRY(CatalogRecord::Decode(*stored))) : std::nullopt;
 }
 
+Status DeclareNameRead(txn::Transaction& transaction, PartitionId partition,
+                       const std::string& name) {
+  const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(NameKey(name)));
+  const CatalogRecord record =
+      stored ? QUORATE_TRY(CatalogRecord::Decode(*stored)) : CatalogRecord();
+  if (record.partition != partition || record.state == CatalogRecord::State::kDeleting) {
+    return Error(Code::kNotFound, "the repository was just renamed or deleted");
+  }
+  return Ok();
+}
+
 Status StageNewName(txn::Transaction& transaction, PartitionId partition, const std::string& from,
                     const std::string& to) {
   const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(NameKey(from)));

@@ -39,6 +39,11 @@ Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const
 Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& name,
                             const std::string& former = {});
 
+// Makes a serializable transaction conflict with a rename or the deletion of a repository. kNotFound: `name` is not its
+// present name, or its deletion has begun.
+Status DeclareNameRead(txn::Transaction& transaction, PartitionId partition,
+                       const std::string& name);
+
 // Moves the record of a repository to another name, in a serializable transaction of the meta partition.
 //   kNotFound        `from` is not the present name of `partition`, or clients cannot find it
 //   kUnavailable     its creation has yet to end

@@ -98,9 +98,26 @@ Status LogStore::CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi) {
   return Ok();
 }
 
+// One call at a time for each partition. The write of a second one could replace a vote that the replica has given since.
 Status LogStore::Create(PartitionId partition, const Identity& identity,
                         const consensus::HardState& hard_state, Position start,
                         const std::string& conf_state) {
+  {
+    const MutexLock lock(creating_mutex_);
+    while (!creating_.insert(partition).second) {
+      created_.Wait(creating_mutex_);
+    }
+  }
+  Status created = CreateIfAbsent(partition, identity, hard_state, start, conf_state);
+  const MutexLock lock(creating_mutex_);
+  creating_.erase(partition);
+  created_.NotifyAll();
+  return created;
+}
+
+Status LogStore::CreateIfAbsent(PartitionId partition, const Identity& identity,
+                                const consensus::HardState& hard_state, Position start,
+                                const std::string& conf_state) {
   std::string key = RecordKey(partition, RecordKind::kIdentity);
   const std::optional<std::string> stored = QUORATE_TRY(store_.Get(Family::kRaft, key));
   if (stored) {

@@ -19,12 +19,14 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/callback.h"
 #include "base/ids.h"
+#include "base/mutex.h"
 #include "base/result.h"
 #include "consensus/entry.h"
 #include "env/logger.h"
@@ -212,9 +214,16 @@ class LogStore {
   Status Create(PartitionId partition, const Identity& identity,
                 const consensus::HardState& hard_state, Position start,
                 const std::string& conf_state);
+  Status CreateIfAbsent(PartitionId partition, const Identity& identity,
+                        const consensus::HardState& hard_state, Position start,
+                        const std::string& conf_state);
 
   kv::Store& store_;
   std::shared_ptr<Writer> writer_;  // Tasks on the writer's strand hold it weakly.
+
+  Mutex creating_mutex_;
+  Condition created_;
+  std::set<PartitionId> creating_ QUORATE_GUARDED_BY(creating_mutex_);
 };
 
 }  // namespace quorate::log

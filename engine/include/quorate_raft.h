@@ -173,6 +173,7 @@ void qr_free(qr_node*);
 int qr_tick(qr_node*);                   /* no-op on a sole voter that has un-synced entries */
 int qr_step(qr_node*, qr_slice message); /* refuses MsgPropose and messages not addressed to id */
 int qr_campaign(qr_node*);
+int qr_campaign_without_pre_vote(qr_node*);
 /* Appends n entries, next to each other. ctx may be NULL. */
 int qr_propose(qr_node*, const qr_slice* data, const qr_slice* ctx, size_t n, uint64_t* first_index,
                uint64_t* term);

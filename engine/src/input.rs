@@ -53,17 +53,29 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
 
 #[no_mangle]
 pub unsafe extern "C" fn qr_campaign(node: *mut Node) -> c_int {
+    with(node, campaign)
+}
+
+#[no_mangle]
+pub unsafe extern "C" fn qr_campaign_without_pre_vote(node: *mut Node) -> c_int {
     with(node, |node| {
-        if guards::election_must_wait(node) {
-            set_error("a sole voter with unsynced entries cannot campaign yet".into());
-            return DROPPED;
-        }
-        if !node.raw.raft.promotable() {
-            wake_voters(node);
-            return OK;
-        }
-        status_of_result(node.raw.campaign())
+        let pre_vote = std::mem::replace(&mut node.raw.raft.pre_vote, false);
+        let status = campaign(node);
+        node.raw.raft.pre_vote = pre_vote;
+        status
     })
+}
+
+fn campaign(node: &mut Node) -> c_int {
+    if guards::election_must_wait(node) {
+        set_error("a sole voter with unsynced entries cannot campaign yet".into());
+        return DROPPED;
+    }
+    if !node.raw.raft.promotable() {
+        wake_voters(node);
+        return OK;
+    }
+    status_of_result(node.raw.campaign())
 }
 
 /// The library would let a learner win, and a learner that leads answers reads although the only voter may lead, too.

@@ -269,6 +269,10 @@ Status RawNode::Step(std::string_view message) {
   return state_->Call(qr_step, ToSlice(message));
 }
 
+Status RawNode::CampaignWithoutPreVote() {
+  return state_->Call(qr_campaign_without_pre_vote);
+}
+
 Status RawNode::Campaign() {
   return state_->Call(qr_campaign);
 }

@@ -166,6 +166,8 @@ class RawNode {
   // Starts an election now. Returns kUnavailable on a sole voter with unsynced entries. A replica without a vote only
   // lets the voters know that it wants a leader.
   Status Campaign();
+  // The same, but it raises the term at once, which deposes a leader of the present term.
+  Status CampaignWithoutPreVote();
 
   // Appends one entry for each payload, without gaps, and returns the position of the first.
   //   kNotLeader    nothing was done; status().leader may name the leader

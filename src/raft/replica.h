@@ -157,7 +157,9 @@ class Replica final : public log::LogManager {
   bool IsIdle();
 
   // Starts an election now. Has no effect on the leader.
-  Status Campaign();
+  // The creator of a group skips the pre-vote of the first election, because there is no leader to protect.
+  enum class Candidate : std::uint8_t { kAny, kCreator };
+  Status Campaign(Candidate candidate = Candidate::kAny);
   // Whether Campaign() would disturb an election that may still succeed, or the turn of another voter.
   bool AwaitsElection() const;
   // If `leader` leads, its process is known to have ended: this replica votes for another one at

@@ -7,14 +7,16 @@
 
 namespace quorate::raft {
 
-Status Replica::Campaign() {
+Status Replica::Campaign(Candidate candidate) {
   strand_.AssertCurrent();
   QUORATE_TRY(CheckRunning());
   Status flushed = FlushBurst();
   if (!FenceOnError(flushed)) {
     return flushed;
   }
-  Status started = node_->Campaign();
+  const bool is_first =
+      candidate == Candidate::kCreator && node_->status().term == kBootstrapPosition.term;
+  Status started = is_first ? node_->CampaignWithoutPreVote() : node_->Campaign();
   if (node_->poisoned()) {
     Fence(started.error());
   }

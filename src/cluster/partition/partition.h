@@ -171,8 +171,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // The process on `node` has ended. If it led, the others need not wait for a timeout.
   void ForgetLeader(NodeId node);
   // After it was opened: sees to it that the group has a leader soon. kNow: this replica tries at once, because
-  // the group may sleep. A group that has a leader keeps it.
-  enum class Hurry { kNow, kSoon };
+  // the group may sleep. A group that has a leader keeps it. kAsCreator: the same for a group that this node has just created.
+  enum class Hurry { kAsCreator, kNow, kSoon };
   void FindLeader(Hurry hurry);
   // Leaves out all ticks until as many calls of ResumeTicks(). Any thread.
   void SuspendTicks() { ++suspensions_; }

@@ -266,15 +266,18 @@ T Partition::AskGroup(Ask ask, T closed) {
 }
 
 void Partition::FindLeader(Hurry hurry) {
-  if (hurry == Hurry::kNow && options_.spare_bytes && options_.spare_bytes() == 0) {
+  if (hurry != Hurry::kSoon && options_.spare_bytes && options_.spare_bytes() == 0) {
     // As the leader it would refuse the push. The node that gets the request from here campaigns.
     hurry = Hurry::kSoon;
   }
   PostToGroup([this, hurry] {
+    TakeTurns();
     if (hurry == Hurry::kNow) {
       static_cast<void>(raft_->Campaign());
+    } else if (hurry == Hurry::kAsCreator) {
+      static_cast<void>(raft_->Campaign(raft::Replica::Candidate::kCreator));
+      campaign_in_ += kTicksPerCandidate;  // The others create their replicas before they vote.
     }
-    TakeTurns();
   });
 }
 

@@ -218,7 +218,9 @@ void Repositories::OpenNew(std::string name, const CatalogRecord& record, Creati
     }
     const std::shared_ptr<Partition> partition = *std::move(opened);
     if (record.first_members.size() > 1) {
-      partition->FindLeader(Partition::Hurry::kNow);  // Nobody else has a reason to lead.
+      // No other member has a reason to lead.
+      partition->FindLeader(creation == Creation::kNew ? Partition::Hurry::kAsCreator
+                                                       : Partition::Hurry::kNow);
     }
     CreateInside(std::move(name), record, partition, creation);
   });

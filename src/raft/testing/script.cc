@@ -234,7 +234,9 @@ Status Runner::DoStart(const Words& words) {
 Status Runner::DoCampaign(const Words& words) {
   const ReplicaId id = QUORATE_TRY(Running(words));
   Status result;
-  cluster_->Run(id, [&] { result = cluster_->replica(id)->Campaign(); });
+  const auto candidate =
+      words.back() == "creator" ? Replica::Candidate::kCreator : Replica::Candidate::kAny;
+  cluster_->Run(id, [&] { result = cluster_->replica(id)->Campaign(candidate); });
   return result;
 }
 

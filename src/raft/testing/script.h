@@ -13,7 +13,7 @@
 // begin with # stand between blocks. Commands (replicas are named by their numbers):
 //
 //   start N               a group of N replicas, all running
-//   campaign R            R starts an election now
+//   campaign R [creator]  R starts an election now
 //   forget R LEADER       R learns that the process of LEADER has ended
 //   tick R [N]            N ticks pass at R
 //   append R TEXT...      one burst: each word is an entry

@@ -185,6 +185,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
            .tasks = network_.rpc.tasks()}),
       notices_({.self = self_,
                 .env = base_.env,
+                .version = base_.version,
                 .meta = local_.meta,
                 .catalog = local_.catalog,
                 .nodes = network_.nodes,

@@ -11,13 +11,6 @@ namespace quorate::cluster {
 namespace {
 
 // A replica that was removed while it was away hears of no leader, and asks for votes.
-bool IsVoteRequest(std::string_view message) {
-  const auto header = consensus::PeekMessage(message);
-  return header &&
-         (header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestVote) ||
-          header->type == static_cast<std::uint32_t>(consensus::MessageType::kRequestPreVote));
-}
-
 }  // namespace
 
 void RaftRouter::ExpectMetaOffer(Callback<MetaOffer> done) {
@@ -49,7 +42,7 @@ void RaftRouter::OnMessage(NodeId from, const std::string& bytes) {
 
 void RaftRouter::Deliver(raft::Message message) {
   const Helpers* const helpers = helpers_;
-  if (helpers != nullptr && IsVoteRequest(message.bytes)) {
+  if (helpers != nullptr && consensus::IsVoteRequest(message.bytes)) {
     helpers->gc.NoteQuestion(message.partition, message.from);
   }
   const std::shared_ptr<Partition> partition = deps_.registry.Find(message.partition);

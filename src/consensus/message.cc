@@ -4,6 +4,12 @@
 
 namespace quorate::consensus {
 
+bool IsVoteRequest(std::string_view message) {
+  const auto header = PeekMessage(message);
+  return header && (header->type == static_cast<std::uint32_t>(MessageType::kRequestVote) ||
+                    header->type == static_cast<std::uint32_t>(MessageType::kRequestPreVote));
+}
+
 Result<MessageHeader> PeekMessage(std::string_view bytes) {
   enum Field { kType = 1, kTo = 2, kFrom = 3, kTerm = 4, kIndex = 6 };  // Of eraftpb.Message.
   MessageHeader header;

@@ -61,6 +61,9 @@ struct MessageHeader {
 // Returns kInvalidArgument if `bytes` is not a message.
 Result<MessageHeader> PeekMessage(std::string_view bytes);
 
+// Whether it asks for a vote or a pre-vote.
+bool IsVoteRequest(std::string_view message);
+
 // Calls `visit` for each entry in an append. Stops at malformed bytes.
 void VisitEntries(std::string_view message,
                   const std::function<void(Lsn lsn, std::string_view data)>& visit);

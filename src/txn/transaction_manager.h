@@ -244,7 +244,8 @@ class TransactionManager final : private log::StateMachine,
 
   // Like ReadSnapshot(), but asks no other replica. The snapshot contains everything that this one
   // knows to be committed, with the commits that it has answered. Others may know of more.
-  void ReadKnown(Callback<Result<Snapshot>> done);
+  // It also contains `committed`, the entry of a CommitOutcome on any replica. If the log lacks that, it asks after all.
+  void ReadKnown(Callback<Result<Snapshot>> done, Position committed = {});
   // The same without a majority. It lacks answered commits whose entries have not arrived.
   void ReadStale(Callback<Result<Snapshot>> done);
 

@@ -101,14 +101,15 @@ void TransactionManager::ReadSnapshot(ReadDone done) {
   });
 }
 
-void TransactionManager::ReadKnown(ReadDone done) {
-  deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
+void TransactionManager::ReadKnown(ReadDone done, Position committed) {
+  deps_.strand.Post([self = shared_from_this(), committed, done = std::move(done)]() mutable {
     if (Status serving = self->status_->Serving(); !serving) {
       std::move(done)(std::move(serving).error());
       return;
     }
     const Position answered = self->router_ != nullptr ? self->router_->newest() : Position();
-    if (const auto known = self->deps_.log.DeliverKnown(answered)) {
+    if (const auto known =
+            self->deps_.log.DeliverKnown(committed.lsn > answered.lsn ? committed : answered)) {
       self->OnBarrier(*known, std::move(done));
     } else {
       self->ReadSnapshot(std::move(done));

@@ -17,6 +17,7 @@ inline constexpr std::uint32_t kVersionOfGroupRecords = 3;  // Deletions as entr
 inline constexpr std::uint32_t kVersionOfManifests    = 3;  // Random ids of repositories; timelines and manifests.
 inline constexpr std::uint32_t kVersionOfStorages     = 3;  // The storages of GitLab.
 inline constexpr std::uint32_t kVersionOfMovingIn     = 3;  // LFS files and locks; imports; former names.
+inline constexpr std::uint32_t kVersionOfEarlyVotes   = 4;  // A new group votes while its replicas are being created.
 inline constexpr std::uint32_t kVersionOfQuotas       = 4;  // Quotas; the counter of a repository's bytes.
 inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the leases of those that push.
 // clang-format on

@@ -368,6 +368,11 @@ PartitionId Catalog::next_partition() const {
   return next_partition_;
 }
 
+Position Catalog::newest_change() const {
+  const MutexLock lock(mutex_);
+  return newest_change_;
+}
+
 Result<txn::Transaction> Catalog::Begin() {
   txn::TransactionOptions options;
   options.actor = "quorate";
@@ -605,6 +610,9 @@ void Catalog::Change(std::string name, const std::optional<CatalogRecord>& befor
     }
     {
       const MutexLock lock(mutex_);
+      if (outcome->lsn > newest_change_.lsn) {
+        newest_change_ = {.lsn = outcome->lsn, .term = outcome->term};
+      }
       if (outcome->lsn > seen_) {
         Set(name, after);
         ahead_[name] = outcome->lsn;

@@ -98,6 +98,8 @@ class Catalog {
   std::size_t size() const;
   // Ids below it were handed out once, and are never handed out again.
   PartitionId next_partition() const;
+  // The newest entry with which this node has added or changed a record. It is committed.
+  Position newest_change() const;
 
   // Hands out a partition id that no other caller on any node gets. `done` runs on `strand`.
   void TakeId(Callback<Result<PartitionId>> done);
@@ -160,6 +162,7 @@ class Catalog {
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
   // Names that this node has changed, until its replica of the meta partition applies the change.
   std::map<std::string, Lsn> ahead_ QUORATE_GUARDED_BY(mutex_);
+  Position newest_change_ QUORATE_GUARDED_BY(mutex_);
   Lsn seen_ QUORATE_GUARDED_BY(mutex_);  // The newest entry of which OnKeys() was told.
   std::map<Lsn, std::vector<txn::KeyUpdate>> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
   bool loaded_ QUORATE_GUARDED_BY(mutex_) = false;

@@ -6,9 +6,11 @@
 
 #include "base/mutex.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/versions.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -24,6 +26,10 @@ void CatalogNotices::Register(RpcServer& rpc) {
           std::move(respond)(EmptyResponse(current ? Ok() : Status(current.error())));
         });
   });
+  rpc.HandleLater({internal::kBootstrapGroup}, Pool::kNone,
+                  [this](const Call& call, Respond respond) {
+                    AnswerBootstrapGroup(call.request, std::move(respond));
+                  });
   rpc.HandleLater({internal::kBootstrap}, Pool::kStorage,
                   [this](const Call& call, Respond respond) {
                     AnswerBootstrap(call.request, std::move(respond));
@@ -34,7 +40,21 @@ void CatalogNotices::BootstrapOnPeers(const std::string& name, const CatalogReco
                                       Callback<> done) {
   std::vector<NodeId> others = NodesOf(record.first_members);
   std::erase(others, deps_.self);
-  TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
+  // Earlier releases drop a request for a vote that precedes the replica. A fork needs the replicas for its objects.
+  if (deps_.version.in_use() < kVersionOfEarlyVotes || record.is_unfinished_fork()) {
+    TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
+    return;
+  }
+  const Position committed = deps_.catalog.newest_change();
+  proto::BootstrapGroupRequest request;
+  request.set_partition(record.partition.value);
+  request.set_committed_lsn(committed.lsn.value);
+  request.set_committed_term(committed.term.value);
+  for (const NodeId node : others) {
+    deps_.links.Call(node, peer::Channel::kCalls, std::string(internal::kBootstrapGroup),
+                     request.SerializeAsString(), kFoundTimeout, [](const Result<std::string>&) {});
+  }
+  std::move(done)();
 }
 
 void CatalogNotices::DeletedElsewhere(const std::string& name, Callback<> done) {
@@ -120,31 +140,59 @@ void CatalogNotices::AnswerBootstrap(const std::string& request, Respond respond
     std::move(respond)(MalformedCall(internal::kBootstrap));
     return;
   }
+  BootstrapWhenCurrent([this, name = call->repository] { return deps_.catalog.Find(name); },
+                       std::move(respond));
+}
+
+// This node usually has the catalog's entry, and only lacks the news that it is committed.
+void CatalogNotices::AnswerBootstrapGroup(const std::string& request, Respond respond) {
+  proto::BootstrapGroupRequest call;
+  if (!call.ParseFromString(request)) {
+    std::move(respond)(MalformedCall(internal::kBootstrapGroup));
+    return;
+  }
+  const auto find = [this, id = PartitionId{call.partition()}] { return deps_.catalog.Find(id); };
+  deps_.meta.ReadKnown(
+      [this, ticket = deps_.tasks.Enter(), find,
+       respond = std::move(respond)](const Result<txn::Snapshot>& known) mutable {
+        const TaskGroup::Ticket held = std::move(ticket);
+        if (!known) {
+          std::move(respond)(known.error());
+        } else if (find()) {
+          BootstrapSoon(find, std::move(respond));
+        } else {
+          BootstrapWhenCurrent(find, std::move(respond));
+        }
+      },
+      {.lsn = Lsn{call.committed_lsn()}, .term = Term{call.committed_term()}});
+}
+
+void CatalogNotices::BootstrapWhenCurrent(FindRecord find, Respond respond) {
   deps_.meta.ReadSnapshot(
-      [this, ticket = deps_.tasks.Enter(), name = call->repository,
+      [this, ticket = deps_.tasks.Enter(), find = std::move(find),
        respond = std::move(respond)](const Result<txn::Snapshot>& current) mutable {
         const TaskGroup::Ticket held = std::move(ticket);
-        if (!current) {
+        if (current) {
+          BootstrapSoon(std::move(find), std::move(respond));
+        } else {
           std::move(respond)(current.error());
-          return;
         }
-        deps_.tasks.Post(deps_.env.storage,
-                         [this, name = std::move(name), respond = std::move(respond)]() mutable {
-                           Bootstrap(name, std::move(respond));
-                         });
       });
 }
 
-void CatalogNotices::Bootstrap(const std::string& name, Respond respond) {
-  const std::optional<CatalogRecord> record = deps_.catalog.Find(name);
-  if (!record) {
-    std::move(respond)(Error(Code::kNotFound, "the repository was deleted"));
-    return;
-  }
-  deps_.provisioner.Bootstrap(*record,
-                              [respond = std::move(respond)](const Status& opened) mutable {
-                                std::move(respond)(EmptyResponse(opened));
-                              });
+void CatalogNotices::BootstrapSoon(FindRecord find, Respond respond) {
+  deps_.tasks.Post(deps_.env.storage,
+                   [this, find = std::move(find), respond = std::move(respond)]() mutable {
+                     const std::optional<CatalogRecord> record = find();
+                     if (!record) {
+                       std::move(respond)(Error(Code::kNotFound, "the repository was deleted"));
+                       return;
+                     }
+                     deps_.provisioner.Bootstrap(
+                         *record, [respond = std::move(respond)](const Status& opened) mutable {
+                           std::move(respond)(EmptyResponse(opened));
+                         });
+                   });
 }
 
 }  // namespace quorate::cluster

@@ -4,12 +4,15 @@
 // Safe from any thread.
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "cluster/common/node_env.h"
 #include "cluster/liveness/node_health.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/rpc/rpc_server.h"
@@ -22,6 +25,7 @@ class CatalogNotices {
   struct Deps {
     NodeId self;
     const NodeEnv& env;
+    const ClusterVersion& version;
     txn::TransactionManager& meta;
     const Catalog& catalog;
     const NodeTable& nodes;
@@ -38,7 +42,7 @@ class CatalogNotices {
 
   void Register(RpcServer& rpc);
 
-  // Has the other first members of a new group create their replicas. Runs `done` when a majority has one.
+  // Has the other first members of a new group create their replicas. Runs `done` when this node may ask for their votes.
   void BootstrapOnPeers(const std::string& name, const CatalogRecord& record, Callback<> done);
   // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
   // none of them serves it any more. A node whose disk does not answer is left out.
@@ -52,7 +56,10 @@ class CatalogNotices {
                         std::size_t needed, Callback<> done);
   bool WaitUntilApplied(NodeId node);
   void AnswerBootstrap(const std::string& request, Respond respond);
-  void Bootstrap(const std::string& name, Respond respond);
+  void AnswerBootstrapGroup(const std::string& request, Respond respond);
+  using FindRecord = std::function<std::optional<CatalogRecord>()>;
+  void BootstrapWhenCurrent(FindRecord find, Respond respond);
+  void BootstrapSoon(FindRecord find, Respond respond);
 
   const Deps deps_;
 };

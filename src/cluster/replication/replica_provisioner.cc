@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -14,6 +15,7 @@
 #include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/calls.h"
 #include "consensus/conf_state.h"
+#include "consensus/message.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -85,6 +87,9 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const PartitionId partition = message.partition;
   const ReplicaId replica = message.to;
   const ReplicaId from = message.from;
+  if (!deps_.repositories.HasReplica(partition)) {
+    HoldIfVoteRequest(message);  // First, because another thread may be in Bootstrap().
+  }
   const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
   // This node's copy of the catalog may be behind; or the repository was deleted, and the sender
   // does not know it yet.
@@ -130,6 +135,35 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   };
 }
 
+void ReplicaProvisioner::HoldIfVoteRequest(const raft::Message& message) {
+  constexpr std::size_t kHeldMax = 1000;
+  if (!consensus::IsVoteRequest(message.bytes)) {
+    return;
+  }
+  const MutexLock lock(mutex_);
+  if (held_.size() == kHeldMax) {
+    held_.pop_front();
+  }
+  held_.push_back(message);
+}
+
+void ReplicaProvisioner::DeliverHeld(PartitionId partition) {
+  const auto is_meant = [partition](const raft::Message& held) {
+    return held.partition == partition;
+  };
+  std::vector<raft::Message> messages;
+  {
+    const MutexLock lock(mutex_);
+    std::ranges::copy_if(held_, std::back_inserter(messages), is_meant);
+    std::erase_if(held_, is_meant);
+  }
+  if (const std::shared_ptr<Partition> open = deps_.registry.Find(partition)) {
+    for (raft::Message& message : messages) {
+      open->Step(std::move(message));
+    }
+  }
+}
+
 void ReplicaProvisioner::Bootstrap(const CatalogRecord& record, Callback<Status> done) {
   const auto self = std::ranges::find_if(record.first_members, [this](ReplicaId member) {
     return NodeOf(member) == deps_.records.identity()->node;
@@ -144,11 +178,14 @@ void ReplicaProvisioner::Bootstrap(const CatalogRecord& record, Callback<Status>
     std::move(done)(std::move(written));
     return;
   }
-  deps_.repositories.Open(
-      record.partition,
-      [done = std::move(done)](const Result<std::shared_ptr<Repository>>& opened) mutable {
-        std::move(done)(opened ? Ok() : Status(opened.error()));
-      });
+  deps_.repositories.Open(record.partition,
+                          [this, partition = record.partition, done = std::move(done)](
+                              const Result<std::shared_ptr<Repository>>& opened) mutable {
+                            if (opened) {
+                              DeliverHeld(partition);
+                            }
+                            std::move(done)(opened ? Ok() : Status(opened.error()));
+                          });
 }
 
 void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {

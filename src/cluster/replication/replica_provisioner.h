@@ -16,6 +16,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -94,6 +95,8 @@ class ReplicaProvisioner {
   void Start(PartitionId partition, Request request, Work work);
   void End(PartitionId partition);
   std::function<void()> Open(const raft::Message& message);
+  void HoldIfVoteRequest(const raft::Message& message);
+  void DeliverHeld(PartitionId partition);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
   void Reopen(PartitionId partition);
   Result<CopiedState> CopyIntact(PartitionId partition, PartitionId number, ReplicaId replica,
@@ -119,6 +122,8 @@ class ReplicaProvisioner {
 
   mutable Mutex mutex_;  // Guards what follows.
   Condition ended_;
+  // Requests for votes that have arrived before their replica was created. The oldest give way.
+  std::deque<raft::Message> held_ QUORATE_GUARDED_BY(mutex_);
   // `by` is the node that has asked last.
   std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);

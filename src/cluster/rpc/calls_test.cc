@@ -70,6 +70,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"erase-objects/1", kEraseObjects},
       {"find-changes/1", kFindChanges},
       {"found/1", kBootstrap},
+      {"found/2", kBootstrapGroup},
       {"give-up-replica/1", kGiveUpReplica},
       {"health/1", kHealth},
       {"health/2", kReportHealth},

@@ -26,6 +26,10 @@ Result<Response> ParseResponse(const Result<std::string>& answer) {
 // Answered with nothing, once the node has applied what the meta partition had committed before the call.
 inline constexpr std::string_view kWaitApplied = "wait-applied/1";
 
+// To the other first members of a new group, from cluster version 4 on: a BootstrapGroupRequest. Answered with nothing,
+// once the replica is open.
+inline constexpr std::string_view kBootstrapGroup = "found/2";
+
 // To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
 inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 

@@ -51,15 +51,30 @@ Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
   return transaction;
 }
 
-// Passes a repository on once its replica has applied what is committed.
-Callback<Found> AnswerWhenCurrent(Callback<Found> done, Code failure, env::StrandPool& core) {
+// This node knows of its own commit. It needs a read barrier only if another member has finished the creation.
+void ReadCreated(txn::TransactionManager& transactions, Callback<Result<txn::Snapshot>> done) {
+  transactions.ReadKnown(
+      [&transactions, done = std::move(done)](Result<txn::Snapshot> known) mutable {
+        if (known) {
+          if (const auto inside = known->FindRepository(kFirstRepository);
+              !inside || !inside->has_value()) {
+            transactions.ReadSnapshot(std::move(done));
+            return;
+          }
+        }
+        std::move(done)(std::move(known));
+      });
+}
+
+// Passes a repository on once its replica has applied the creation.
+Callback<Found> AnswerWhenCreated(Callback<Found> done, Code failure, env::StrandPool& core) {
   return [done = std::move(done), failure, &core](Found found) mutable {
     if (!found) {
       std::move(done)(std::move(found));
       return;
     }
     txn::TransactionManager& transactions = (*found)->transactions();
-    transactions.ReadSnapshot([done = std::move(done), failure, &core, found = std::move(found)](
+    ReadCreated(transactions, [done = std::move(done), failure, &core, found = std::move(found)](
                                   const Result<txn::Snapshot>& snapshot) mutable {
       Status read =
           snapshot ? Ok()
@@ -285,7 +300,7 @@ void Repositories::AwaitApply(std::string name, std::shared_ptr<Partition> parti
       // The creator comes first. To it, kUnavailable would promise that nothing was done.
       Code failure = creation == Creation::kNew ? Code::kOutcomeUnknown : Code::kUnavailable;
       for (FindDone& done : slots_.at(partition->id()).finds) {
-        done = AnswerWhenCurrent(std::move(done), std::exchange(failure, Code::kUnavailable),
+        done = AnswerWhenCreated(std::move(done), std::exchange(failure, Code::kUnavailable),
                                  env_.core);
       }
     }

@@ -62,7 +62,7 @@ class Forwarding final : public service::Forwarder {
 
   // This node has read the body, and could do the work itself.
   void FromReplica(const service::RequestContext& context, const std::string& body) {
-    kept_ = KeptBody::Whole(body);
+    exchange_.body().Restore(body);
     id_ = HexEncode(*context.forwarded_transaction);
     if (context.may_be_committed) {
       policy().NoteFailure(Code::kOutcomeUnknown);
@@ -88,12 +88,11 @@ class Forwarding final : public service::Forwarder {
   bool to_leader_ = false;
 
   std::vector<Header> added_;
-  KeptBody kept_;
   std::string id_;  // Of the push, for all attempts.
 };
 
 Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
-  Relay relay(exchange_, kept_, co_await asio::this_coro::executor);
+  Relay relay(exchange_, co_await asio::this_coro::executor);
   Status connected =
       co_await relay.Connect(std::move(referral.http_address), std::move(referral.certificate),
                              services_.deps.node.meta().pace().ExtendCall(kConnectTimeout));
@@ -156,7 +155,7 @@ Awaitable<Status> Forwarding::RunWatched(Relay& relay, NodeId node, std::vector<
 
 bool Forwarding::CanResend() const {
   return !exchange_.response().started() &&
-         (!begun() || ((OnlyReads(exchange_) || is_write_) && kept_.whole()));
+         (!begun() || ((OnlyReads(exchange_) || is_write_) && exchange_.body().is_kept_whole()));
 }
 
 }  // namespace

@@ -54,23 +54,6 @@ Error NoAnswer(std::string_view why) {
 
 }  // namespace
 
-KeptBody KeptBody::Whole(std::string bytes) {
-  KeptBody body;
-  body.bytes_ = std::move(bytes);
-  body.whole_ = true;
-  return body;
-}
-
-void KeptBody::Add(std::string_view piece) {
-  if (!too_long_ && (piece.empty() || bytes_.size() + piece.size() <= kKeptBytesMax)) {
-    bytes_ += piece;
-    whole_ = piece.empty();
-    return;
-  }
-  too_long_ = true;
-  bytes_ = std::string();  // Frees the memory.
-}
-
 Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
                                  std::chrono::milliseconds timeout) {
   const Result<HostPort> target = ParseHostPort(address);
@@ -126,6 +109,8 @@ std::string Relay::RenderHead(const std::vector<Header>& added) const {
 }
 
 Awaitable<Status> Relay::Run(std::vector<Header> added) {
+  exchange_.body().Rewind();
+  exchange_.body().Keep(kKeptBytesMax);
   chunked_ = !exchange_.head().Find("transfer-encoding").empty();
   const std::string head = RenderHead(added);
   error_code failed;
@@ -156,9 +141,6 @@ Awaitable<Status> Relay::Run(std::vector<Header> added) {
 // Runs beside the answer, which may begin before the body has ended.
 Awaitable<void> Relay::SendBody() {
   bool sent = true;
-  if (!kept_.bytes().empty()) {
-    sent = co_await SendPiece(kept_.bytes());
-  }
   while (!body_ended_ && !answered_) {
     const Result<std::string_view> piece = co_await exchange_.body().Read();
     if (!piece) {
@@ -169,13 +151,12 @@ Awaitable<void> Relay::SendBody() {
       co_return;
     }
     body_ended_ = piece->empty();
-    kept_.Add(*piece);
     if (sent) {
       sent = co_await SendPiece(*piece);
     }
     // The server needs no more, or is lost. Its answer says which. A short body is read to its end,
     // so that it can be sent to another server.
-    if (!sent && kept_.too_long()) {
+    if (!sent && !exchange_.body().is_kept()) {
       co_return;
     }
   }

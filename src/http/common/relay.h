@@ -20,31 +20,13 @@
 
 namespace quorate::http {
 
-// A short body, kept so that its request can be sent again.
-class KeptBody {
- public:
-  // One that was read before, however long it is.
-  static KeptBody Whole(std::string bytes);
-
-  // Without `piece`, the body has ended.
-  void Add(std::string_view piece);
-
-  const std::string& bytes() const { return bytes_; }
-  bool too_long() const { return too_long_; }
-  bool whole() const { return whole_; }
-
- private:
-  std::string bytes_;
-  bool too_long_ = false;
-  bool whole_ = false;
-};
-
 // Belongs to the connection's strand.
 class Relay {
  public:
-  // Both outlive it. REQUIRES: nothing was answered. What was read of the body is in `kept`.
-  Relay(Exchange& exchange, KeptBody& kept, const asio::any_io_executor& executor)
-      : exchange_(exchange), kept_(kept), server_(executor) {}
+  // `exchange` outlives it. REQUIRES: nothing was answered, and RequestBody::is_kept(). A short body stays kept, so that
+  // the request can be sent again.
+  Relay(Exchange& exchange, const asio::any_io_executor& executor)
+      : exchange_(exchange), server_(executor) {}
 
   Relay(const Relay&) = delete;
   Relay& operator=(const Relay&) = delete;
@@ -79,7 +61,6 @@ class Relay {
   void StopBody();
 
   Exchange& exchange_;
-  KeptBody& kept_;
   net::Stream server_;
   beast::flat_buffer buffer_;  // Of the answer.
   std::size_t lent_ = 0;       // Bytes at the front of buffer_ that the last view refers to.

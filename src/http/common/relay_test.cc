@@ -65,11 +65,10 @@ class RelayTest : public ::testing::Test {
   }
 
   Awaitable<void> Pass(Exchange& exchange, std::string address) {
-    KeptBody kept;
     Status passed = Ok();
     for (int attempt = 0; attempt == 0 || (!passed && attempt < attempts_); ++attempt) {
-      EXPECT_TRUE(attempt == 0 || kept.whole());
-      Relay relay(exchange, kept, co_await asio::this_coro::executor);
+      EXPECT_TRUE(attempt == 0 || exchange.body().is_kept_whole());
+      Relay relay(exchange, co_await asio::this_coro::executor);
       passed = co_await relay.Connect(address, "", kTimeout);
       if (passed) {
         std::vector<Header> added = {{"Quorate-Forwarded", "t"}};

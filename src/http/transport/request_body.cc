@@ -93,6 +93,11 @@ Awaitable<Status> RequestBody::SendContinue() {
 }
 
 Awaitable<Result<std::string_view>> RequestBody::ReadRaw() {
+  if (kept_read_ < kept_.size()) {
+    const std::string_view again = std::string_view(kept_).substr(kept_read_, kPieceBytes);
+    kept_read_ += again.size();
+    co_return again;
+  }
   if (continue_due_) {
     Status sent = co_await SendContinue();
     if (!sent) {
@@ -108,6 +113,7 @@ Awaitable<Result<std::string_view>> RequestBody::ReadRaw() {
     if (!malformed_) {
       lent_ = held.size() - left.size();
       raw_bytes_ += piece->size();
+      KeepPiece(*piece);
       deps_.bytes_in.Add(static_cast<double>(piece->size()));
     }
     if (malformed_ || !piece->empty()) {
@@ -123,6 +129,30 @@ Awaitable<Result<std::string_view>> RequestBody::ReadRaw() {
     }
   }
   co_return Error(Code::kInvalidArgument, "malformed body");
+}
+
+void RequestBody::KeepPiece(std::string_view piece) {
+  is_kept_ = is_kept_ && (piece.empty() || kept_.size() + piece.size() <= kept_bytes_max_);
+  if (is_kept_) {
+    kept_ += piece;
+  } else {
+    std::string().swap(kept_);  // Frees the memory.
+  }
+  kept_read_ = kept_.size();
+}
+
+void RequestBody::Rewind() {
+  QUORATE_CHECK(is_kept_);
+  kept_read_ = kept_bytes_max_ = 0;
+  bytes_ = 0;
+  undecoded_ = {};
+  inflater_.reset();
+}
+
+void RequestBody::Restore(std::string whole) {
+  kept_ = std::move(whole);
+  is_kept_ = true;
+  Rewind();
 }
 
 void RequestBody::Release() {

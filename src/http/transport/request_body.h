@@ -48,6 +48,16 @@ class RequestBody {
   // false if the end does not come within `bytes_max`.
   Awaitable<bool> Drain(std::uint64_t bytes_max);
 
+  // Keeps the bytes that are read from now on for Rewind(), until there are more than `bytes_max` in all.
+  void Keep(std::size_t bytes_max) { kept_bytes_max_ = bytes_max; }
+  // All that was read is kept; and that is the whole body.
+  bool is_kept() const { return is_kept_; }
+  bool is_kept_whole() const { return is_kept_ && framing_.finished(); }
+  // Read() begins again with the first byte. Ends Keep() and DecodeGzip(). REQUIRES: is_kept().
+  void Rewind();
+  // Rewind() for a caller that has read and kept the whole body itself.
+  void Restore(std::string whole);
+
   // The whole body was taken from the connection, and no view of it is in use.
   bool finished() const { return framing_.finished() && lent_ == 0; }
   // It is unclear where the next request begins. Either the framing is malformed, or the client
@@ -61,6 +71,7 @@ class RequestBody {
   Awaitable<Status> Fill();
   std::chrono::milliseconds Timeout() const;
   void Release();
+  void KeepPiece(std::string_view piece);
 
   net::Stream& stream_;
   beast::flat_buffer& buffer_;
@@ -79,6 +90,11 @@ class RequestBody {
   std::uint64_t raw_bytes_ = 0;         // Read, without chunk framing.
   std::chrono::nanoseconds waited_{0};  // Total time spent waiting for the client.
   net::Pace pace_;
+
+  std::string kept_;           // Without chunk framing, and not decoded.
+  std::size_t kept_read_ = 0;  // Less than all after Rewind().
+  std::size_t kept_bytes_max_ = 0;
+  bool is_kept_ = true;
 };
 
 }  // namespace quorate::http

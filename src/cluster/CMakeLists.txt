@@ -19,6 +19,7 @@ quorate_module(cluster
     common/replica_ids.h
     common/repository.h
     common/repository_identity.h
+    common/signed_tickets.h
     common/storage.h
     common/task_group.h
     common/tickets.h
@@ -146,6 +147,7 @@ quorate_module(cluster
     common/init_request.cc
     common/limited_pool.cc
     common/periodic_tasks.cc
+    common/signed_tickets.cc
     disk/data_directory.cc
     disk/disk_fault.cc
     disk/disk_guard.cc
@@ -280,6 +282,7 @@ quorate_module(cluster
     cluster_witness_test.cc
     common/limited_pool_test.cc
     common/periodic_tasks_test.cc
+    common/signed_tickets_test.cc
     common/tickets_test.cc
     disk/data_directory_test.cc
     disk/disk_guard_test.cc

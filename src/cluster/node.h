@@ -79,7 +79,7 @@ class Node {
   // Fails with such a detail if another node should serve a request because of this node's disks: one hangs, or the
   // request `creates` a repository and one is full. Cheap.
   Status CheckDisksServe(bool creates, const std::string& name = {});
-  // Like cluster::RedeemTicket(), for a referral without a name.
+  // Like cluster::RedeemTicket(), for a referral without a name and for a signed ticket.
   std::optional<ReferredClient> RedeemTicket(std::string_view ticket);
   // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
   // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above, and like CheckDisksServe().

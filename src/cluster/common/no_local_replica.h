@@ -16,12 +16,14 @@ namespace quorate::cluster {
 
 class Repository;
 
-// A node that has opened its replica of a repository.
+// A node for the requests about a repository.
 struct Referral {
   NodeId node;
   std::string http_address{};  // HOST:PORT
   std::string certificate{};   // The fingerprint of its certificate; empty if it has no TLS.
   std::string ticket{};        // Goes with the request.
+  bool takes_signed = false;   // The node takes signed tickets, which earlier releases do not.
+  bool is_signed = false;      // The node was not asked, so it may refuse the ticket or be gone.
 };
 
 // The client of a request that one node passes on to another.
@@ -30,6 +32,8 @@ struct ReferredClient {
   // Its rights, in a form that only the front ends read. Below cluster version 3 the other node
   // does not get them with the referral, and finds this empty.
   std::string caller{};
+  // Only from a signed ticket, which counts only if the request names this partition and the node serves it.
+  PartitionId signed_for{};
 };
 
 class NoLocalReplica : public ErrorDetail {
@@ -41,6 +45,10 @@ class NoLocalReplica : public ErrorDetail {
   // REQUIRES: the cluster::Node that returned the error still runs.
   virtual void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
                      Callback<Result<Referral>> done) const = 0;
+  // Signs a ticket for the node that Refer() would ask first. Nothing: this node has no key of that one.
+  virtual std::optional<Referral> ReferAtOnce(const ReferredClient& client) const = 0;
+  // Later requests prefer this node, because a write takes one round trip less there. 0 has no effect.
+  virtual void NoteLeader(NodeId leader) const = 0;
   // Whether this node hears from the other one. After a short pause a node counts as lost, and so
   // does one whose disk hangs.
   virtual bool IsAlive(NodeId node) const = 0;

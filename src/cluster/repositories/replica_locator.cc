@@ -22,7 +22,7 @@ namespace {
 
 // The other node may have to open its replica.
 constexpr std::chrono::seconds kTimeout(5);
-constexpr std::size_t kAnsweredMax = 10'000;
+constexpr std::size_t kPreferredMax = 10'000;
 // A disk is better than one that hangs if it is so many times faster. Two that stall together differ a little,
 // because reports take time.
 constexpr int kTimesFaster = 4;
@@ -44,6 +44,10 @@ class ReferredRepository final : public NoLocalReplica {
           std::move(done)(none && damage ? Result<Referral>(*damage) : std::move(referral));
         });
   }
+  std::optional<Referral> ReferAtOnce(const ReferredClient& client) const override {
+    return referrals_.Sign(name_, client, only_);
+  }
+  void NoteLeader(NodeId leader) const override { referrals_.Prefer(name_, leader); }
   bool IsAlive(NodeId node) const override { return referrals_.IsAlive(node); }
 
  private:
@@ -83,35 +87,29 @@ std::optional<ReferQuestion> DecodeQuestion(std::string_view method, const std::
   return ReferQuestion{request.repository(), {request.actor(), request.caller()}};
 }
 
-std::string EncodeReferral(std::string_view method, const Referral& referral) {
-  if (method == internal::kRefer) {
-    const std::string tls = referral.certificate.empty() ? "" : "#" + referral.certificate;
-    return EncodeFields(internal::ReferAnswer{referral.http_address + tls, referral.ticket});
-  }
+std::optional<proto::ReferResponse> DecodeReferAnswer(std::string_view method,
+                                                      const std::string& bytes) {
   proto::ReferResponse response;
-  response.set_http_address(referral.http_address);
-  response.set_certificate(referral.certificate);
-  response.set_ticket(referral.ticket);
-  return response.SerializeAsString();
-}
-
-std::optional<Referral> DecodeReferral(std::string_view method, NodeId node,
-                                       const std::string& bytes) {
-  if (method == internal::kRefer) {
-    const auto answer = DecodeFields<internal::ReferAnswer>(bytes);
-    if (!answer) {
-      return std::nullopt;
-    }
-    const std::string& address = answer->http_address;
-    const std::size_t end = std::min(address.find('#'), address.size());
-    return Referral{node, address.substr(0, end), address.substr(std::min(end + 1, address.size())),
-                    answer->ticket};
+  if (method != internal::kRefer) {
+    return response.ParseFromString(bytes) ? std::optional(response) : std::nullopt;
   }
-  proto::ReferResponse response;
-  if (!response.ParseFromString(bytes)) {
+  const auto answer = DecodeFields<internal::ReferAnswer>(bytes);
+  if (!answer) {
     return std::nullopt;
   }
-  return Referral{node, response.http_address(), response.certificate(), response.ticket()};
+  const std::string& address = answer->http_address;
+  const std::size_t end = std::min(address.find('#'), address.size());
+  response.set_http_address(address.substr(0, end));
+  response.set_certificate(address.substr(std::min(end + 1, address.size())));
+  response.set_ticket(answer->ticket);
+  return response;
+}
+
+std::string NewTicketSecret(env::Random& random) {
+  std::string secret;
+  AppendBigEndian64(secret, random.Next());
+  AppendBigEndian64(secret, random.Next());
+  return secret;
 }
 
 }  // namespace
@@ -206,7 +204,7 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
   }
   {
     const MutexLock lock(mutex_);
-    if (const auto found = answered_.find(name); found != answered_.end()) {
+    if (const auto found = preferred_.find(name); found != preferred_.end()) {
       likely.insert(likely.begin(), found->second);
     }
   }
@@ -247,9 +245,7 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
   deps_.links.Call(
       node, peer::Channel::kCalls, std::string(asking->method), asking->request, kTimeout,
       [this, node, asking](Result<std::string> result) {
-        auto referral = result ? DecodeReferral(asking->method, node, *result) : std::nullopt;
-        if (referral) {
-          Remember(asking->name, node);
+        if (auto referral = TakeAnswer(*asking, node, result)) {
           std::move(asking->done)(*std::move(referral));
         } else if (!result && result.error().code() == Code::kNotFound && !asking->name.empty()) {
           std::move(asking->done)(std::move(result).error());  // Deleted just now.
@@ -259,17 +255,73 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
       });
 }
 
-void ReplicaLocator::Remember(const std::string& name, NodeId node) {
-  const MutexLock lock(mutex_);
-  if (answered_.size() >= kAnsweredMax) {
-    answered_.clear();
+std::optional<Referral> ReplicaLocator::TakeAnswer(const Asking& asking, NodeId node,
+                                                   const Result<std::string>& answer) {
+  const auto response = answer ? DecodeReferAnswer(asking.method, *answer) : std::nullopt;
+  if (!response || response->ticket_key().empty()) {
+    const MutexLock lock(mutex_);
+    known_.erase(node);  // The node gets no request unasked until it serves again.
   }
-  answered_.insert_or_assign(name, node);
+  if (!response) {
+    return std::nullopt;
+  }
+  Prefer(asking.name, response->leader() != 0 ? NodeId{response->leader()} : node);
+  Referral referral{.node = node,
+                    .http_address = response->http_address(),
+                    .certificate = response->certificate(),
+                    .ticket = response->ticket(),
+                    .takes_signed = !response->ticket_key().empty()};
+  if (referral.takes_signed) {
+    TicketSigner signer(
+        deps_.self().node, response->ticket_key(),
+        std::chrono::nanoseconds(response->clock_nanos()) - deps_.clock.Monotonic());
+    const MutexLock lock(mutex_);
+    known_.insert_or_assign(node, Known{.referral = referral, .signer = std::move(signer)});
+  }
+  return referral;
 }
 
-void ReplicaLocator::Answer(std::string_view method, const std::string& request,
-                            Callback<Result<std::string>> answer) {
-  const std::optional<ReferQuestion> question = DecodeQuestion(method, request);
+std::optional<Referral> ReplicaLocator::Sign(const std::string& name, const ReferredClient& client,
+                                             NodeId only) {
+  const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
+  const std::deque<NodeId> nodes = only != NodeId{} ? std::deque{only} : NodesFor(name, {});
+  if (stopping_ || !partition || nodes.empty() || !IsAlive(nodes.front())) {
+    return std::nullopt;
+  }
+  const MutexLock lock(mutex_);
+  const auto known = known_.find(nodes.front());
+  if (known == known_.end()) {
+    return std::nullopt;
+  }
+  Referral referral = known->second.referral;
+  referral.ticket = known->second.signer.Sign(client, *partition, deps_.clock.Monotonic());
+  referral.is_signed = true;
+  return referral;
+}
+
+// A key counts only while its node could also ask for a ticket. So it ends when the node leaves the cluster.
+std::optional<ReferredClient> ReplicaLocator::Redeem(std::string_view ticket) {
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  if (auto redeemed = signed_tickets_.Redeem(ticket, now);
+      redeemed && deps_.links.Reaches(redeemed->signer)) {
+    return std::move(redeemed->client);
+  }
+  return tickets_.Redeem(ticket, now);
+}
+
+void ReplicaLocator::Prefer(const std::string& name, NodeId node) {
+  if (node == NodeId{}) {
+    return;
+  }
+  const MutexLock lock(mutex_);
+  if (preferred_.size() >= kPreferredMax) {
+    preferred_.clear();
+  }
+  preferred_.insert_or_assign(name, node);
+}
+
+void ReplicaLocator::Answer(const Call& call, Callback<Result<std::string>> answer) {
+  const std::optional<ReferQuestion> question = DecodeQuestion(call.method, call.request);
   if (!question) {
     std::move(answer)(Error(Code::kInvalidArgument, "the call refer cannot be read"));
     return;
@@ -279,18 +331,36 @@ void ReplicaLocator::Answer(std::string_view method, const std::string& request,
   if (const Status disks = CheckDisks(/*creates=*/is_nameless, ""); !disks || is_nameless) {
     const Result<Referral> referral = disks ? Issue(tickets_, question->client)
                                             : Error(Code::kUnavailable, disks.error().message());
-    std::move(answer)(referral ? Result<std::string>(EncodeReferral(method, *referral))
-                               : referral.error());
+    std::move(answer)(EncodeAnswer(call.method, call.from, referral, NodeId{}));
     return;
   }
   Find(question->repository,
-       [this, method = std::string(method), client = question->client,
+       [this, method = std::string(call.method), from = call.from, client = question->client,
         answer = std::move(answer)](const Result<std::shared_ptr<Repository>>& found) mutable {
          const Result<Referral> referral =
              found ? Admit(**found, std::move(client)) : found.error();
-         std::move(answer)(referral ? Result<std::string>(EncodeReferral(method, *referral))
-                                    : referral.error());
+         const NodeId leader = found ? NodeOf((*found)->transactions().members().leader) : NodeId{};
+         std::move(answer)(EncodeAnswer(method, from, referral, leader));
        });
+}
+
+Result<std::string> ReplicaLocator::EncodeAnswer(std::string_view method, NodeId to,
+                                                 const Result<Referral>& referral, NodeId leader) {
+  if (!referral) {
+    return referral.error();
+  }
+  if (method == internal::kRefer) {
+    const std::string tls = referral->certificate.empty() ? "" : "#" + referral->certificate;
+    return EncodeFields(internal::ReferAnswer{referral->http_address + tls, referral->ticket});
+  }
+  proto::ReferResponse response;
+  response.set_http_address(referral->http_address);
+  response.set_certificate(referral->certificate);
+  response.set_ticket(referral->ticket);
+  response.set_ticket_key(signed_tickets_.GrantKey(to, NewTicketSecret(deps_.random)));
+  response.set_clock_nanos(deps_.clock.Monotonic().count());
+  response.set_leader(leader.value);
+  return response.SerializeAsString();
 }
 
 Result<Referral> ReplicaLocator::Admit(Repository& repository, ReferredClient client) {
@@ -305,10 +375,7 @@ Result<Referral> ReplicaLocator::Issue(Tickets& tickets, ReferredClient client) 
   if (self.http_address.empty()) {
     return Error(Code::kUnavailable, "the node is starting");
   }
-  std::string random;
-  AppendBigEndian64(random, deps_.random.Next());
-  AppendBigEndian64(random, deps_.random.Next());
-  self.ticket = HexEncode(random);
+  self.ticket = HexEncode(NewTicketSecret(deps_.random));
   tickets.Issue(self.ticket, std::move(client), deps_.clock.Monotonic());
   return self;
 }
@@ -337,12 +404,11 @@ void ReplicaLocator::Find(const std::string& name, FindDone done) {
 void ReplicaLocator::Register(RpcServer& rpc) {
   rpc.HandleLater({internal::kRefer, internal::kReferCaller}, Pool::kNone,
                   [this, &rpc](const Call& call, Respond respond) {
-                    Answer(call.method, call.request,
-                           [ticket = rpc.tasks().Enter(),
-                            respond = std::move(respond)](Result<std::string> response) mutable {
-                             const TaskGroup::Ticket held = std::move(ticket);
-                             std::move(respond)(std::move(response));
-                           });
+                    Answer(call, [ticket = rpc.tasks().Enter(), respond = std::move(respond)](
+                                     Result<std::string> response) mutable {
+                      const TaskGroup::Ticket held = std::move(ticket);
+                      std::move(respond)(std::move(response));
+                    });
                   });
 }
 

@@ -3,7 +3,8 @@
 //
 //   this node    Wrap()     gives the error "no replica here" its detail, an NoLocalReplica
 //                Ask()      asks other nodes in turn, those first that probably have a replica, and of these the sound and near ones
-//   other node   Answer()   opens its replica, and answers with its address for HTTP and a ticket
+//   other node   Answer()   opens its replica, and answers with its address for HTTP, a ticket and a key
+//   this node    Sign()     makes the next tickets with that key, and asks no node
 //
 // Safe from any thread. Nothing blocks.
 #pragma once
@@ -22,6 +23,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/common/no_local_replica.h"
+#include "cluster/common/signed_tickets.h"
 #include "cluster/common/tickets.h"
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/disk_stall_detector.h"
@@ -72,14 +74,15 @@ class ReplicaLocator {
   // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
   Error Elsewhere(Error reason, const std::string& name);
   Status CheckDisks(bool creates, const std::string& name);
-  std::optional<ReferredClient> Redeem(std::string_view ticket) {
-    return tickets_.Redeem(ticket, deps_.clock.Monotonic());
-  }
+  std::optional<ReferredClient> Redeem(std::string_view ticket);
   // Refers requests about a repository to one node. Null: they would fail there.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
   // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
            NodeId only, Callback<Result<Referral>> done);
+  // NoLocalReplica::ReferAtOnce() and NoteLeader().
+  std::optional<Referral> Sign(const std::string& name, const ReferredClient& client, NodeId only);
+  void Prefer(const std::string& name, NodeId node);
   // NoLocalReplica::IsAlive(). A node whose disk hangs counts as lost, unless this node's disk stalls too.
   bool IsAlive(NodeId node) const;
 
@@ -90,8 +93,7 @@ class ReplicaLocator {
   void Register(RpcServer& rpc);
 
  private:
-  void Answer(std::string_view method, const std::string& request,
-              Callback<Result<std::string>> answer);
+  void Answer(const Call& call, Callback<Result<std::string>> answer);
   struct Asking {
     std::string name;
     std::string_view method;
@@ -102,18 +104,29 @@ class ReplicaLocator {
 
   std::deque<NodeId> NodesFor(const std::string& name, const std::vector<NodeId>& failed) const;
   void AskNext(const std::shared_ptr<Asking>& asking);
-  void Remember(const std::string& name, NodeId node);
+  std::optional<Referral> TakeAnswer(const Asking& asking, NodeId node,
+                                     const Result<std::string>& answer);
   void Find(const std::string& name, FindDone done);
   Result<Referral> Admit(Repository& repository, ReferredClient client);
   Result<Referral> Issue(Tickets& tickets, ReferredClient client);
+  Result<std::string> EncodeAnswer(std::string_view method, NodeId to,
+                                   const Result<Referral>& referral, NodeId leader);
 
   const Deps deps_;
   Tickets tickets_;  // For requests that need no replica.
+  SignedTickets signed_tickets_;
   std::atomic<bool> stopping_{false};
 
-  mutable Mutex mutex_;  // Guards answered_.
-  std::map<std::string, NodeId> answered_
-      QUORATE_GUARDED_BY(mutex_);  // The node that had a replica last, by repository.
+  // From the last answer of a node.
+  struct Known {
+    Referral referral;
+    TicketSigner signer;
+  };
+
+  mutable Mutex mutex_;  // Guards the members below.
+  std::map<NodeId, Known> known_ QUORATE_GUARDED_BY(mutex_);
+  // By repository: the last known leader, or else the node that had a replica last.
+  std::map<std::string, NodeId> preferred_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -1,0 +1,68 @@
+// Tickets that the forwarding node makes itself, so that a request needs no call (docs/decisions/0051).
+//
+// The serving node gives each other node a random key, over their peer connection. A signed ticket names the client and
+// the partition. Like an issued one (tickets.h) it is good for one request, and for Tickets::kLifetime. Keys are only in
+// memory, so a restart of the serving node voids all tickets.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "cluster/common/no_local_replica.h"
+
+namespace quorate::cluster {
+
+// On the forwarding node, for one serving node. One caller at a time.
+class TicketSigner {
+ public:
+  // The monotonic clock of the serving node is `ahead` of this node's.
+  TicketSigner(NodeId self, std::string key, std::chrono::nanoseconds ahead)
+      : self_(self), key_(std::move(key)), ahead_(ahead) {}
+
+  std::string Sign(const ReferredClient& client, PartitionId partition,
+                   std::chrono::nanoseconds now);
+
+ private:
+  NodeId self_;
+  std::string key_;
+  std::chrono::nanoseconds ahead_;
+  std::chrono::nanoseconds last_{0};
+};
+
+// On the serving node. Safe from any thread.
+class SignedTickets {
+ public:
+  // A ticket is refused once so many later ones of its signer have overtaken it.
+  static constexpr std::size_t kSpentMax = 4096;
+
+  // Returns the key of `signer`. That is `random` at the first call.
+  std::string GrantKey(NodeId signer, std::string random);
+
+  struct Redeemed {
+    NodeId signer;
+    ReferredClient client;
+  };
+  // Succeeds once.
+  std::optional<Redeemed> Redeem(std::string_view ticket, std::chrono::nanoseconds now);
+
+ private:
+  struct Account {
+    bool Spend(std::chrono::nanoseconds time);
+
+    std::string key;
+    std::set<std::chrono::nanoseconds> spent{};  // The newest tickets, by their times.
+  };
+
+  Mutex mutex_;
+  std::map<NodeId, Account> accounts_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -46,6 +46,7 @@ quorate_module(http
     common/identity.h
     common/json_answers.h
     common/json_request.h
+    common/kept_connections.h
     common/relay.h
     common/request.h
     common/server_url.h
@@ -111,6 +112,7 @@ quorate_module(http
     common/identity.cc
     common/json_answers.cc
     common/json_request.cc
+    common/kept_connections.cc
     common/relay.cc
     common/request.cc
     common/server_url.cc

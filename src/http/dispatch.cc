@@ -217,7 +217,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
     }
   }
   if (const Status disks = CheckDisksFor(route, request_); !disks) {
-    const bool forwarded = co_await ForwardIfReferred(request_.services, exchange_,
+    const bool forwarded = co_await ForwardIfReferred(request_.frontend, exchange_,
                                                       request_.context, disks, send_error_);
     if (forwarded) {
       co_return;
@@ -275,7 +275,7 @@ Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
   }
   Status answered = found.error();
   if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
-    answered = co_await Forward(request_.services, exchange_, request_.context, found.error(),
+    answered = co_await Forward(request_.frontend, exchange_, request_.context, found.error(),
                                 SendJsonError, /*is_write=*/route.action == service::Action::kPush);
   }
   if (!answered) {

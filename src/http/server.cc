@@ -6,6 +6,7 @@
 #include "http/api/usage_api.h"
 #include "http/common/frontend.h"
 #include "http/common/http_metrics.h"
+#include "http/common/kept_connections.h"
 #include "http/dispatch.h"
 #include "http/transport/connection.h"
 #include "http/transport_options.h"
@@ -17,6 +18,7 @@ namespace quorate::http {
 class HttpServer::Impl {
  public:
   Impl(HttpOptions options, HttpDeps deps) : options_(std::move(options)), deps_(std::move(deps)) {}
+  ~Impl() { kept_connections_.Stop(); }
 
   Status Open();
   std::uint16_t port() const { return listener_->port(); }
@@ -27,6 +29,7 @@ class HttpServer::Impl {
   }
   void Stop(std::chrono::milliseconds drain) {
     deps_.layer.BeginStop();
+    kept_connections_.Stop();
     listener_->Stop(drain, [this] {
       node_deps_.logger.Warn("stopping: requests still wait; they are answered with an error", {});
       node_deps_.node.GiveUp();
@@ -42,8 +45,12 @@ class HttpServer::Impl {
   HttpMetrics metrics_{node_deps_.metrics};
   std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
   std::atomic<std::uint16_t> port_ = 0;
-  const Frontend frontend_{
-      .services = deps_.layer.services(), .options = options_, .deps = deps_, .port = port_};
+  KeptConnections kept_connections_{node_deps_.clock};
+  const Frontend frontend_{.services = deps_.layer.services(),
+                           .options = options_,
+                           .deps = deps_,
+                           .port = port_,
+                           .kept_connections = kept_connections_};
   std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
 };
 

@@ -12,6 +12,7 @@ Awaitable<Status> Forwarder::Run() {
       co_return begun_ ? last : Status(std::move(referral).error());
     }
     const NodeId node = referral->node;
+    const bool is_signed = referral->is_signed;
     Status answered = co_await SendTo(std::move(*referral));
     if (answered) {
       co_return answered;
@@ -25,13 +26,26 @@ Awaitable<Status> Forwarder::Run() {
     if (!policy_.MayRepeat(code) || !CanResend()) {
       co_return last;
     }
+    if (is_signed && !accepted_) {
+      continue;
+    }
     logger_.Warn("request not answered by another node",
                  {{"node", node.value}, {"reason", answered.error().message()}});
     failed_.push_back(node);
   }
 }
 
+void Forwarder::NoteAccepted(NodeId leader) {
+  accepted_ = true;
+  elsewhere_.NoteLeader(leader);
+}
+
 Awaitable<Result<cluster::Referral>> Forwarder::Refer() {
+  if (std::exchange(is_first_, false) && policy_.effect() != Effect::kWrites) {
+    if (std::optional<cluster::Referral> referral = elsewhere_.ReferAtOnce(client_)) {
+      co_return *std::move(referral);
+    }
+  }
   auto start = [this](Callback<Result<cluster::Referral>> done) {
     elsewhere_.Refer(client_, failed_, std::move(done));
   };

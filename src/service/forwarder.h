@@ -1,5 +1,8 @@
 // Forwarder passes a request on to one node after the other, until one answers or RetryPolicy forbids another attempt.
 // A transport derives from it and carries the request. It belongs to the strand of that request.
+//
+// A request that may be repeated first goes to a node unasked, with a signed ticket. Unless that node accepts it, the
+// attempt says nothing about the node: its key, its address or a kept connection may be out of date.
 #pragma once
 
 #include <utility>
@@ -36,6 +39,8 @@ class Forwarder {
   const cluster::ReferredClient& client() const { return client_; }
   RetryPolicy& policy() { return policy_; }
   void NoteBegun() { begun_ = true; }
+  // The node has accepted the signed ticket, and has named the leader or 0.
+  void NoteAccepted(NodeId leader);
 
  private:
   // One attempt. kUnavailable: nothing was done. kOutcomeUnknown: the request was sent, and no answer came.
@@ -51,6 +56,8 @@ class Forwarder {
   RetryPolicy policy_;
   std::vector<NodeId> failed_;
   bool begun_ = false;
+  bool accepted_ = false;
+  bool is_first_ = true;
 };
 
 }  // namespace quorate::service

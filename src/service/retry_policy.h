@@ -11,12 +11,14 @@ namespace quorate::service {
 enum class Effect : std::uint8_t {
   kReads,
   kWrites,      // A second attempt could write twice.
-  kWritesOnce,  // All attempts carry one transaction id, which commits at most once.
+  kWritesOnce,  // All attempts carry one transaction id, which commits at most once. Or a second one changes nothing.
 };
 
 class RetryPolicy {
  public:
   explicit RetryPolicy(Effect effect) : effect_(effect) {}
+
+  Effect effect() const { return effect_; }
 
   // An attempt has failed, here or on the node that has passed the request on.
   void NoteFailure(Code code) {

@@ -34,6 +34,17 @@ test_expect_success 'so does a push of 20 MB' '
   head -c 20000000 /dev/urandom >w/large && git -C w add large && git -C w commit --quiet --message large &&
   git -C w push --quiet "$there" main && git clone --quiet "$there" big && cmp w/large big/large'
 
+connections() { url=${url_of[$fourth]} metric quorate_http_forwarding_connections_total; }
+test_expect_success 'it keeps its connections to the others' '
+  before=$(connections) && curl --silent --fail --fail-early "$there/info/refs?service=git-upload-pack#[1-50]" >/dev/null &&
+  (($(connections) - before < 25))'
+
+# The first attempt is tentative, so the server checks this pack twice.
+test_expect_success 'a push of several pieces is refused in part' '
+  head -c 700000 /dev/urandom >w/middle && git -C w add middle && git -C w commit --quiet --message middle &&
+  test_must_fail git -C w push "$there" main main:refs/quorate/x 2>why && same "$(grep -c "remote rejected" why)" 1 &&
+  git -C big pull --quiet && cmp w/middle big/middle'
+
 test_expect_success 'a branch that one node protects is protected on all at once' '
   git -C w push --quiet "$there" main:kept && "$QUORATE" repo config set group/project protect.refs/heads/kept.push writers --server "${url_of[1]}" &&
   test_must_fail git -C w push "$there" +main~1:kept 2>why && grep "remote rejected" why &&

@@ -138,7 +138,7 @@ Awaitable<bool> JsonWrite::PassToLeader() {
     memory_.grant->place.Shrink(request_.body.size());
     memory_.grant->memory->Shrink(request_.body.size());
   }
-  co_return co_await ForwardToLeader(request_.services, exchange_, request_.context, *leader,
+  co_return co_await ForwardToLeader(request_.frontend, exchange_, request_.context, *leader,
                                      request_.body);
 }
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "cluster/common/no_local_replica.h"
+#include "http/common/frontend.h"
 #include "http/transport/exchange.h"
 #include "http/transport/response_writer.h"
 #include "service/request_context.h"
-#include "service/services.h"
 
 namespace quorate::http {
 
@@ -20,31 +20,31 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // Answers the request through another node. `elsewhere` is the error of FindRepository().
 //
 // If a node is lost before it answers, short requests are sent to the next one: those that only read,
-// and pushes and JSON writes (`is_write`), whose transaction id keeps them from being committed twice. A request
+// LFS uploads, and pushes and JSON writes (`is_write`), whose transaction id keeps them from being committed twice. A request
 // that another node has passed on is not passed on again.
 //
-// After an error nothing was done, nothing was read and nothing was answered. `send_failure` answers
+// After an error nothing was done, the body is unread and nothing was answered. `send_failure` answers
 // if something fails later.
 //
 // REQUIRES: cluster::NoLocalReplicaOf() finds something, and the body was not read.
-Awaitable<Status> Forward(const service::Services& services, Exchange& exchange,
+Awaitable<Status> Forward(const Frontend& frontend, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure, bool is_write = false);
 // The same with more headers. The other node may trust them, because no client can send a request with a ticket.
-Awaitable<Status> ForwardWith(std::vector<Header> headers, const service::Services& services,
+Awaitable<Status> ForwardWith(std::vector<Header> headers, const Frontend& frontend,
                               Exchange& exchange, const service::RequestContext& context,
                               const Error& elsewhere, SendFailure send_failure,
                               bool is_write = false);
 
 // Forwards a request if cluster::Node::CheckDisksServe() refers it to another node. Returns false if this node must
 // answer it after all. REQUIRES: the body was not read.
-Awaitable<bool> ForwardIfReferred(const service::Services& services, Exchange& exchange,
+Awaitable<bool> ForwardIfReferred(const Frontend& frontend, Exchange& exchange,
                                   const service::RequestContext& context, const Status& disks,
                                   SendFailure send_failure);
 
 // Passes a JSON write from this replica to the leader. `body` is all of its body. Returns false if the client still waits
 // for an answer, and then updates `context.may_be_committed`. REQUIRES: `context` has a forwarded transaction.
-Awaitable<bool> ForwardToLeader(const service::Services& services, Exchange& exchange,
+Awaitable<bool> ForwardToLeader(const Frontend& frontend, Exchange& exchange,
                                 service::RequestContext& context,
                                 const cluster::NoLocalReplica& leader, const std::string& body);
 // Whether another node has sent the request that way.
@@ -55,6 +55,9 @@ inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
 
 // Marks a request that was passed on. Its value is a ticket (cluster/common/tickets.h), for Identify().
 inline constexpr std::string_view kForwardedHeader = "Quorate-Forwarded";
+
+// In the interim answer that accepts a signed ticket. Its value is the node that leads the group, or 0.
+inline constexpr std::string_view kAcceptedHeader = "Quorate-Leader";
 
 // Returns the transaction id that another node gave to a push, unless the client names one.
 std::optional<std::string> ForwardedId(const Exchange& exchange);

@@ -9,12 +9,15 @@
 
 namespace quorate::http {
 
+class KeptConnections;
+
 // Safe from any thread. Outlives all requests.
 struct Frontend {
   const service::Services& services;
   const HttpOptions& options;
   const HttpDeps& deps;
   const std::atomic<std::uint16_t>& port;  // The listening port; 0 until it is known.
+  KeptConnections& kept_connections;
 };
 
 }  // namespace quorate::http

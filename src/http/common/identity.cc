@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/common/no_local_replica.h"
+#include "cluster/common/replica_ids.h"
 #include "http/common/client_address.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
@@ -81,19 +82,41 @@ Result<access::Caller> ForwardedCaller(const Frontend& frontend, const Exchange&
                        !frontend.options.proxy_header.empty());
 }
 
+Awaitable<std::optional<cluster::ReferredClient>> RedeemTicketOf(const service::Services& services,
+                                                                 Exchange& exchange,
+                                                                 const std::string& repository) {
+  const std::string_view ticket = exchange.head().Find(kForwardedHeader);
+  std::optional<cluster::ReferredClient> client = services.deps.node.RedeemTicket(ticket);
+  if (client && client->signed_for == PartitionId{}) {
+    co_return client;
+  }
+  if (repository.empty()) {
+    co_return std::nullopt;
+  }
+  const Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(services, repository);
+  if (!found || (client && client->signed_for != (*found)->partition())) {
+    co_return std::nullopt;
+  }
+  if (!client) {
+    co_return cluster::RedeemTicket(**found, ticket, services.deps.clock.Monotonic());
+  }
+  // The other node has not asked, so it keeps the request until it gets this.
+  const NodeId leader = cluster::NodeOf((*found)->transactions().members().leader);
+  const Status accepted =
+      co_await exchange.response().SendInterim(kAcceptedHeader, std::to_string(leader.value));
+  if (!accepted) {
+    co_return std::nullopt;
+  }
+  co_return client;
+}
+
 // For a request that another node has passed on. That node has authenticated the client.
 Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& frontend,
                                                              Exchange& exchange,
                                                              const std::string& repository) {
-  const std::string_view ticket = exchange.head().Find(kForwardedHeader);
-  std::optional<cluster::ReferredClient> client = frontend.services.deps.node.RedeemTicket(ticket);
-  if (!client && !repository.empty()) {
-    const Result<service::RepositoryHandle> found =
-        co_await service::FindRepository(frontend.services, repository);
-    if (found) {
-      client = cluster::RedeemTicket(**found, ticket, frontend.services.deps.clock.Monotonic());
-    }
-  }
+  std::optional<cluster::ReferredClient> client =
+      co_await RedeemTicketOf(frontend.services, exchange, repository);
   if (client) {
     if (Result<access::Caller> caller = ForwardedCaller(frontend, exchange, *client)) {
       service::RequestContext context{.caller = *std::move(caller),

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/beast/core/tcp_stream.hpp>
+#include <limits>
 #include <utility>
 
 #include "base/host_port.h"
@@ -20,6 +21,8 @@ namespace beast_http = beast::http;
 
 constexpr std::size_t kPieceBytes = 256 << 10;
 constexpr std::size_t kKeptBytesMax = 256 << 10;
+constexpr std::uint64_t kUnacceptedBytesMax = 1 << 20;
+constexpr unsigned kInterimStatus = 100;
 constexpr std::uint32_t kHeadBytesMax = 64 << 10;
 constexpr std::uint64_t kWholeBytesMax = 64 << 10;  // Longer answers are streamed.
 
@@ -104,13 +107,14 @@ std::string Relay::RenderHead(const std::vector<Header>& added) const {
   for (const Header& header : added) {
     text += fmt::format("{}: {}\r\n", header.first, header.second);
   }
-  text += "Connection: close\r\n\r\n";
+  text += "\r\n";
   return text;
 }
 
 Awaitable<Status> Relay::Run(std::vector<Header> added) {
   exchange_.body().Rewind();
-  exchange_.body().Keep(kKeptBytesMax);
+  exchange_.body().Keep(awaits_acceptance_ ? std::numeric_limits<std::size_t>::max()
+                                           : kKeptBytesMax);
   chunked_ = !exchange_.head().Find("transfer-encoding").empty();
   const std::string head = RenderHead(added);
   error_code failed;
@@ -120,7 +124,7 @@ Awaitable<Status> Relay::Run(std::vector<Header> added) {
   }
   net::SideTasks body(co_await asio::this_coro::executor);
   body.Start([this] { return SendBody(); });
-  Status passed = co_await ReadAnswerHead();
+  Status passed = co_await ReadAnswerHeads();
   if (passed) {
     passed = co_await PassAnswer();
   }
@@ -132,7 +136,8 @@ Awaitable<Status> Relay::Run(std::vector<Header> added) {
   if (!passed && body_failed_) {
     co_return *body_failed_;
   }
-  if (!passed && passed.error().code() == Code::kUnavailable && body_ended_ && !moved_) {
+  const bool may_have_all = body_ended_ || exchange_.body().is_kept_whole();
+  if (!passed && passed.error().code() == Code::kUnavailable && may_have_all && !moved_) {
     co_return Error(Code::kOutcomeUnknown, passed.error().message());
   }
   co_return passed;
@@ -144,13 +149,14 @@ Awaitable<void> Relay::SendBody() {
   while (!body_ended_ && !answered_) {
     const Result<std::string_view> piece = co_await exchange_.body().Read();
     if (!piece) {
-      if (!answered_) {
+      if (!answered_ || awaits_acceptance_) {
         body_failed_ = piece.error();
         server_.close();  // The server sees an incomplete request, and does nothing.
       }
       co_return;
     }
     body_ended_ = piece->empty();
+    co_await WaitForWindow();
     if (sent) {
       sent = co_await SendPiece(*piece);
     }
@@ -160,12 +166,32 @@ Awaitable<void> Relay::SendBody() {
       co_return;
     }
   }
+  body_sent_ = sent && body_ended_;
   if (!answered_) {
     watch_ = exchange_.WatchGone([this] {
       gone_ = true;
       server_.close();
     });
   }
+}
+
+Awaitable<void> Relay::WaitForWindow() {
+  while (awaits_acceptance_ && !answered_ && exchange_.body().bytes() > kUnacceptedBytesMax) {
+    co_await window_opened_.Wait();
+  }
+}
+
+void Relay::NoteAccepted() {
+  awaits_acceptance_ = false;
+  exchange_.body().Keep(kKeptBytesMax);
+  window_opened_.Notify();
+}
+
+std::optional<net::Stream> Relay::TakeConnection() {
+  if (!answer_ended_ || !server_.socket().is_open()) {
+    return std::nullopt;
+  }
+  return std::move(server_);
 }
 
 // An empty piece ends the body.
@@ -186,10 +212,25 @@ void Relay::StopBody() {
     return;
   }
   watch_.reset();
-  server_.close();
-  if (!body_ended_ && !body_failed_) {
+  window_opened_.Notify();
+  if (!body_sent_ || !answer_ended_ || !keeps_alive_ || buffer_.size() != lent_) {
+    server_.close();
+  }
+  // The next attempt needs the rest of a body that was not accepted.
+  if (!body_ended_ && !body_failed_ && !awaits_acceptance_) {
     exchange_.StopReading();
   }
+}
+
+Awaitable<Status> Relay::ReadAnswerHeads() {
+  do {
+    Status read = co_await ReadAnswerHead();
+    if (!read) {
+      co_return read;
+    }
+    NoteAccepted();
+  } while (head_.status == kInterimStatus);
+  co_return Ok();
 }
 
 Awaitable<Status> Relay::ReadAnswerHead() {
@@ -201,6 +242,12 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   if (failed) {
     co_return NoAnswer(failed.message());
   }
+  head_.status = parser.get().result_int();
+  if (head_.status == kInterimStatus) {
+    const boost::string_view name(kAcceptedHeader.data(), kAcceptedHeader.size());
+    leader_ = NodeId{ParseNumber(FromBeast(parser.get()[name])).value_or(0)};
+    co_return Ok();
+  }
   if (parser.content_length()) {
     length_ = *parser.content_length();
   }
@@ -208,7 +255,7 @@ Awaitable<Status> Relay::ReadAnswerHead() {
     co_return NoAnswer("its answer has no length");
   }
   framing_ = length_ ? BodyFraming::OfLength(*length_) : BodyFraming::Chunked();
-  head_.status = parser.get().result_int();
+  keeps_alive_ = parser.keep_alive();
   const auto has = [&parser](std::string_view name) {
     return parser.get().count(boost::string_view(name.data(), name.size())) > 0;
   };
@@ -259,6 +306,7 @@ void Relay::StartAnswer() {
 
 Awaitable<Status> Relay::PassAnswer() {
   if (exchange_.head().sent_method() == "HEAD") {
+    answer_ended_ = true;
     StartAnswer();
     co_return co_await exchange_.response().Finish();
   }
@@ -277,6 +325,7 @@ Awaitable<Status> Relay::PassWhole() {
     }
     body += *piece;
   }
+  answer_ended_ = true;
   StopBody();  // Send() must not read what SendBody() reads.
   co_return co_await exchange_.response().Send(std::move(head_), body);
 }
@@ -290,6 +339,7 @@ Awaitable<Status> Relay::PassStream() {
       co_return Error(Code::kCancelled, piece.error().message());
     }
     if (piece->empty()) {
+      answer_ended_ = true;
       co_return co_await response.Finish();
     }
     Status sent = co_await response.Write(*piece);

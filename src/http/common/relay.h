@@ -12,11 +12,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "http/transport/body_framing.h"
 #include "http/transport/exchange.h"
+#include "net/signal.h"
 
 namespace quorate::http {
 
@@ -35,6 +38,8 @@ class Relay {
   // kUnavailable: no connection within `timeout`.
   Awaitable<Status> Connect(std::string address, std::string fingerprint,
                             std::chrono::milliseconds timeout);
+  // Instead of Connect(), with a result of TakeConnection().
+  void Reuse(net::Stream connection) { server_ = std::move(connection); }
 
   // Sends the request with more headers, and the answer. REQUIRES: connected; once.
   //   kUnavailable     the server got an incomplete request, and did not answer
@@ -45,6 +50,13 @@ class Relay {
   Awaitable<Status> Run(std::vector<Header> added);
   // Before Run(): an answer without this header counts as none, and means that nothing was done. `name` is a constant.
   void RequireInAnswer(std::string_view name) { required_ = name; }
+  // Before Run(): the server accepts the request with an interim answer. Until then at most 1 MiB of the body is sent,
+  // and all of it stays kept. So a request of any size can be sent again if it was not accepted.
+  void ExpectAcceptance() { awaits_acceptance_ = true; }
+  bool awaits_acceptance() const { return awaits_acceptance_; }
+  NodeId leader() const { return leader_; }  // As the acceptance names it.
+  // After Run(): the connection, if it can carry another request.
+  std::optional<net::Stream> TakeConnection();
   // Closes the connection to the server. Run() fails.
   void Abandon() { server_.close(); }
 
@@ -52,6 +64,9 @@ class Relay {
   std::string RenderHead(const std::vector<Header>& added) const;
   Awaitable<void> SendBody();
   Awaitable<bool> SendPiece(std::string_view piece);
+  Awaitable<void> WaitForWindow();
+  void NoteAccepted();
+  Awaitable<Status> ReadAnswerHeads();
   Awaitable<Status> ReadAnswerHead();
   Awaitable<Result<std::string_view>> ReadAnswer();
   void StartAnswer();
@@ -68,6 +83,12 @@ class Relay {
   std::string_view required_;
   bool chunked_ = false;  // The body of the request.
   bool body_ended_ = false;
+  bool body_sent_ = false;
+  bool awaits_acceptance_ = false;
+  net::Signal window_opened_;
+  NodeId leader_;
+  bool keeps_alive_ = false;  // As the answer has announced.
+  bool answer_ended_ = false;
   std::optional<Error> body_failed_;  // Why the client's body could not be read to its end.
   bool answered_ = false;             // The whole answer has arrived, or none will.
   bool moved_ = false;                // The other node has no replica, and did nothing.

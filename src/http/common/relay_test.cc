@@ -9,10 +9,12 @@
 #include <string>
 #include <utility>
 
+#include "base/digest.h"
 #include "env/posix/clock.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
 #include "http/common/forward.h"
+#include "http/common/kept_connections.h"
 #include "http/common/text_answers.h"
 #include "http/testing/raw_client.h"
 #include "http/transport/connection.h"
@@ -47,8 +49,35 @@ Awaitable<void> Echo(Exchange& exchange) {
   sent = co_await exchange.response().Finish();
 }
 
+// Answers with the digest of the body.
+Awaitable<void> AnswerDigest(Exchange& exchange) {
+  std::string body;
+  for (bool more = true; more;) {
+    const Result<std::string_view> piece = co_await exchange.body().Read();
+    more = piece && !piece->empty();
+    body += more ? *piece : "";
+  }
+  const std::string digest = Sha256(body).ToHex();
+  co_await SendText(exchange, 200, digest);
+}
+
+std::string NumberedBytes(std::size_t size) {
+  std::string bytes;
+  while (bytes.size() < size) {
+    bytes += std::to_string(bytes.size()) + " is the offset of this line\n";
+  }
+  return bytes;
+}
+
+std::string ClosingPostOf(const std::string& body) {
+  return "POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: " +
+         std::to_string(body.size()) + "\r\n\r\n" + body;
+}
+
 class RelayTest : public ::testing::Test {
  protected:
+  void TearDown() override { connections_.Stop(); }
+
   void Start(Handler server) {
     server_ = std::move(Listen(options_, deps_, std::move(server))).value();
     const std::string address = "127.0.0.1:" + std::to_string(server_->port());
@@ -67,12 +96,25 @@ class RelayTest : public ::testing::Test {
   Awaitable<void> Pass(Exchange& exchange, std::string address) {
     Status passed = Ok();
     for (int attempt = 0; attempt == 0 || (!passed && attempt < attempts_); ++attempt) {
-      EXPECT_TRUE(attempt == 0 || exchange.body().is_kept_whole());
+      EXPECT_TRUE(attempt == 0 || exchange.body().is_kept_whole() || expects_acceptance_);
       Relay relay(exchange, co_await asio::this_coro::executor);
-      passed = co_await relay.Connect(address, "", kTimeout);
+      passed = Ok();
+      if (auto kept = connections_.Take(address)) {
+        relay.Reuse(*std::move(kept));
+      } else {
+        ++connects_;
+        passed = co_await relay.Connect(address, "", kTimeout);
+      }
+      if (expects_acceptance_ && attempt == 0) {
+        relay.ExpectAcceptance();
+      }
       if (passed) {
         std::vector<Header> added = {{"Quorate-Forwarded", "t"}};
         passed = co_await relay.Run(std::move(added));
+      }
+      leader_ = relay.leader().value;
+      if (auto connection = relay.TakeConnection()) {
+        connections_.Put(address, *std::move(connection));
       }
     }
     if (!passed && !exchange.response().started()) {
@@ -81,8 +123,12 @@ class RelayTest : public ::testing::Test {
   }
 
   int attempts_ = 1;
+  bool expects_acceptance_ = false;
+  std::atomic<int> connects_ = 0;
+  std::atomic<std::uint64_t> leader_ = 0;
   TransportOptions options_{.listener = {.threads = 2}};
   env::PosixClock clock_;
+  KeptConnections connections_{clock_};
   env::RecordingLogger logger_;
   env::FakeMetrics metrics_;
   TransportDeps deps_{clock_,
@@ -296,6 +342,75 @@ TEST_F(RelayTest, TheServerNoticesThatTheClientLeft) {
   client.Close();
 
   EXPECT_EQ(gone.get_future().wait_for(kTimeout), std::future_status::ready);
+}
+
+TEST_F(RelayTest, SeveralClientsShareOneKeptConnection) {
+  Start(AnswerDigest);
+
+  for (const std::string body : {"a", "", "c", "d"}) {
+    EXPECT_TRUE(Talk(ClosingPostOf(body)).ends_with(Sha256(body).ToHex() + "\n"));
+  }
+
+  EXPECT_EQ(connects_, 1);
+  server_->Stop(kTimeout, [] { ADD_FAILURE() << "the stop has waited for an idle connection"; });
+}
+
+// The relay finds the connection closed either before the request or after it.
+TEST_F(RelayTest, AKeptConnectionThatTheServerClosesFailsNoRequest) {
+  std::atomic<int> requests = 0;
+  expects_acceptance_ = true;
+  attempts_ = 2;
+  Start([&requests](Exchange& exchange) {
+    ++requests;
+    return AnswerDigest(exchange);
+  });
+
+  for (int sent = 1; sent <= 20; ++sent) {
+    EXPECT_TRUE(Talk(ClosingPostOf("x")).starts_with("HTTP/1.1 200 "));
+    EXPECT_EQ(requests, sent);
+    server_->DrainConnections();
+  }
+}
+
+TEST_F(RelayTest, ALongBodyFollowsTheAcceptance) {
+  expects_acceptance_ = true;
+  Start([](Exchange& exchange) -> Awaitable<void> {
+    const Status sent = co_await exchange.response().SendInterim(kAcceptedHeader, "3");
+    EXPECT_TRUE(sent);
+    co_await AnswerDigest(exchange);
+  });
+  const std::string body = NumberedBytes(3 << 20);
+
+  const std::string answer = Talk(ClosingPostOf(body));
+
+  EXPECT_TRUE(answer.starts_with("HTTP/1.1 200 ")) << answer;
+  EXPECT_TRUE(answer.ends_with(Sha256(body).ToHex() + "\n")) << answer;
+  EXPECT_EQ(leader_, 3U);
+}
+
+TEST_F(RelayTest, ALongRequestThatWasNotAcceptedIsSentAgain) {
+  std::atomic<int> requests = 0;
+  expects_acceptance_ = true;
+  attempts_ = 2;
+  Start([&requests](Exchange& exchange) -> Awaitable<void> {
+    const int number = ++requests;
+    if (number % 2 == 0) {
+      co_return co_await AnswerDigest(exchange);
+    }
+    const Status read = co_await exchange.body().ReadRest(300 << 10);
+    EXPECT_FALSE(read);
+    if (number == 1) {
+      exchange.response().AddHeader(kMovedHeader, "1");
+      co_return co_await SendText(exchange, 503, "moved");
+    }
+    const ResponseHead head = PlainTextHead(200);
+    exchange.response().Start(head);  // Nothing is sent, and the connection ends.
+  });
+  const std::string body = NumberedBytes(3 << 20);
+
+  EXPECT_TRUE(Talk(ClosingPostOf(body)).ends_with(Sha256(body).ToHex() + "\n"));
+  EXPECT_TRUE(Talk(ClosingPostOf(body)).ends_with(Sha256(body).ToHex() + "\n"));
+  EXPECT_EQ(requests, 4);
 }
 
 TEST_F(RelayTest, AServerThatDoesNotListenIsReported) {

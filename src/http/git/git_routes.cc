@@ -23,7 +23,7 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
       co_await service::FindRepository(request.services, request.name);
   if (!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     Status forwarded =
-        co_await Forward(request.services, exchange, request.context, found.error(), SendError);
+        co_await Forward(request.frontend, exchange, request.context, found.error(), SendError);
     if (forwarded) {
       co_return std::nullopt;
     }
@@ -40,7 +40,7 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
   if (found && *found == nullptr) {  // The push creates it.
     const Status disks = request.node().CheckDisksServe(/*creates=*/true);
     const bool forwarded =
-        co_await ForwardIfReferred(request.services, exchange, request.context, disks, SendError);
+        co_await ForwardIfReferred(request.frontend, exchange, request.context, disks, SendError);
     if (forwarded) {
       co_return std::nullopt;
     }

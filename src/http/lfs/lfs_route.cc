@@ -120,7 +120,7 @@ Awaitable<bool> FindLfsReplica(Request& request, Exchange& exchange, IfCreatable
   Status answered = found.error();
   if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     std::vector<Header> headers = ForwardedLfsClient(request);
-    answered = co_await ForwardWith(std::move(headers), request.services, exchange, request.context,
+    answered = co_await ForwardWith(std::move(headers), request.frontend, exchange, request.context,
                                     found.error(), SendLfsError);
   }
   if (!answered) {

@@ -108,6 +108,12 @@ void ResponseWriter::AddHeader(std::string_view name, std::string value) {
   headers_.emplace_back(name, std::move(value));
 }
 
+Awaitable<Status> ResponseWriter::SendInterim(std::string_view name, std::string value) {
+  QUORATE_CHECK(!started());
+  const std::string text = fmt::format("HTTP/1.1 100 Continue\r\n{}: {}\r\n\r\n", name, value);
+  co_return co_await WriteAll({text});
+}
+
 Awaitable<Status> ResponseWriter::Send(ResponseHead head, std::string_view body) {
   QUORATE_CHECK(!started());
   if (body_ != nullptr && head.status / 100 == 2) {

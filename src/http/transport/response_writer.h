@@ -52,6 +52,9 @@ class ResponseWriter {
   // has no bytes from a client.
   void AddHeader(std::string_view name, std::string value);
 
+  // Sends "100 Continue" with one header, before the answer. REQUIRES: as AddHeader().
+  Awaitable<Status> SendInterim(std::string_view name, std::string value);
+
   // Sends the whole answer. REQUIRES: nothing was started. Before a success (2xx) it reads the rest
   // of the request's body. If that is malformed or incomplete, it sends an error instead.
   Awaitable<Status> Send(ResponseHead head, std::string_view body);

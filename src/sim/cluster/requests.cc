@@ -3,6 +3,7 @@
 #include <thread>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
 #include "service/forwarder.h"
 #include "service/read_repository.h"
 #include "service/testing/memory_client.h"
@@ -44,9 +45,7 @@ class MemoryForwarder final : public service::Forwarder {
   const Status& answer() const { return answer_; }
 
  private:
-  Awaitable<Status> SendTo(cluster::Referral referral) override {
-    co_return Exchange(referral.http_address);
-  }
+  Awaitable<Status> SendTo(cluster::Referral referral) override { co_return Exchange(referral); }
   bool CanResend() const override { return true; }
 
   static bool Travel(const peer::MemoryNetwork& network, NodeLife& from, NodeLife& to) {
@@ -56,19 +55,41 @@ class MemoryForwarder final : public service::Forwarder {
     return delay && !from.dead() && !to.dead();
   }
 
-  Status Exchange(const std::string& name) {
+  // Returns the leader that the node knows. Nothing: it refuses the signed ticket.
+  std::optional<NodeId> Accept(NodeLife& to, const std::string& ticket) const {
+    const std::optional<cluster::ReferredClient> redeemed = to.node().RedeemTicket(ticket);
+    const Result<service::RepositoryHandle> open = request_.find(to);
+    if (!redeemed || !open || (*open)->partition() != redeemed->signed_for) {
+      return std::nullopt;
+    }
+    return cluster::NodeOf((*open)->transactions().members().leader);
+  }
+
+  // For one request in eight, by the random end of its id.
+  bool KeptConnectionBreaks() const {
+    return context_.forwarded_transaction.value_or("1").back() % 8 == 0;
+  }
+
+  Status Exchange(const cluster::Referral& referral) {
+    const std::string& name = referral.http_address;
     const RunFolder::Nodes nodes = place_.nodes();
     const auto node = std::ranges::find(nodes, name, &SimulatedNode::name);
     const std::shared_ptr<NodeLife> to = node == nodes.end() ? nullptr : (*node)->life();
     if (to == nullptr || !Travel((*node)->network(), from_, *to)) {
       return Error(Code::kUnavailable, name + " cannot be reached");
     }
+    const std::optional<NodeId> leader =
+        referral.is_signed ? Accept(*to, referral.ticket) : NodeId{};
+    if (!leader) {
+      return Error(Code::kUnavailable, name + " refuses the ticket");
+    }
     NoteBegun();
     context_.may_be_committed = policy().may_be_committed();
     answer_ = ServeAt(*to, request_, context_);
-    if (!Travel((*node)->network(), *to, from_)) {
+    if (!Travel((*node)->network(), *to, from_) || (referral.is_signed && KeptConnectionBreaks())) {
       return Error(Code::kOutcomeUnknown, name + " has not answered");
     }
+    NoteAccepted(*leader);
     if (!answer_ && cluster::NoLocalReplicaOf(answer_.error()) != nullptr) {
       answer_ = Error(Code::kUnavailable, name + ": " + answer_.error().message());
       return answer_;

@@ -37,7 +37,8 @@ struct UnsafeOptions {
   bool continue_any_archive = false;    // A writer does not compare the archive with its history.
   bool overlook_sleepers = false;       // The archiver takes a closed repository for archived.
   bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
-  bool drop_renamed = false;  // A node takes a name that leaves the catalog for a deletion.
+  bool drop_renamed = false;     // A node takes a name that leaves the catalog for a deletion.
+  bool list_known_refs = false;  // ls-refs has no read barrier, like the capabilities.
   bool drop_late_read_answers = false;  // A read counts only the answer to its newest question.
   bool answer_behind_syncs =
       false;                    // A follower's heartbeat answers and questions wait for its disk.

@@ -16,6 +16,9 @@
 namespace quorate::http {
 namespace {
 
+// A replica may move to another node while it is asked.
+constexpr int kAttemptsWhileMoving = 5;
+
 // Returns nothing if another node has answered the request.
 Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
     Request& request, Exchange& exchange, git::Service git_service) {
@@ -51,10 +54,8 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
   co_return std::optional<Result<service::RepositoryHandle>>(std::move(found));
 }
 
-// A replica may move to another node while it is asked.
 Awaitable<void> ServeRefs(Request& request, Exchange& exchange, git::Service git_service) {
-  constexpr int kAttempts = 5;
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kAttemptsWhileMoving; ++attempt) {
     std::optional<Result<service::RepositoryHandle>> found =
         co_await FindOrForward(request, exchange, git_service);
     if (!found) {
@@ -83,15 +84,22 @@ Awaitable<void> ServePushRefs(Request& request, Exchange& exchange) {
 }
 
 Awaitable<void> ServeFetch(Request& request, Exchange& exchange) {
-  std::optional<Result<service::RepositoryHandle>> found =
-      co_await FindOrForward(request, exchange, git::Service::kUploadPack);
-  if (found) {
+  for (int attempt = 0; attempt < kAttemptsWhileMoving; ++attempt) {
+    std::optional<Result<service::RepositoryHandle>> found =
+        co_await FindOrForward(request, exchange, git::Service::kUploadPack);
+    if (!found) {
+      co_return;
+    }
     // Over SSH the client has had its warning with the references.
     const bool warns = request.stale_age && !request.context.caller.over_ssh;
     std::string warning = warns ? StaleWarning(*request.stale_age) : "";
-    co_await HandleUploadPack(request.frontend, exchange, request.context, *std::move(found),
-                              std::move(warning));
+    const bool answered = co_await HandleUploadPack(request.frontend, exchange, request.context,
+                                                    *std::move(found), std::move(warning));
+    if (answered) {
+      co_return;
+    }
   }
+  co_await SendText(exchange, 503, "the repository is moving; try again");
 }
 
 Awaitable<void> ServePush(Request& request, Exchange& exchange) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <stop_token>
 #include <utility>
 
 #include "http/common/text_answers.h"
@@ -11,6 +12,8 @@
 
 namespace quorate::http {
 namespace {
+
+constexpr std::size_t kRepeatedFetchBytesMax = 16 << 10;
 
 git::ProtocolVersion VersionOf(const Exchange& exchange) {
   return git::ParseGitProtocol(exchange.head().Find("git-protocol"));
@@ -59,7 +62,7 @@ Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
   co_return true;
 }
 
-Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
+Awaitable<bool> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
                                  const service::RequestContext& context,
                                  Result<service::RepositoryHandle> repository,
                                  std::string warning) {
@@ -67,21 +70,30 @@ Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
   channel.Warn(std::move(warning));
   const bool accepted = co_await channel.Accept();
   if (!accepted) {
-    co_return;
+    co_return true;
   }
   if (!repository) {
     co_await channel.Fail(repository.error());
-    co_return;
+    co_return true;
   }
   exchange.body().LimitBytes(frontend.options.negotiation_bytes_max);
+  exchange.body().Keep(kRepeatedFetchBytesMax);
+  const std::stop_token closing = (*repository)->closing();
   service::FetchNotes notes;
   const Status answered = co_await service::RunFetch(
       frontend.services, context, *std::move(repository), VersionOf(exchange), channel, notes);
   exchange.notes().session = std::move(notes.session);
   exchange.notes().by = std::move(notes.answered_by);
-  if (!answered) {
-    co_await channel.Fail(answered.error());
+  if (answered) {
+    co_return true;
   }
+  if (closing.stop_requested() && !frontend.services.stopping.load() &&
+      !exchange.response().started() && exchange.body().is_kept_whole()) {
+    exchange.body().Rewind();
+    co_return false;
+  }
+  co_await channel.Fail(answered.error());
+  co_return true;
 }
 
 }  // namespace quorate::http

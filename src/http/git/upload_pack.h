@@ -16,7 +16,8 @@ Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
                                const service::RequestContext& context, const std::string& name,
                                service::RepositoryHandle repository, git::Service git_service);
 
-Awaitable<void> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
+// Returns false in the same case, with the body unread.
+Awaitable<bool> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
                                  const service::RequestContext& context,
                                  Result<service::RepositoryHandle> repository, std::string warning);
 

@@ -6,8 +6,11 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "git/protocol/advertisement.h"
 #include "service/repository_settings.h"
+#include "service/stale_read.h"
 #include "txn/git_view.h"
 
 namespace quorate::service {
@@ -45,15 +48,36 @@ std::string LsRefsKey(const cluster::Repository& repository, const git::LsRefsRe
   return CacheKey(repository, kind);
 }
 
+// Which commits an answer reflects: all before the request, or those that this replica knows.
+enum class ListedState : std::uint8_t { kCurrent, kKnown };
+
+Awaitable<Result<txn::Snapshot>> TakeListedState(cluster::Repository& repository,
+                                                 ListedState state) {
+  if (state == ListedState::kCurrent || ReadsStale(repository)) {
+    return TakeSnapshot(repository);
+  }
+  return net::AwaitCallback<Result<txn::Snapshot>>(
+      [&repository](Callback<Result<txn::Snapshot>> done) {
+        repository.transactions().ReadKnown(std::move(done));
+      });
+}
+
+// Git shows the reason of a refusal only for its first request. So that one asks if the next would probably fail.
+bool ExpectsConfirmedReads(cluster::Node& node, cluster::Repository& repository) {
+  const NodeId leader = cluster::NodeOf(repository.transactions().members().leader);
+  return leader != NodeId{} && (leader == node.id() || node.NextHop(leader) != NodeId{}) &&
+         node.CheckContact();
+}
+
 // Returns the cached answer for `key` if it is current, without a hop to the pool. Otherwise calls `render` there.
 template <class Render>
 Awaitable<Result<ListingReader>> ReadListing(const Services& services,
                                              cluster::Repository& repository, std::string key,
-                                             bool may_compress, Render render) {
+                                             bool may_compress, ListedState state, Render render) {
   std::optional<txn::Snapshot> snapshot;
   std::optional<Lsn> current = repository.transactions().CurrentLsn();
   if (!current) {
-    Result<txn::Snapshot> taken = co_await TakeSnapshot(repository);
+    Result<txn::Snapshot> taken = co_await TakeListedState(repository, state);
     if (!taken) {
       co_return std::move(taken).error();
     }
@@ -212,11 +236,21 @@ Awaitable<Result<ListingReader>> ReadAdvertisement(const Services& services,
                                                    git::Service service,
                                                    git::ProtocolVersion version,
                                                    bool may_compress) {
-  return ReadListing(services, repository, AdvertisementKey(repository, service, version),
-                     may_compress,
-                     [&services, &repository, service, version](const RepositoryView& view) {
-                       return RenderAdvertisement(services, repository, view, service, version);
-                     });
+  const auto render = [&](const RepositoryView& view) {
+    return RenderAdvertisement(services, repository, view, service, version);
+  };
+  const std::string key = AdvertisementKey(repository, service, version);
+  // Capabilities name no reference, and the command that follows them has its own barrier. A refusal needs one here.
+  if (version == git::ProtocolVersion::kV2 && !repository.transactions().CurrentLsn() &&
+      ExpectsConfirmedReads(services.deps.node, repository)) {
+    Result<ListingReader> known =
+        co_await ReadListing(services, repository, key, may_compress, ListedState::kKnown, render);
+    if (known) {
+      co_return known;
+    }
+  }
+  co_return co_await ReadListing(services, repository, key, may_compress, ListedState::kCurrent,
+                                 render);
 }
 
 Result<RefCache::Answer> RenderAdvertisement(const Services& services,
@@ -244,6 +278,8 @@ Awaitable<Result<ListingReader>> ReadLsRefs(const Services& services,
                                             const git::LsRefsRequest& request) {
   return ReadListing(
       services, repository, LsRefsKey(repository, request), /*may_compress=*/false,
+      QUORATE_INJECTED(cluster::injected_bugs, list_known_refs) ? ListedState::kKnown
+                                                                : ListedState::kCurrent,
       [&services, &repository, &request](const RepositoryView& view) {
         return services.refs.GetOrRender(
             LsRefsKey(repository, request), VersionOf(view),

@@ -21,7 +21,7 @@
 namespace quorate::service {
 
 // Returns the answer to info/refs: references in v0 and v1, capabilities in v2. With `may_compress`, a
-// long answer is compressed.
+// long answer is compressed. The capabilities may lack a change of the settings that is not known here yet.
 Awaitable<Result<ListingReader>> ReadAdvertisement(const Services& services,
                                                    cluster::Repository& repository,
                                                    git::Service service,

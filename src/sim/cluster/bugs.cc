@@ -22,6 +22,11 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
      [](ClusterRunOptions& options) {
        options.inject = [](NodeOptions& node) { node.transactions.testing.read_locally = true; };
      }},
+    {"unconfirmed-fetch", "neither the capabilities nor the references have a barrier", 40,
+     [](ClusterRunOptions& options) {
+       options.busy = true;
+       injected_bugs.list_known_refs = true;
+     }},
     {"applied-twice", "a forwarded write that is repeated is taken for a new one", 200,
      [](ClusterRunOptions& options) {
        options.busy = true;

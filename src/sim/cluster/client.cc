@@ -202,7 +202,8 @@ Status SimulatedClient::Push(NodeLife& life, SimulatedRepository& repository) {
   where_ = repository.name + " " + kBranch;
   RegisterCheck& check = repository.branch;
   const std::uint64_t floor = check.floor();
-  const std::optional<git::ObjectId> tip = QUORATE_TRY(ReadTip(life, repository));
+  const std::optional<git::ObjectId> tip =
+      QUORATE_TRY(prng_.OneIn(2) ? FetchTip(life, repository) : ReadTip(life, repository));
   std::optional<std::string> before;
   std::vector<git::ObjectId> parents;
   if (tip) {
@@ -356,6 +357,16 @@ Result<std::optional<git::ObjectId>> SimulatedClient::ReadTip(NodeLife& life,
     return Ok();
   }));
   return tip ? std::optional(tip->id) : std::nullopt;
+}
+
+Result<std::optional<git::ObjectId>> SimulatedClient::FetchTip(NodeLife& life,
+                                                               SimulatedRepository& repository) {
+  std::optional<git::ObjectId> tip;
+  QUORATE_TRY(Send(life, repository, Effect::kReads, [&](const ServedRequest& at) -> Status {
+    tip = QUORATE_TRY(ServeLsRefs(at));
+    return Ok();
+  }));
+  return tip;
 }
 
 Result<std::optional<git::ObjectId>> SimulatedClient::ReadRestoredTip(NodeLife& life,

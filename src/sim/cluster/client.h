@@ -54,6 +54,7 @@ class SimulatedClient {
   Result<txn::Snapshot> ReadCurrent(NodeLife& life, cluster::Repository& open);
   Status WriteKey(NodeLife& life, SimulatedRepository& repository, std::size_t index);
   Status Push(NodeLife& life, SimulatedRepository& repository);
+  Result<std::optional<git::ObjectId>> FetchTip(NodeLife& life, SimulatedRepository& repository);
   bool ForgetHistory(SimulatedRepository& repository, std::vector<git::ObjectId>& parents);
   Status CheckTip(NodeLife& life, cluster::Repository& open);
   static Result<std::optional<git::ObjectId>> FindLost(cluster::Repository& open,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "service/fetch/ref_answers.h"
 #include "service/forwarder.h"
 #include "service/read_repository.h"
 #include "service/testing/memory_client.h"
@@ -140,6 +141,24 @@ Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedReq
 
 Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& name) {
   return service::CoroutineRunner().Run(service::FindRepository(life.services(), name));
+}
+
+Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request) {
+  constexpr std::size_t kIdDigits = 40;
+  const service::Services& services = request.life.services();
+  QUORATE_TRY(service::CoroutineRunner().Run(
+      service::ReadAdvertisement(services, *request.open, git::Service::kUploadPack,
+                                 git::ProtocolVersion::kV2, /*may_compress=*/false)));
+  const git::LsRefsRequest command{.prefixes = {kBranch}};
+  service::ListingReader listing = QUORATE_TRY(
+      service::CoroutineRunner().Run(service::ReadLsRefs(services, *request.open, command)));
+  const std::string_view text = listing.Next();
+  const std::size_t end = text.find(std::string(" ") + kBranch);
+  if (end == std::string_view::npos) {
+    return std::optional<git::ObjectId>();
+  }
+  return std::optional(
+      *git::ObjectId::FromHex(git::ObjectFormat::kSha1, text.substr(end - kIdDigits, kIdDigits)));
 }
 
 Result<Lsn> ServePush(const ServedRequest& request, const git::ObjectId& from,

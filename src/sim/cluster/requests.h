@@ -39,6 +39,9 @@ Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedReq
 
 Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& name);
 
+// The first two requests of a fetch with protocol v2. Returns where kBranch is.
+Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request);
+
 // Moves kBranch, and returns the position of the entry. With a `pause` the push has a gate, like one of GitLab, and waits
 // so long between its checks and its commit.
 //   kInvalidArgument  the pack is refused

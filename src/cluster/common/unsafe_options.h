@@ -39,6 +39,7 @@ struct UnsafeOptions {
   bool give_up_webhooks = false;        // A delivery that has failed is not repeated.
   bool drop_renamed = false;     // A node takes a name that leaves the catalog for a deletion.
   bool list_known_refs = false;  // ls-refs has no read barrier, like the capabilities.
+  bool rename_first_attempts = false;   // Only the repeats of a forwarded push have its id.
   bool drop_late_read_answers = false;  // A read counts only the answer to its newest question.
   bool answer_behind_syncs =
       false;                    // A follower's heartbeat answers and questions wait for its disk.

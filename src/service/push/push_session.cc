@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "cluster/common/unsafe_options.h"
 #include "git/config/import_marks.h"
 #include "net/hop.h"
 #include "service/admission/admission.h"
@@ -135,7 +136,11 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
     co_return;
   }
   NameTransaction(std::move(request));
-  const Status looked = co_await LookForEarlierAttempt();
+  // The first attempt of a forwarded push has a new id. If a repeat overtakes it, the commit finds that.
+  Status looked = Ok();
+  if (may_be_old_ || context_.may_be_committed) {
+    looked = co_await LookForEarlierAttempt();
+  }
   // A full disk refuses new pushes. A repeated push needs no space and still gets its answer.
   const Status writable = services_.deps.node.CheckWritable(*repository_);
   if (!writable && !push_->repeated()) {
@@ -207,7 +212,8 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
   }
   given_id_ = *std::move(id);
   may_be_old_ = given_id_.has_value();
-  if (!given_id_) {
+  if (!given_id_ && (context_.may_be_committed ||
+                     !QUORATE_INJECTED(cluster::injected_bugs, rename_first_attempts))) {
     given_id_ = context_.forwarded_transaction;
   }
   if (*repository == nullptr) {

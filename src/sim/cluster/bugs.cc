@@ -27,6 +27,11 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.busy = true;
        injected_bugs.list_known_refs = true;
      }},
+    {"unnamed-attempt", "the repeat of a forwarded push cannot find its first attempt", 100,
+     [](ClusterRunOptions& options) {
+       options.busy = true;
+       injected_bugs.rename_first_attempts = true;
+     }},
     {"applied-twice", "a forwarded write that is repeated is taken for a new one", 200,
      [](ClusterRunOptions& options) {
        options.busy = true;

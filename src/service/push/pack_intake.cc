@@ -9,6 +9,7 @@ namespace {
 
 // Small reads are gathered up to this size, because a hop to the pool costs more than a copy.
 constexpr std::size_t kGatherBytesMax = 256 << 10;
+constexpr std::size_t kHeldPackBytesMax = 1 << 20;
 
 }  // namespace
 
@@ -43,7 +44,7 @@ Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
       return true;
     };
     co_await net::OnPool(services_.deps.git, std::move(write));
-    written_ = true;
+    NoteWritten(gathered);
     gathered.clear();
   }
   rest_ = std::move(gathered);
@@ -52,8 +53,20 @@ Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
 
 void PackIntake::WriteRest(Push& push, bool keep) {
   push.WritePack(rest_);
-  if (!keep) {
-    rest_ = {};
+  std::string written = std::exchange(written_, {});
+  if (keep) {
+    rest_.insert(0, written);
+  } else {
+    std::string().swap(rest_);
+  }
+}
+
+void PackIntake::NoteWritten(const std::string& piece) {
+  holds_pack_ = holds_pack_ && holds_pieces_ && written_.size() + piece.size() <= kHeldPackBytesMax;
+  if (holds_pack_) {
+    written_ += piece;
+  } else {
+    std::string().swap(written_);  // Frees the memory.
   }
 }
 

@@ -29,9 +29,11 @@ class PackIntake {
   // single task on the pool can write and check a small pack. If the push is refused or needs no
   // pack, ReadPack() drops the rest of the body.
   Awaitable<Received> ReadPack(Push& push);
-  // Nothing of the pack was written yet, because it is small.
-  bool holds_pack() const { return !written_; }
-  // Blocks. Writes the last piece. Frees it unless `keep` is true, so that it can be written again.
+  // Before ReadPack(): a pack of up to 1 MiB also stays in memory, although its pieces are written.
+  void HoldPieces() { holds_pieces_ = true; }
+  // All of the pack is in memory.
+  bool holds_pack() const { return holds_pack_; }
+  // Blocks. Writes the last piece. With `keep`, which requires holds_pack(), the next call writes the whole pack again.
   void WriteRest(Push& push, bool keep);
   // Returns the permit after the process that indexed a large pack has ended.
   void GiveUpPlace() { place_.reset(); }
@@ -41,13 +43,16 @@ class PackIntake {
 
  private:
   Awaitable<bool> TakePlace(Push& push);
+  void NoteWritten(const std::string& piece);
 
   const Services& services_;
   Source& source_;
   // Bytes of the pack that are read and not written yet. In the end, the last piece.
   std::string rest_;
   bool body_ended_ = false;
-  bool written_ = false;
+  std::string written_;  // With HoldPieces(), the bytes before rest_.
+  bool holds_pieces_ = false;
+  bool holds_pack_ = true;
   std::optional<Admission::Grant> place_;  // For the process that indexes a large pack.
 };
 

@@ -149,6 +149,9 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
   services_.metrics.push_parse_seconds.Observe(
       std::chrono::duration<double>(services_.deps.clock.Monotonic() - began).count());
 
+  if (gate_ == nullptr && repository_->transactions().members().voters.size() > 1) {
+    intake_.HoldPieces();  // A tentative attempt saves a round trip.
+  }
   // The answer follows the whole body, even if the push is refused already. A client that still
   // sends might never see it.
   const Received received = co_await intake_.ReadPack(*push_);

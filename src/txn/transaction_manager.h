@@ -221,6 +221,7 @@ class TransactionManager final : private log::StateMachine,
 
   // Extends the timeouts of waits for this group, or for other nodes.
   const Pace& pace() const { return *options_.pace; }
+  const TransactionManagerOptions& options() const { return options_; }
 
   // Any thread. Finds what became of the transaction with this id (16 raw bytes). The answer covers
   // everything that the group committed before this call. `done` runs on the storage strand or the

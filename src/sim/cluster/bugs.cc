@@ -32,6 +32,13 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.busy = true;
        injected_bugs.rename_first_attempts = true;
      }},
+    {"old-lfs-record", "an upload trusts the record of a file that was removed", 60,
+     [](ClusterRunOptions& options) {
+       options.busy = true;
+       options.inject = [](NodeOptions& node) {
+         node.transactions.testing.trust_known_lfs_records = true;
+       };
+     }},
     {"applied-twice", "a forwarded write that is repeated is taken for a new one", 200,
      [](ClusterRunOptions& options) {
        options.busy = true;

@@ -149,6 +149,12 @@ void SimulatedClient::Act() {
       life == nullptr) {
     return;
   }
+  const SimulatedNode& second = *nodes[prng_.Below(nodes.size())];
+  if (const std::shared_ptr<NodeLife> other =
+          prng_.OneIn(30) && &second != place_.avoided ? second.life() : nullptr) {
+    static_cast<void>(UploadRemoved(*life, *other, *repository));
+    return;
+  }
   ActThrough(*life, *repository);
 }
 

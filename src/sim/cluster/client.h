@@ -68,6 +68,8 @@ class SimulatedClient {
                         const RegisterCheck::Complaint& found);
 
   // client_lfs.cc
+  Status SendLfsFile(NodeLife& life, SimulatedRepository& repository, const std::string& bytes);
+  Status UploadRemoved(NodeLife& life, NodeLife& other, SimulatedRepository& repository);
   Result<git::LfsPointer> Upload(NodeLife& life, SimulatedRepository& repository);
   Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life,
                                                        SimulatedRepository& repository);

@@ -51,11 +51,12 @@ Result<std::string> DescribeLfs(const txn::Snapshot& snapshot) {
 }
 
 // The keys that the history has changed. Pruning may have removed a file again.
-Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, RepositoryId id) {
+Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, RepositoryId id,
+                                                 Lsn after = {}) {
   std::set<std::string> keys;
-  const txn::Consumer from_begin{.repository = id, .name = "story"};
+  const txn::Consumer reader{.repository = id, .name = "story", .acknowledged = after};
   for (const txn::CommittedChange& change :
-       QUORATE_TRY(txn::ReadChanges(snapshot, from_begin, std::size_t{1} << 20))) {
+       QUORATE_TRY(txn::ReadChanges(snapshot, reader, std::size_t{1} << 20))) {
     for (const txn::CommittedChange::LfsMove& move : change.lfs) {
       keys.insert(move.key);
     }
@@ -65,23 +66,55 @@ Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, 
 
 }  // namespace
 
+Status SimulatedClient::SendLfsFile(NodeLife& life, SimulatedRepository& repository,
+                                    const std::string& bytes) {
+  return Send(life, repository, service::Effect::kWritesOnce,
+              [&](const ServedRequest& at) -> Status {
+                cluster::Repository& open = *at.open;
+                QUORATE_TRY(at.life.node().CheckWritable(open));
+                const auto receiver = open.objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
+                QUORATE_TRY(receiver->Write(bytes));
+                std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
+                files.push_back(QUORATE_TRY(receiver->Finish()));
+                QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files),
+                                                "story", env::PosixClock().WallUnix().count()));
+                return Ok();
+              });
+}
+
+// Uploads a file again right after another node has removed it. No push points to it.
+Status SimulatedClient::UploadRemoved(NodeLife& life, NodeLife& other,
+                                      SimulatedRepository& repository) {
+  const std::string bytes = std::to_string(prng_.Next());
+  const Sha256Digest id = Sha256(bytes);
+  QUORATE_TRY(SendLfsFile(life, repository, bytes));
+  Lsn removed;
+  QUORATE_TRY(
+      Send(other, repository, service::Effect::kWrites, [&](const ServedRequest& at) -> Status {
+        QUORATE_TRY(ReadCurrent(at.life, *at.open));
+        txn::Transaction removal = QUORATE_TRY(at.open->transactions().Begin({}));
+        QUORATE_TRY(txn::StageLfsRemoval(removal, id));
+        removed = QUORATE_TRY(txn::AwaitCommit(at.open->transactions(), std::move(removal))).lsn;
+        return Ok();
+      }));
+  QUORATE_TRY(SendLfsFile(life, repository, bytes));
+  return Send(life, repository, service::Effect::kReads, [&](const ServedRequest& at) -> Status {
+    const txn::Snapshot current = QUORATE_TRY(ReadCurrent(at.life, *at.open));
+    if (!QUORATE_TRY(ListChangedLfsKeys(current, at.open->id(), removed))
+             .contains(txn::LfsFileKey(id))) {
+      ValidateRegister(at.life, repository.name,
+                       fmt::format("the second upload of LFS file {} is lost", id.ToHex()));
+    }
+    return Ok();
+  });
+}
+
 Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, SimulatedRepository& repository) {
   constexpr std::size_t kBesideLogBytes = 129 << 10;
   std::string bytes = std::to_string(prng_.Next());
   bytes.resize(prng_.OneIn(8) ? kBesideLogBytes : 20 + prng_.Below(200), '.');
   const git::LfsPointer file{.id = Sha256(bytes), .size = bytes.size()};
-  QUORATE_TRY(
-      Send(life, repository, service::Effect::kWrites, [&](const ServedRequest& at) -> Status {
-        cluster::Repository& open = *at.open;
-        QUORATE_TRY(at.life.node().CheckWritable(open));
-        const auto receiver = open.objects().lfs().NewReceiver(file.id, file.size);
-        QUORATE_TRY(receiver->Write(bytes));
-        std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
-        files.push_back(QUORATE_TRY(receiver->Finish()));
-        QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
-                                        env::PosixClock().WallUnix().count()));
-        return Ok();
-      }));
+  QUORATE_TRY(SendLfsFile(life, repository, bytes));
   ++place_.acknowledged;
   const std::lock_guard lock(repository.mutex);
   repository.uploaded.push_back(file);

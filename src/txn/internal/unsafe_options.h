@@ -22,10 +22,11 @@ struct UnsafeOptions {
 
   // Answers
   bool acknowledge_at_append = false;
-  bool refuse_unknown = false;     // Answers "nothing was done" after a loss of leadership.
-  bool answer_unchanged = false;   // Without a barrier.
-  bool read_before_apply = false;  // A barrier's reader does not wait for its entries.
-  bool read_locally = false;       // CurrentLsn() ignores that other replicas could commit.
+  bool refuse_unknown = false;           // Answers "nothing was done" after a loss of leadership.
+  bool answer_unchanged = false;         // Without a barrier.
+  bool read_before_apply = false;        // A barrier's reader does not wait for its entries.
+  bool read_locally = false;             // CurrentLsn() ignores that other replicas could commit.
+  bool trust_known_lfs_records = false;  // An upload takes a record for current without a barrier.
 
   // Apply and the life of the log
   bool apply_last_twice = false;      // A start applies the last entry again.

@@ -11,6 +11,7 @@
 #include "http/git/receive_pack.h"
 #include "http/git/upload_pack.h"
 #include "service/fetch/upload_archive.h"
+#include "service/push/first_push.h"
 #include "service/push/push_session.h"
 
 namespace quorate::http {
@@ -103,6 +104,15 @@ Awaitable<void> ServeFetch(Request& request, Exchange& exchange) {
 }
 
 Awaitable<void> ServePush(Request& request, Exchange& exchange) {
+  if (exchange.head().Find(kTransactionHeader).empty() &&
+      service::MayCreateUnasked(request.services, request.context, request.name)) {
+    Result<service::RepositoryHandle> made =
+        co_await CreateForReceivePack(request.frontend, exchange, request.name);
+    if (!made || *made != nullptr) {
+      co_return co_await HandleReceivePack(request.frontend, exchange, std::move(request.context),
+                                           request.name, std::move(made));
+    }
+  }
   std::optional<Result<service::RepositoryHandle>> found =
       co_await FindOrForward(request, exchange, git::Service::kReceivePack);
   if (found) {

@@ -1,5 +1,6 @@
 #include "http/git/receive_pack.h"
 
+#include <limits>
 #include <utility>
 
 #include "git/protocol/push_request.h"
@@ -7,6 +8,7 @@
 #include "http/git/git_channel.h"
 #include "http/git/new_url.h"
 #include "http/git/push_answer.h"
+#include "service/push/first_push.h"
 #include "service/push/push_session.h"
 
 namespace quorate::http {
@@ -15,6 +17,7 @@ namespace {
 // A push that is refused already needs its commands only for the report. Git shows the reason also
 // if the report lacks some of them.
 constexpr git::PushRequestLimits kLimitsOfRefused{.commands_max = 1000, .push_options_max = 0};
+constexpr std::size_t kPeekedBytesMax = 64 << 10;
 
 // Leaves the pack in `channel`.
 Awaitable<Result<git::PushRequest>> ReadCommands(
@@ -37,7 +40,42 @@ Awaitable<Result<git::PushRequest>> ReadCommands(
   co_return parser.TakeRequest();
 }
 
+// Nothing: they are encoded, malformed, or longer than what admission lets pass.
+Awaitable<std::optional<git::PushRequest>> PeekCommands(Exchange& exchange) {
+  if (exchange.head().Find("content-type") != "application/x-git-receive-pack-request" ||
+      !exchange.head().Find("content-encoding").empty()) {
+    co_return std::nullopt;
+  }
+  git::PushRequestParser parser(git::ObjectFormat::kSha1, git::PushRequestLimits());
+  exchange.body().Keep(std::numeric_limits<std::size_t>::max());
+  Status fed = Ok();
+  for (std::size_t left = kPeekedBytesMax; fed && left > 0 && !parser.complete();) {
+    const Result<std::string_view> piece = co_await exchange.body().Read();
+    if (!piece || piece->empty()) {
+      break;
+    }
+    std::string_view bytes = piece->substr(0, left);
+    left -= bytes.size();
+    fed = parser.Feed(bytes);
+  }
+  exchange.body().Rewind();
+  if (!fed || !parser.complete()) {
+    co_return std::nullopt;
+  }
+  co_return parser.TakeRequest();
+}
+
 }  // namespace
+
+Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend& frontend,
+                                                                  Exchange& exchange,
+                                                                  const std::string& name) {
+  const std::optional<git::PushRequest> request = co_await PeekCommands(exchange);
+  if (!request) {
+    co_return service::RepositoryHandle();
+  }
+  co_return co_await service::CreateUnasked(frontend.services, name, *request);
+}
 
 Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
                                   service::RequestContext context, const std::string& name,

@@ -9,6 +9,11 @@
 
 namespace quorate::http {
 
+// service::CreateUnasked() for a short list of commands. Leaves the body unread, and answers nothing.
+Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend& frontend,
+                                                                  Exchange& exchange,
+                                                                  const std::string& name);
+
 // `repository` is that of PushTarget: an error refuses the push, in a report that Git shows.
 Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
                                   service::RequestContext context, const std::string& name,

@@ -4,6 +4,7 @@
 
 #include "cluster/common/no_local_replica.h"
 #include "net/hop.h"
+#include "service/authorize.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
@@ -24,6 +25,33 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
 }
 
 }  // namespace
+
+bool MayCreateUnasked(const Services& services, const RequestContext& context,
+                      const std::string& name) {
+  cluster::Node& node = services.deps.node;
+  if (!services.options.create_on_push || node.KnowsRepository(name) ||
+      context.forwarded_transaction) {
+    return false;
+  }
+  const txn::TransactionManager::Members members = node.meta().members();
+  return members.voters.size() > 1 && members.leader != ReplicaId{} && node.CheckContact() &&
+         node.CheckDisksServe(/*creates=*/true) &&
+         Authorize(node.access(), context, Action::kCreate, name);
+}
+
+Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, const std::string& name,
+                                                  const git::PushRequest& request) {
+  if (request.refusal || !request.expects_pack() || !request.push_options.empty()) {
+    co_return RepositoryHandle();
+  }
+  Result<RepositoryHandle> made = co_await Create(services, name);
+  // A limit for new repositories does not concern one that exists.
+  if (!made && (made.error().code() == Code::kAlreadyExists ||
+                made.error().code() == Code::kResourceExhausted)) {
+    co_return RepositoryHandle();
+  }
+  co_return made;
+}
 
 Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services, std::string name) {
   for (int left = kAttemptsMax;; --left) {

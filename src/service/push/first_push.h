@@ -4,10 +4,20 @@
 
 #include <string>
 
+#include "git/protocol/push_request.h"
 #include "net/asio.h"
+#include "service/request_context.h"
 #include "service/services.h"
 
 namespace quorate::service {
+
+// Whether a push should try CreateUnasked(): this node does not know the name, and only a read barrier could confirm that.
+bool MayCreateUnasked(const Services& services, const RequestContext& context,
+                      const std::string& name);
+// Creates the repository without that barrier, because the commit of its name checks the same. Returns null if nothing
+// was done and the push must look for the repository: the name is in use, or RunPush() might refuse `request` early.
+Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, const std::string& name,
+                                                  const git::PushRequest& request);
 
 // Creates the repository, or returns the one that another push created at the same time. Fails like
 // Node::CreateRepository().

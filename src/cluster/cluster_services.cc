@@ -14,6 +14,15 @@
 #include "cluster/rpc/proto_calls.h"
 
 namespace quorate::cluster {
+namespace {
+
+std::optional<bool> IsInLeaderZone(const NodeOptions& options) {
+  return options.leader_zones.empty()
+             ? std::nullopt
+             : std::optional(std::ranges::count(options.leader_zones, options.zone) > 0);
+}
+
+}  // namespace
 
 ClusterServices::ClusterServices(Base base, const Network& network, Local local)
     : base_(std::move(base)),
@@ -27,7 +36,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .guard = base_.guard,
                .links = network_.links,
                .self = self_,
-               .probe_port = base_.options.probe_port}),
+               .probe_port = base_.options.probe_port,
+               .in_leader_zone = IsInLeaderZone(base_.options)}),
       lagging_({.self = self_,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -86,7 +96,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
               .meta = local_.meta,
               .health = health_,
               .links = network_.links,
-              .replace_after = base_.options.replace_after}),
+              .replace_after = base_.options.replace_after,
+              .leader_zones = base_.options.leader_zones}),
       commands_({.env = base_.env,
                  .catalog = local_.catalog,
                  .nodes = network_.nodes,
@@ -393,6 +404,7 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
                         .zone = base_.options.zone,
                         .nodes = network_.nodes,
                         .catalog_voters = NodesOf(local_.meta.members().voters),
+                        .in_leader_zones = roles_.ListInLeaderZones(),
                         .capacity = capacity_,
                         .peers = health_.table(),
                         .links = network_.links},
@@ -422,6 +434,7 @@ void ClusterServices::AddHealth(NodeDescription& node) const {
   node.problems = report.Problems();
   node.handicaps = std::move(report.handicaps);
   node.links = std::move(report.links);
+  node.outside_leader_zones = report.outside_leader_zones;
   if (report.sync_time.count() > 0) {
     node.sync_time = report.sync_time;
   }

@@ -258,6 +258,20 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
   }
 }
 
+void AdviseOnLayout(const ClusterDescription& cluster, std::vector<std::string>& advice) {
+  if (!cluster.nodes.empty() &&
+      std::ranges::all_of(cluster.nodes, &NodeDescription::outside_leader_zones)) {
+    advice.emplace_back(
+        "No node that may lead is in cluster.leader_zones, so all zones lead: correct that key, or "
+        "the nodes' --zone.");
+  }
+  if (cluster.nodes.size() == 2) {
+    advice.emplace_back(
+        "Two nodes tolerate no failure, because the second has a copy without a vote: add a third "
+        "node, and any one of them may fail.");
+  }
+}
+
 // Each node reports on its own replicas. An acknowledged change is on a majority, so the reports of one majority show it.
 std::string FindUnknownArchiveState(const NodeReports& reports, const ClusterDescription& cluster) {
   if (!cluster.without_archive.empty()) {
@@ -498,11 +512,7 @@ std::vector<std::string> Advise(const ClusterDescription& cluster) {
         "[backup] section, and start it again.",
         fmt::join(nodes, " or ")));
   }
-  if (cluster.nodes.size() == 2) {
-    advice.emplace_back(
-        "Two nodes tolerate no failure, because the second has a copy without a vote: add a third "
-        "node, and any one of them may fail.");
-  }
+  AdviseOnLayout(cluster, advice);
   return advice;
 }
 

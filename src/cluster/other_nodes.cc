@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
@@ -374,8 +375,10 @@ void OtherNodes::HandOver() {
       // An unproven node is as good as any: the time for a stop is short, so the longer log decides.
       const Fitness fitness =
           services_ ? services_->health().table().FitnessOf(NodeOf(peer.id)) : Fitness::kFit;
-      return std::pair(std::max(fitness, Fitness::kUnproven),
-                       group.last.value - peer.matched.value);
+      const bool outside =
+          services_ && services_->health().Of(NodeOf(peer.id)).outside_leader_zones;
+      return std::tuple(std::max(fitness, Fitness::kUnproven), outside,
+                        group.last.value - peer.matched.value);
     });
     if (next != group.progress.end() && partition->TransferLeadership(next->id)) {
       handed.push_back(partition);

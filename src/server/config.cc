@@ -94,6 +94,7 @@ const std::vector<Key>& Keys() {
        365 * 86'400'000LL},
       {"backup.trial_bytes_per_second", &Config::backup_trial_bytes_per_second, 1 << 20, 1 << 30},
       {"backup.scratch", &Config::backup_scratch},
+      {"cluster.leader_zones", &Config::leader_zones},
       {"cluster.election_timeout_ms", &Config::election_timeout_ms, 1'000, 30'000},
       {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
       {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},

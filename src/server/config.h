@@ -42,6 +42,7 @@ struct Config {
   std::int64_t threads = 0;  // 0: one for each processor.
 
   // [cluster]
+  std::vector<std::string> leader_zones;
   std::int64_t election_timeout_ms = 1'000;
   std::int64_t replace_after_ms = 600'000;
   std::int64_t copy_bytes_per_second = 256 << 20;

@@ -128,6 +128,7 @@ struct NodeDescription {
   std::vector<Handicap> handicaps{};
   std::optional<std::chrono::microseconds> sync_time{};
   std::vector<LinkDescription> links{};
+  bool outside_leader_zones = false;
 
   // Only with DescribeCluster(), and only of nodes that answer:
   std::optional<std::uint64_t> spare_bytes{};  // That may be written before it refuses pushes.

@@ -42,6 +42,8 @@ struct NodeOptions {
   std::string peer_address{};  // HOST:PORT at which other nodes reach this one.
   // Where the node is, as its operator names it. Replicas of a group are in different zones if they can.
   std::string zone{};
+  // A node in none of these zones leads only where no sound node in them can. Empty: all zones lead.
+  std::vector<std::string> leader_zones{};
   // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
   std::vector<std::string> join{};
   // Returns all addresses of an entry of `join`. May block.

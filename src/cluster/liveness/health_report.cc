@@ -56,7 +56,7 @@ Fitness HealthReport::fitness() const {
     return Fitness::kUnfit;
   }
   if (handicaps.empty() || QUORATE_INJECTED(injected_bugs, lead_when_unwell)) {
-    return Fitness::kFit;
+    return outside_leader_zones ? Fitness::kOutside : Fitness::kFit;
   }
   return HasHandicap(handicaps, Handicap::kRecovering) ? Fitness::kUnproven : Fitness::kHandicapped;
 }
@@ -92,6 +92,7 @@ std::string EncodeHealth(const HealthReport& report) {
   message.set_sync_micros(report.sync_time.count());
   message.set_http_address(report.ports.http);
   message.set_grpc_address(report.ports.grpc);
+  message.set_outside_leader_zones(report.outside_leader_zones);
   for (const Handicap& handicap : report.handicaps) {
     proto::HealthReport::Handicap& added = *message.add_handicaps();
     added.set_kind(handicap.kind);
@@ -118,7 +119,8 @@ std::optional<HealthReport> DecodeHealth(const std::string& bytes) {
                       .log_sync_time = std::chrono::microseconds(message.log_sync_micros()),
                       .disk_problem = message.disk_problem(),
                       .sync_time = std::chrono::microseconds(message.sync_micros()),
-                      .ports = {message.http_address(), message.grpc_address()}};
+                      .ports = {message.http_address(), message.grpc_address()},
+                      .outside_leader_zones = message.outside_leader_zones()};
   for (const proto::HealthReport::Handicap& handicap : message.handicaps()) {
     report.handicaps.push_back({handicap.kind(), handicap.what()});
   }

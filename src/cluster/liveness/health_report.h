@@ -15,6 +15,7 @@ namespace quorate::cluster {
 // How well a node would lead, the best first.
 enum class Fitness : std::uint8_t {
   kFit,
+  kOutside,      // It is sound, but in none of the zones that should lead.
   kUnproven,     // It had a handicap or was away a short while ago.
   kHandicapped,  // It is slow, far or flapping.
   kUnfit,        // HealthReport::MayLead() is false.
@@ -42,6 +43,7 @@ struct HealthReport {
   ClientPorts ports{};
   std::vector<Handicap> handicaps{};
   std::vector<LinkDescription> links{};
+  bool outside_leader_zones = false;
 
   bool HasBadDisk() const { return hung_disk || (slow_log && !all_slow); }
   bool MayLead() const;

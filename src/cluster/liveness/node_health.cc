@@ -47,7 +47,10 @@ void NodeHealth::SetPorts(ClientPorts ports) {
 void NodeHealth::AskOthers() {
   const std::vector<peer::PeerState> peers = deps_.links.Peers();
   table_->BeginRound(peers);
-  const HealthReport here = Here();
+  HealthReport here = Here();
+  if (deps_.in_leader_zone.value_or(false)) {
+    here.links.clear();  // The administrator's choice outweighs the distance.
+  }
   const std::vector<HealthReport> others = table_->ListReports();
   {
     const MutexLock lock(mutex_);
@@ -117,7 +120,8 @@ HealthReport NodeHealth::Here() const {
                       .log_sync_time = deps_.log.BusyLogSyncTime(),
                       .disk_problem = deps_.log.Problem(),
                       .sync_time = deps_.log.SyncTime(),
-                      .links = table_->ListLinks()};
+                      .links = table_->ListLinks(),
+                      .outside_leader_zones = !deps_.in_leader_zone.value_or(true)};
   const MutexLock lock(mutex_);
   report.all_slow = judge_.all_slow();
   report.handicaps = judge_.handicaps();

@@ -43,6 +43,7 @@ class NodeHealth {
     peer::Links& links;
     NodeId self{};
     ProbePort probe_port{};
+    std::optional<bool> in_leader_zone{};  // Nothing: no zone is preferred.
   };
 
   explicit NodeHealth(Deps deps);

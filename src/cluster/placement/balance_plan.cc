@@ -171,12 +171,14 @@ class ReplicaPlanner {
            std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs);
   }
 
-  int ZonesOf(const std::vector<NodeId>& nodes) const {
+  // Another zone is worth more than a voter in a leader zone.
+  int ScoreZones(const std::vector<NodeId>& nodes) const {
     std::set<std::string_view> zones;
     for (const NodeId node : nodes) {
       zones.insert(nodes_.at(node)->zone);
     }
-    return static_cast<int>(zones.size());
+    const auto leads = [this](NodeId node) { return nodes_.at(node)->in_leader_zone; };
+    return 2 * static_cast<int>(zones.size()) + (std::ranges::any_of(nodes, leads) ? 1 : 0);
   }
 
   // A move that has begun ends unless it makes things worse: its data is copied already.
@@ -187,7 +189,7 @@ class ReplicaPlanner {
       std::vector<NodeId> after = group.voters;
       std::ranges::replace(after, from, to);
       const Gain gain{.begun = begun,
-                      .zones = ZonesOf(after) - ZonesOf(group.voters),
+                      .zones = ScoreZones(after) - ScoreZones(group.voters),
                       .balance = loads_.Gain(replica, from, to, begun) - needed,
                       .follower = group.leader != from};
       const bool better = gain.zones > 0 || (gain.zones == 0 && gain.balance > 0);

@@ -1,8 +1,8 @@
 // Decides which replica and which leadership should move next, so that the nodes have about as much data,
 // as many replicas and as many leaderships, and the replicas of a group are in different zones.
 //
-// Every step makes the cluster better by the same measure: more zones for a group first, then a lower
-// Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
+// Every step makes the cluster better by the same measure: more zones for a group first, then a voter in a
+// leader zone, then a lower Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
 // more than copying its data is worth.
 //
 // Pure. The node that leads the meta partition asks.
@@ -25,6 +25,7 @@ struct BalancedNode {
   bool may_lead = true;
   // Bytes that fit on its disks; nothing if unknown. Without them all nodes count as equally large.
   std::optional<std::uint64_t> spare{};
+  bool in_leader_zone = false;
 
   friend bool operator==(const BalancedNode&, const BalancedNode&) = default;
 };

@@ -48,7 +48,7 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
       }
     }
     return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
-                              weights);
+                              weights, view.in_leader_zones);
   }
   // The node that creates a group is a member. Placement soon leaves the only vote to that of the catalog.
   std::set<ReplicaId> members = {FirstReplicaId(view.self)};

@@ -18,6 +18,7 @@ struct ClusterView {
   const std::string& zone;
   const NodeTable& nodes;
   std::vector<NodeId> catalog_voters;
+  std::vector<NodeId> in_leader_zones;
   const NodeCapacity& capacity;
   const PeerTable& peers;
   peer::Links& links;

@@ -336,7 +336,8 @@ class Planner {
     return sole == group_.leader ? DropUnwanted(DemoteSurplus()) : MemberPlan{.hand_over = true};
   }
 
-  // The votes on retiring nodes, then those that one zone has too many. Lower is better.
+  // The votes on retiring nodes, then those that one zone has too many, then the lack of one in a leader zone.
+  // Lower is better.
   std::pair<std::size_t, std::size_t> RiskOf(const std::vector<ReplicaId>& voters) const {
     std::size_t retiring = 0;
     std::size_t most = voters.size() / 2;
@@ -345,7 +346,9 @@ class Planner {
       retiring += Has(nodes_.retiring, voter) ? 1 : 0;
       most = std::max(most, ++votes[ZoneOf(nodes_.zones, NodeOf(voter))]);
     }
-    return {retiring, most - voters.size() / 2};
+    const auto leads = [this](ReplicaId voter) { return Has(nodes_.in_leader_zones, voter); };
+    return {retiring,
+            2 * (most - voters.size() / 2) + (std::ranges::any_of(voters, leads) ? 0 : 1)};
   }
 
   // Each exchange of a vote lowers the risk, so they end. Nothing: none does.
@@ -470,11 +473,17 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
 
 std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
                                           std::vector<NodeId> away, std::uint64_t salt,
-                                          const Zones& zones, const Weights& weights) {
+                                          const Zones& zones, const Weights& weights,
+                                          const std::vector<NodeId>& in_leader_zones) {
   std::vector<NodeId> nodes = {self};
   if (others.size() + away.size() + 1 >= kVoters) {
     SortByRank(others, salt, weights);
     SortByRank(away, salt);
+    if (const auto leader = std::ranges::find_first_of(others, in_leader_zones);
+        leader != others.end() && std::ranges::count(in_leader_zones, self) == 0) {
+      nodes.push_back(*leader);
+      others.erase(leader);
+    }
     while (nodes.size() < kVoters) {
       std::vector<NodeId>& choice = others.empty() ? away : others;
       const NodeId next = *ChooseByZone(choice, nodes, zones);

@@ -55,6 +55,8 @@ struct NodesForReplicas {
   NodeId sole_voter{};
   // Only for the catalog: nodes that may be switched off soon. They vote only if no other one can.
   std::vector<NodeId> retiring{};
+  // Only for the catalog: one of them should vote.
+  std::vector<NodeId> in_leader_zones{};
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
 };
@@ -101,9 +103,10 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
 // The first members of a new group that `self` creates: itself and two others, or itself alone if the
 // cluster has fewer nodes. A node that is `away` is chosen only if there is no other: the group then
 // begins with two of three, and neither of them alone can accept anything. Members are in different zones
-// if there are enough.
+// if there are enough, and one is among `in_leader_zones` if possible.
 std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
                                           std::vector<NodeId> away, std::uint64_t salt,
-                                          const Zones& zones = {}, const Weights& weights = {});
+                                          const Zones& zones = {}, const Weights& weights = {},
+                                          const std::vector<NodeId>& in_leader_zones = {});
 
 }  // namespace quorate::cluster

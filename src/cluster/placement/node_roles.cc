@@ -78,6 +78,16 @@ std::vector<NodeId> NodeRoles::ListMayLead() const {
   return may_lead;
 }
 
+std::vector<NodeId> NodeRoles::ListInLeaderZones() const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (std::ranges::count(deps_.leader_zones, record.zone) > 0) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
+
 Fitness NodeRoles::FitnessOf(NodeId node) const {
   return node == self() ? deps_.health.Here().fitness() : deps_.health.table().FitnessOf(node);
 }
@@ -95,12 +105,18 @@ NodeRoles::Successors NodeRoles::ListFitterThan(Fitness bound) const {
 std::vector<BalancedNode> NodeRoles::ListToBalance() const {
   const std::vector<NodeId> may_lead = ListMayLead();
   const NodesForReplicas known = Sort(Silent::kLeftOut);
+  const std::vector<NodeId> preferred = ListInLeaderZones();
+  // While no node of the leader zones is fit, the others share the leaderships.
+  Fitness best = Fitness::kOutside;
+  for (const NodeId node : may_lead) {
+    best = std::min(best, FitnessOf(node));
+  }
   std::vector<BalancedNode> nodes;
   for (const NodeId node : known.usable) {
-    nodes.push_back(
-        {.node = node,
-         .zone = known.zones.at(node),
-         .may_lead = std::ranges::count(may_lead, node) > 0 && FitnessOf(node) == Fitness::kFit});
+    nodes.push_back({.node = node,
+                     .zone = known.zones.at(node),
+                     .may_lead = std::ranges::count(may_lead, node) > 0 && FitnessOf(node) == best,
+                     .in_leader_zone = std::ranges::count(preferred, node) > 0});
   }
   return nodes;
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -26,7 +27,8 @@ class NodeRoles {
     txn::TransactionManager& meta;
     const NodeHealth& health;
     peer::Links& links;
-    std::chrono::milliseconds replace_after;  // NodeOptions
+    std::chrono::milliseconds replace_after;       // NodeOptions
+    const std::vector<std::string>& leader_zones;  // The same.
   };
   explicit NodeRoles(const Deps& deps) : deps_(deps) {}
 
@@ -34,6 +36,8 @@ class NodeRoles {
   enum class Silent : std::uint8_t { kLeftOut, kUsable };
   NodesForReplicas Sort(Silent silent_ones) const;
   std::vector<NodeId> ListMayLead() const;
+  // Whether they run or not. None if no zone is preferred.
+  std::vector<NodeId> ListInLeaderZones() const;
   Fitness FitnessOf(NodeId node) const;
   // The others that may lead and are fitter than `bound`, the fittest first.
   using Successors = std::map<Fitness, std::vector<NodeId>>;

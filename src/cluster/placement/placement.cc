@@ -37,6 +37,7 @@ std::ptrdiff_t CountVotersAmong(Partition& partition, const NodeRoles::Successor
 // else tells it what became of the others.
 NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
   const NodeTable::Nodes known = deps_.nodes.List();
+  nodes.in_leader_zones = deps_.roles.ListInLeaderZones();
   for (const NodeId node : std::exchange(nodes.gone, {})) {
     const bool removed = known.at(node).state == NodeRecord::State::kRemoved;
     (removed ? nodes.gone : nodes.absent).push_back(node);
@@ -135,6 +136,9 @@ void Placement::LogFitness(Fitness fitness) {
   std::vector<std::string> problems = health.Problems();
   for (const Handicap& handicap : health.handicaps) {
     problems.push_back(handicap.what);
+  }
+  if (health.outside_leader_zones) {
+    problems.emplace_back("it is outside cluster.leader_zones");
   }
   deps_.env.logger.Info(leads ? "this node may lead" : "this node hands its leaderships over",
                         {{"problems", fmt::format("{}", fmt::join(problems, "; "))}});

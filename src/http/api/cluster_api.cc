@@ -57,6 +57,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"http", own ? OwnAddress(frontend) : node.http_address},
           {"peer", node.peer_address.empty() ? frontend.options.peer_address : node.peer_address},
           {"zone", node.zone},
+          {"outside_leader_zones", node.outside_leader_zones},
           {"release", node.process ? Json(node.process->release) : Json()},
           {"alive", node.alive},
           {"stopping", node.process && node.process->stopping},

@@ -258,6 +258,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void OpenIfGrown();
   void
   TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
+  void Campaign();  // On the core strand. A learner asks a voter to do it.
   void BeginQuiescence(int ticks);
   bool TryToQuiesce();  // On the core strand.
   void NoteTraffic(std::string_view message);

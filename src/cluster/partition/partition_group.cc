@@ -23,6 +23,7 @@ constexpr std::chrono::seconds kPieceTimeout(30);
 constexpr int kTicksPerCandidate = 3;
 constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
 constexpr std::chrono::hours kPushTakesAtMost(1);
+constexpr std::chrono::seconds kWakeVoterTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 
 // The last entry of the candidate. Nothing: the message asks for no pre-vote.
@@ -219,7 +220,7 @@ void Partition::Tick() {
           TakeTurns();  // The election that begins may end without a winner.
         }
         if (campaign_in_ > 0 && !raft_->AwaitsElection() && --campaign_in_ == 0 && !has_leader) {
-          static_cast<void>(raft_->Campaign());
+          Campaign();
           if (campaigns_left_ > 0) {
             --campaigns_left_;
             campaign_in_ = kTicksPerCandidate * static_cast<int>(raft_->conf().voters.size());
@@ -273,12 +274,33 @@ void Partition::FindLeader(Hurry hurry) {
   PostToGroup([this, hurry] {
     TakeTurns();
     if (hurry == Hurry::kNow) {
-      static_cast<void>(raft_->Campaign());
+      Campaign();
     } else if (hurry == Hurry::kAsCreator) {
       static_cast<void>(raft_->Campaign(raft::Replica::Candidate::kCreator));
       campaign_in_ += kTicksPerCandidate;  // The others create their replicas before they vote.
     }
   });
+}
+
+// Without a leader a learner sends nothing, so its group would sleep on. The question wakes a voter (ReplicaGc). The
+// attempts go round the voters.
+void Partition::Campaign() {
+  if (raft_->conf().IsVoter(replica_)) {
+    static_cast<void>(raft_->Campaign());
+    return;
+  }
+  if (options_.links == nullptr || options_.id == kMetaPartition) {
+    return;
+  }
+  std::vector<NodeId> voters = NodesOf(raft_->conf().voters);
+  std::erase_if(voters, [this](NodeId node) { return !options_.links->Reaches(node); });
+  if (!voters.empty()) {
+    options_.links->Call(
+        voters[static_cast<std::size_t>(campaigns_left_) % voters.size()], peer::Channel::kCalls,
+        std::string(internal::kAmIRemoved),
+        EncodeFields(internal::DropReplicaRequest{.partition = options_.id, .replica = replica_}),
+        kWakeVoterTimeout, [](const Result<std::string>&) {});
+  }
 }
 
 // Members that begin at once divide the votes, and the first one may lack entries. They try one after the other, which
@@ -287,10 +309,9 @@ void Partition::TakeTurns() {
   std::vector<ReplicaId> voters = raft_->conf().voters;
   std::ranges::sort(voters);
   const auto self = std::ranges::find(voters, replica_);
-  if (self != voters.end()) {
-    campaign_in_ = kTicksPerCandidate * static_cast<int>(self - voters.begin() + 1);
-    campaigns_left_ = kCampaigns;
-  }
+  // A learner comes after all voters.
+  campaign_in_ = kTicksPerCandidate * static_cast<int>(self - voters.begin() + 1);
+  campaigns_left_ = kCampaigns;
 }
 
 Status Partition::TransferLeadership(ReplicaId to) {

@@ -233,7 +233,8 @@ Status AccessTable::CheckCurrent() const {
                  "this node has not reached a majority of its cluster since it started, and cannot "
                  "authenticate clients. The admin socket still works");
   }
-  if (clock_.Monotonic() - confirmed > kUnconfirmedMax) {
+  if (const auto now = clock_.Monotonic();
+      now - confirmed > kUnconfirmedMax || now > expires_at_.load()) {
     return Error(
         Code::kUnavailable,
         "this node has lost its cluster, and cannot check tokens. The admin socket needs no token");

@@ -73,6 +73,8 @@ class AccessTable {
   void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
   // Reads everything. Blocks.
   Status Load(const txn::TransactionManager& meta);
+  // CheckCurrent() fails after this monotonic time, whatever Confirm() has said.
+  void ExpireAt(std::chrono::nanoseconds time) { expires_at_.store(time); }
   // This node has just heard that its replica of the meta partition is current.
   void Confirm() { confirmed_.store(clock_.Monotonic()); }
   // kUnavailable: the last Confirm() is more than five minutes old, or there was none since the
@@ -224,6 +226,7 @@ class AccessTable {
   std::atomic<bool> allows_unconfirmed_{false};
   std::atomic<bool> has_users_{false};
   std::atomic<bool> has_quotas_{false};
+  std::atomic<std::chrono::nanoseconds> expires_at_{std::chrono::nanoseconds::max()};
   std::atomic<bool> has_mirrors_{false};
 
   mutable Mutex mutex_;  // Guards what follows.

@@ -69,8 +69,13 @@ Result<Json> WaitUntilEmpty(ApiClient& client, std::uint64_t node, Emptying empt
 }
 
 void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
+  if (const Json* const node = FindNode(status, leaving);
+      node != nullptr && node->value("read_replica", false)) {
+    return;
+  }
   const auto stays = [leaving](const Json& one) {
-    return one.value("id", std::uint64_t{0}) != leaving && !one.value("leaving", false);
+    return one.value("id", std::uint64_t{0}) != leaving && !one.value("leaving", false) &&
+           !one.value("read_replica", false);
   };
   if (std::ranges::count_if(status.value("nodes", Json::array()), stays) < 3) {
     Print(
@@ -168,7 +173,9 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
   std::string reported;
   for (int polls = 0; FindNode(status, node) != nullptr; ++polls) {
     if (polls == 0) {
-      Print("node {} leaves; its replicas move to other nodes\n", node);
+      Print("node {} leaves; its replicas {}\n", node,
+            FindNode(status, node)->value("read_replica", false) ? "are deleted"
+                                                                 : "move to other nodes");
       WarnOfFewNodes(status, node);
     } else if (polls % kPollsPerReport == 0 && !FindNode(status, node)->value("leaving", true)) {
       return Error(Code::kCancelled, fmt::format("the removal of node {} was cancelled", node));

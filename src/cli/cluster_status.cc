@@ -39,9 +39,10 @@ void PrintNodes(const Json& nodes) {
   constexpr const char* kRow = "{:>6}  {:<24} {:<24} {:<6} {:<10} {:<8} {:<16} {}\n";
   Print(kRow, "NODE", "HTTP", "PEER", "ALIVE", "SPARE", "STATE", "RELEASE", "ZONE");
   for (const Json& node : nodes) {
-    const std::string_view state = node.value("leaving", false)   ? "leaves"
-                                   : node.value("drained", false) ? "drained"
-                                                                  : "member";
+    const std::string_view state = node.value("leaving", false)        ? "leaves"
+                                   : node.value("drained", false)      ? "drained"
+                                   : node.value("read_replica", false) ? "reads"
+                                                                       : "member";
     const std::string zone = Text(node, "zone");
     Print(kRow, Text(node, "id"), Text(node, "http"), Text(node, "peer"), Text(node, "alive"),
           Gibibytes(node, "spare_bytes"), state, Text(node, "release"), zone.empty() ? "-" : zone);

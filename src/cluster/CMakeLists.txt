@@ -44,12 +44,14 @@ quorate_module(cluster
     housekeeping/archive_wait.h
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
+    housekeeping/missed_purges.h
     housekeeping/object_tasks.h
     housekeeping/prune_due.h
     housekeeping/quotas.h
     internal/node_impl.h
     join_round.h
     joiner.h
+    liveness/absence_watch.h
     liveness/accepted_links.h
     liveness/handicap_judge.h
     liveness/health_report.h
@@ -93,6 +95,7 @@ quorate_module(cluster
     placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
+    placement/group_plan.h
     placement/group_waker.h
     placement/hibernation.h
     placement/manual_moves.h
@@ -166,11 +169,13 @@ quorate_module(cluster
     housekeeping/archive_wait.cc
     housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
+    housekeeping/missed_purges.cc
     housekeeping/object_tasks.cc
     housekeeping/prune_due.cc
     housekeeping/quotas.cc
     join_round.cc
     joiner.cc
+    liveness/absence_watch.cc
     liveness/detour_links.cc
     liveness/handicap_judge.cc
     liveness/health_report.cc
@@ -222,6 +227,7 @@ quorate_module(cluster
     placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
+    placement/group_plan.cc
     placement/group_waker.cc
     placement/hibernation.cc
     placement/manual_moves.cc
@@ -294,6 +300,7 @@ quorate_module(cluster
     disk/volumes_test.cc
     housekeeping/prune_test.cc
     join_round_test.cc
+    liveness/absence_watch_test.cc
     liveness/leader_contact_test.cc
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
@@ -311,6 +318,7 @@ quorate_module(cluster
     partition/heartbeat_repeater_test.cc
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
+    placement/group_plan_test.cc
     placement/member_plan_test.cc
     placement/move_plan_test.cc
     placement/replica_sizes_test.cc

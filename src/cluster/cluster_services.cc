@@ -37,7 +37,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .links = network_.links,
                .self = self_,
                .probe_port = base_.options.probe_port,
-               .in_leader_zone = IsInLeaderZone(base_.options)}),
+               .in_leader_zone = IsInLeaderZone(base_.options),
+               .read_replica = is_read_replica_}),
       lagging_({.self = self_,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -184,7 +185,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                 .repositories = local_.repositories,
                 .lagging = lagging_,
                 .links = network_.links,
-                .self = [this] { return network_.identity.ForRequests(); }}),
+                .self = [this] { return network_.identity.ForRequests(); },
+                .is_read_replica = is_read_replica_}),
       gc_({.env = base_.env,
            .stores = *base_.stores,
            .records = base_.records,
@@ -222,12 +224,15 @@ void ClusterServices::RegisterCalls() {
   RpcServer& rpc = network_.rpc;
   const auto add = [&rpc](auto&... parts) { (parts.Register(rpc), ...); };
   add(network_.joiner, base_.recovery, local_.archive_wait, local_.replica_checks, local_.scrubber,
-      checkpoints_, health_, survey_, capacity_, repair_, set_aside_, release_, departures_,
-      placement_, hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_,
-      local_.probe, local_.quotas, chosen_leaders_);
+      checkpoints_, health_, survey_, repair_, set_aside_, release_, departures_, placement_,
+      hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_, local_.probe,
+      local_.quotas, chosen_leaders_);
   local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
-  RegisterRemovalWitness(rpc, base_.registry);
+  if (!is_read_replica_) {  // Its disk is no room for voters, and its word allows no removal.
+    capacity_.Register(rpc);
+    RegisterRemovalWitness(rpc, base_.registry);
+  }
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
   rpc.HandleFields<internal::DescribeRequest>(
@@ -255,8 +260,7 @@ void ClusterServices::AddTasks() {
   watching_.Add("follow_delays", {txn::Pace::kPeriod}, [this] { FollowDelays(); });
   watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
 
-  watching_.Add("check_contact", {.period = 100ms, .first = 0ms},
-                [this] { contact_.Note(ReachesLeader()); });
+  WatchContact();
   polling_.Add("answer_removed_replicas", {.period = 100ms, .first = 0ms},
                [this] { gc_.AnswerQuestions(); });
   polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });
@@ -280,6 +284,7 @@ void ClusterServices::AddTasks() {
     }
   });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
+  discarding_.Add("erase_missed_purges", round, [this] { return missed_purges_.Poll(); });
   discarding_.Add("drop_set_aside", round, [this] {
     set_aside_.Poll();
     base_.env.metrics
@@ -308,6 +313,25 @@ void ClusterServices::AddTasks() {
   tending_.Add("hibernate", round, [this] {
     hibernation_.PutToSleep(base_.env.clock.Monotonic() - base_.options.idle_close_after);
     hibernation_.WakeForReturned();
+  });
+}
+
+void ClusterServices::WatchContact() {
+  if (is_read_replica_) {
+    const auto barrier = [this](Callback<bool> done) {
+      local_.meta.ReadSnapshot(
+          [done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
+            std::move(done)(current.has_value());
+          });
+    };
+    absence_.emplace(AbsenceWatch::Deps{base_.env.clock, local_.access, contact_, barrier});
+  }
+  watching_.Add("check_contact", {.period = std::chrono::milliseconds(100), .first = {}}, [this] {
+    if (absence_) {
+      absence_->Poll(ReachesLeader());
+    } else {
+      contact_.Note(ReachesLeader());
+    }
   });
 }
 
@@ -353,9 +377,9 @@ void ClusterServices::PublishPorts() {
   const ProcessDescription process = base_.options.describe_process();
   std::string grpc = process.gitlab_address.substr(0, process.gitlab_address.find('#'));
   grpc.erase(0, grpc.rfind('/') + 1);
-  health_.SetPorts(process.stopping
-                       ? ClientPorts()
-                       : ClientPorts{network_.identity.ForRequests().http_address, grpc});
+  // No request is forwarded to a read replica, except for GitLab's checks of a push that waits there.
+  const std::string http = is_read_replica_ ? "" : network_.identity.ForRequests().http_address;
+  health_.SetPorts(process.stopping ? ClientPorts() : ClientPorts{http, grpc});
 }
 
 void ClusterServices::FollowDelays() {
@@ -374,7 +398,8 @@ void ClusterServices::FollowDelays() {
     others.push_back(
         {.alive = peer.alive && !report.hung_disk,
          .round_trip = is_measured ? rounded(*link->round_trip) : txn::Pace::Duration(0),
-         .sync = rounded(report.sync_time)});
+         .sync = rounded(report.sync_time),
+         .may_vote = !network_.nodes.IsReadReplica(peer.node)});
   }
   network_.pace.Follow(rounded(network_.disk_stalls.SyncTime()), others);
 }
@@ -423,7 +448,9 @@ std::vector<NodeDescription> ClusterServices::ListNodes() const {
                     .zone = record.zone,
                     .alive = node == self_ || network_.links.IsAlive(node),
                     .leaving = record.state == NodeRecord::State::kLeaving,
-                    .drained = record.state == NodeRecord::State::kDrained});
+                    .drained = record.state == NodeRecord::State::kDrained,
+                    .read_replica = record.is_read_replica(),
+                    .hold = record.hold});
     AddHealth(list.back());
   }
   return list;
@@ -443,7 +470,8 @@ void ClusterServices::AddHealth(NodeDescription& node) const {
 FaultReport ClusterServices::Faults() const {
   std::vector<NodeId> unreachable;
   for (const peer::PeerState& peer : network_.links.Peers()) {
-    if (!peer.alive) {
+    // Two read replicas need no link.
+    if (!peer.alive && !(is_read_replica_ && network_.nodes.IsReadReplica(peer.node))) {
       unreachable.push_back(peer.node);
     }
   }

@@ -7,14 +7,17 @@
 #include <array>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "cluster/cluster_status.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/housekeeping/archive_wait.h"
+#include "cluster/housekeeping/missed_purges.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/joiner.h"
+#include "cluster/liveness/absence_watch.h"
 #include "cluster/liveness/leader_contact.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
@@ -81,6 +84,7 @@ class ClusterServices {
     Scrubber& scrubber;
     ProcessProbe& probe;
     Quotas& quotas;
+    access::AccessTable& access;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
     std::function<void()> give_up;  // Node::GiveUp()
@@ -99,6 +103,8 @@ class ClusterServices {
   void Stop();
 
   NodeCommands& commands() { return commands_; }
+  GroupWaker& waker() { return waker_; }
+  MissedPurges& missed_purges() { return missed_purges_; }
   ReplicaLocator& locator() { return locator_; }
   ReplicaProvisioner& provisioner() { return provisioner_; }
   CatalogNotices& notices() { return notices_; }
@@ -109,6 +115,7 @@ class ClusterServices {
   const NodeHealth& health() const { return health_; }
   const ManualMoves& orders() const { return orders_; }
 
+  bool is_read_replica() const { return is_read_replica_; }
   std::vector<NodeDescription> ListNodes() const;
   // Sets the members that come from the node's health report.
   void AddHealth(NodeDescription& node) const;
@@ -123,6 +130,7 @@ class ClusterServices {
  private:
   void RegisterCalls();
   void AddTasks();
+  void WatchContact();
   void EndIfDiskHangs();
   void FollowDelays();
   void PublishPorts();
@@ -134,6 +142,7 @@ class ClusterServices {
   const Network network_;
   const Local local_;
   const NodeId self_ = base_.records.identity()->node;
+  const bool is_read_replica_ = network_.nodes.IsReadReplica(self_);
 
   CheckpointSource checkpoints_;
   NodeHealth health_;
@@ -162,7 +171,9 @@ class ClusterServices {
   ReplicaGc gc_;
   CatalogNotices notices_;
   GroupDeletion deletion_;
+  MissedPurges missed_purges_{{self_, base_.env, local_.meta, network_.nodes, local_.object_tasks}};
   LeaderContact contact_{base_.env.clock, local_.meta.pace()};
+  std::optional<AbsenceWatch> absence_;  // Only on a read replica.
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 
   PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.

@@ -30,7 +30,8 @@ const NodeDescription* FindNode(const ClusterDescription& cluster, NodeId id) {
 // As many as the cluster can have. With two nodes the second has a copy without a vote.
 std::size_t VotersWanted(const ClusterDescription& cluster) {
   const auto members = static_cast<std::size_t>(std::ranges::count_if(
-      cluster.nodes, [](const NodeDescription& node) { return !node.leaving; }));
+      cluster.nodes,
+      [](const NodeDescription& node) { return !node.leaving && !node.read_replica; }));
   return members >= kReplicas ? kReplicas : 1;
 }
 
@@ -81,7 +82,8 @@ std::string Nodes(const std::vector<NodeId>& ids) {
 // Another node reaches it, if this one does not.
 bool Runs(const ClusterDescription& cluster, const NodeDescription& node) {
   return node.alive || std::ranges::any_of(cluster.nodes, [&node](const NodeDescription& other) {
-           return other.unreachable && std::ranges::count(*other.unreachable, node.id) == 0;
+           return other.unreachable && !(other.read_replica && node.read_replica) &&
+                  std::ranges::count(*other.unreachable, node.id) == 0;
          });
 }
 
@@ -135,7 +137,7 @@ void AdviseOnLinksOf(const ClusterDescription& cluster, const NodeDescription& n
 void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   std::vector<NodeId> away;
   for (const NodeDescription& node : cluster.nodes) {
-    if (!node.alive) {
+    if (!node.alive && !node.read_replica) {
       away.push_back(node.id);
     }
   }
@@ -215,7 +217,8 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
 
 void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std::string>& advice) {
   for (const std::string& problem : node.problems) {
-    advice.push_back(fmt::format("Node {} does not lead: {}.", node.id.value, problem));
+    advice.push_back(fmt::format("Node {} {}: {}.", node.id.value,
+                                 node.read_replica ? "has a problem" : "does not lead", problem));
   }
   for (const Handicap& handicap : node.handicaps) {
     if (handicap.kind == Handicap::kSlow) {  // Distance needs no action.
@@ -250,7 +253,7 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
         fmt::format("Node {} will refuse pushes after another {} MiB: free space on its disk.",
                     node.id.value, *node.spare_bytes >> 20));
   }
-  if (has_others && node.joins && !*node.joins) {
+  if (has_others && !node.read_replica && node.joins && !*node.joins) {
     advice.push_back(fmt::format(
         "Node {} runs without --join: add it to the command line with the address of another "
         "node. If the disk were lost, the node would found a second cluster.",
@@ -259,13 +262,23 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
 }
 
 void AdviseOnLayout(const ClusterDescription& cluster, std::vector<std::string>& advice) {
-  if (!cluster.nodes.empty() &&
-      std::ranges::all_of(cluster.nodes, &NodeDescription::outside_leader_zones)) {
+  for (const NodeDescription& node : cluster.nodes) {
+    if (node.read_replica && !Runs(cluster, node)) {
+      advice.push_back(
+          fmt::format("Node {0}, a read replica, is not reachable. No push waits for it. Start it "
+                      "again, or run `quorate cluster remove-node {0}`.",
+                      node.id.value));
+    }
+  }
+  const auto is_outside = [](const NodeDescription& node) {
+    return node.outside_leader_zones || node.read_replica;
+  };
+  if (!cluster.nodes.empty() && std::ranges::all_of(cluster.nodes, is_outside)) {
     advice.emplace_back(
         "No node that may lead is in cluster.leader_zones, so all zones lead: correct that key, or "
         "the nodes' --zone.");
   }
-  if (cluster.nodes.size() == 2) {
+  if (CountFullNodes(cluster.nodes) == 2) {
     advice.emplace_back(
         "Two nodes tolerate no failure, because the second has a copy without a vote: add a third "
         "node, and any one of them may fail.");
@@ -467,7 +480,8 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       all.failing.insert(all.failing.end(), report.archive->failing.begin(),
                          report.archive->failing.end());
     }
-    if (!report.archive) {
+    if (const NodeDescription* const one = FindNode(cluster, node);
+        !report.archive && (one == nullptr || !one->read_replica)) {
       cluster.without_archive.push_back(node);
     }
     const auto described = std::ranges::find(cluster.nodes, node, &NodeDescription::id);

@@ -155,5 +155,26 @@ TEST_F(ClusterStatusTest, ACutLinkIsNotTakenForALostNode) {
   EXPECT_THAT(Advice(), testing::ElementsAre(testing::HasSubstr("Not reachable: node 3")));
 }
 
+TEST_F(ClusterStatusTest, AReadReplicaIsNoThirdNodeAndNeedsNoArchive) {
+  cluster_.nodes.back().read_replica = true;
+  partition().voters = {NodeId{1}};
+  reports_[NodeId{1}].archive = reports_[NodeId{2}].archive = ArchiveDescription();
+  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Two nodes tolerate no failure")));
+  EXPECT_EQ(partition().replicas_missing, 0U);
+}
+
+TEST_F(ClusterStatusTest, AnAbsentReadReplicaIsNamed) {
+  cluster_.nodes.push_back(
+      {.id = NodeId{4}, .http_address = "", .peer_address = "", .read_replica = true});
+  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Node 4, a read replica, is not reachable")));
+}
+
+TEST_F(ClusterStatusTest, LeaderZonesWithoutANodeAreReported) {
+  for (NodeDescription& node : cluster_.nodes) {
+    node.outside_leader_zones = true;
+  }
+  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("cluster.leader_zones")));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

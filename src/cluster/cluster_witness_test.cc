@@ -212,6 +212,18 @@ TEST_F(ClusterWitnessTest, TheOnlyReplicaRefusesAWrongPlan) {
   EXPECT_EQ(Findings().disputed, std::vector{partition_});
 }
 
+TEST_F(ClusterWitnessTest, AReadReplicaIsNoWitness) {
+  Begin(1);
+  Prepare(1).options.read_replica = true;
+  Start(*nodes_[1]);
+  ASSERT_TRUE(Eventually([&] { return Has(1, main_.blob); }));
+  git_.blind = true;
+
+  const Error refusal = Prune().error();
+  EXPECT_EQ(refusal.code(), Code::kCorruption);
+  EXPECT_THAT(refusal.message(), testing::Not(testing::HasSubstr("node 2 finds")));
+}
+
 TEST_F(ClusterWitnessTest, ARecoveryPrefersAReplicaThatHasItsFiles) {
   Begin(3);
   nodes_[2]->Close();

@@ -43,11 +43,45 @@ Status CheckCanBeReached(const std::string& address) {
                            address));
 }
 
+std::optional<NodeRecord> DecodeJoiningNode(const std::string& request) {
+  const auto reader = DecodeFields<internal::ReadReplicaJoinRequest>(request);
+  const auto call = reader ? reader->first : DecodeFields<internal::JoinRequest>(request);
+  if (!call || call->peer_address.empty()) {
+    return std::nullopt;
+  }
+  return NodeRecord{.incarnation = call->incarnation,
+                    .peer_address = call->peer_address,
+                    .http_address = call->http_address,
+                    .role = reader ? NodeRecord::Role::kReadReplica : NodeRecord::Role::kFull,
+                    .hold = reader ? reader->second : std::vector<std::string>()};
+}
+
+std::string EncodeJoinRequest(const internal::JoinRequest& call, const NodeOptions& options) {
+  return options.read_replica ? EncodeFields(internal::ReadReplicaJoinRequest(call, options.hold))
+                              : EncodeFields(call);
+}
+
+Error NotAdmitted(const std::string& address, const Error& refusal, const NodeOptions& options) {
+  const bool is_earlier =
+      options.read_replica && refusal.message().ends_with(MalformedCall(internal::kJoin).message());
+  return Error(Code::kInvalidArgument,
+               fmt::format("{} refuses to admit this node: {}", address,
+                           is_earlier ? "its release has no read replicas. Upgrade all nodes first"
+                                      : refusal.message()));
+}
+
+Status CheckMayFound(const JoinRound& round, const NodeOptions& options) {
+  return options.read_replica ? Status(Error(Code::kInvalidArgument,
+                                             "a read replica cannot found a cluster: run `quorate "
+                                             "cluster init` on another node"))
+                              : round.MayFound();
+}
+
 }  // namespace
 
 void Joiner::Register(RpcServer& rpc) {
   rpc.Handle({internal::kJoin}, Pool::kRemote,
-             [this](const Call& call) { return AnswerJoin(call.request); });
+             [this](const Call& call) { return AnswerJoin(call.from, call.request); });
   rpc.Handle({internal::kRemoved}, Pool::kRemote, [this](const Call&) {
     NoteRemoved();
     return std::string();
@@ -95,7 +129,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
       return Ok();
     }
     if (bootstraps) {
-      const Status allowed = round.MayFound();
+      const Status allowed = CheckMayFound(round, deps_.options);
       if (allowed) {
         QUORATE_TRY(BootstrapCluster(incarnation));
         bootstrapped_for_ = 1 + round.CountWaiting();
@@ -144,8 +178,8 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
                                    .peer_address = deps_.identity.peer_address(),
                                    .http_address = {}};
   const auto result = env::Await<Result<peer::Links::Answer>>([&](auto done) {
-    deps_.links.CallAddress(address, std::string(internal::kJoin), EncodeFields(call), kJoinTimeout,
-                            std::move(done));
+    deps_.links.CallAddress(address, std::string(internal::kJoin),
+                            EncodeJoinRequest(call, deps_.options), kJoinTimeout, std::move(done));
   });
   const auto answer = result ? DecodeFields<internal::JoinResponse>(result->bytes) : std::nullopt;
   const std::optional<NodeIdentity>& known = deps_.records.identity();
@@ -154,8 +188,7 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
         result ? Error(Code::kInvalidArgument, "its answer cannot be read") : result.error();
     // A node of a cluster tries the others, too: one that was given up may be back at its address.
     if (!known && refusal.code() == Code::kInvalidArgument) {
-      return Error(Code::kInvalidArgument,
-                   fmt::format("{} refuses to admit this node: {}", address, refusal.message()));
+      return NotAdmitted(address, refusal, deps_.options);
     }
     return std::optional(refusal);
   }
@@ -239,16 +272,17 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
   return deps_.records.SaveRejoined(identity, replaced);
 }
 
-Result<std::string> Joiner::AnswerJoin(const std::string& request) {
-  const auto call = DecodeFields<internal::JoinRequest>(request);
-  if (!call || call->peer_address.empty()) {
+Result<std::string> Joiner::AnswerJoin(NodeId from, const std::string& request) {
+  std::optional<NodeRecord> call = DecodeJoiningNode(request);
+  if (!call) {
     return MalformedCall(internal::kJoin);
   }
   QUORATE_TRY(CheckCanBeReached(deps_.identity.peer_address()));
   QUORATE_TRY(deps_.identity.Announce());
-  const NodeId node = QUORATE_TRY(deps_.nodes.Join({.incarnation = call->incarnation,
-                                                    .peer_address = call->peer_address,
-                                                    .http_address = call->http_address}));
+  // A node that rejoins calls with its former id, and keeps its role whatever its options are.
+  call->role = deps_.nodes.FindRole(from).value_or(call->role);
+  QUORATE_TRY(call->is_read_replica() ? deps_.version.Require(kVersionOfReadReplicas) : Ok());
+  const NodeId node = QUORATE_TRY(deps_.nodes.Join(*call));
   deps_.env.logger.Info("node joined", {{"node", node.value}, {"address", call->peer_address}});
   internal::JoinResponse answer{
       .cluster = deps_.records.identity()->cluster, .node = node, .addresses = {}};
@@ -271,10 +305,36 @@ void Joiner::FinishRecovery() {
       return;
     }
   }
+  if (const Status promoted = deps_.nodes.PromoteIfNoFullNode(); !promoted) {
+    deps_.env.logger.Warn("recovery goes on at the next start",
+                          {{"node", self().value}, {"reason", promoted.error().ToString()}});
+    return;
+  }
   const std::size_t abandoned = deps_.records.recovery()->abandoned.size();
   const Status forgotten = deps_.records.ForgetRecovery();
   deps_.env.logger.Info("recovered: this is a new cluster",
                         {{"given_up", abandoned}, {"noted", forgotten.has_value()}});
+}
+
+// A forgotten option must give no votes to a far node, and an added one must not look as if it had taken them away.
+Status Joiner::CheckRole() const {
+  using Role = NodeRecord::Role;
+  const Role role = deps_.nodes.FindRole(self()).value_or(Role::kFull);
+  if (deps_.options.read_replica && role == Role::kFull) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format(
+            "node {0} has not joined as a read replica: start it without --read-replica. To change "
+            "its role, "
+            "run `quorate cluster remove-node {0}`, and let it join with an empty data directory",
+            self().value));
+  }
+  if (deps_.options.read_replica && role == Role::kPromoted) {
+    deps_.env.logger.Warn("--read-replica is ignored: a recovery has made this a full node", {});
+  } else if (!deps_.options.read_replica && role == Role::kReadReplica) {
+    deps_.env.logger.Warn("--read-replica is missing: this node stays a read replica", {});
+  }
+  return Ok();
 }
 
 void Joiner::StartOver(NodeId told_by) {

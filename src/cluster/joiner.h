@@ -36,6 +36,7 @@ class Joiner {
     DataDirectory& data;
     LocalRecords& records;
     NodeTable& nodes;
+    ClusterVersion& version;
     NodeEvents& events;
     RollbackDetector& rollback;
     OwnIdentity& identity;
@@ -54,8 +55,10 @@ class Joiner {
   Status JoinIfNecessary(std::uint64_t incarnation);
   // After that: the number of nodes for which this one has bootstrapped the cluster, or 0.
   std::size_t bootstrapped_for() const { return bootstrapped_for_; }
-  // Marks the nodes as removed that a recovery has given up.
+  // Marks the nodes as removed that a recovery has given up. If only read replicas are left, they become full nodes.
   void FinishRecovery();
+  // Once the nodes are loaded: compares NodeOptions::read_replica with the role that this node has.
+  Status CheckRole() const;
 
   // `told_by` knows that this node had written more than its disk has. Ends the process.
   void StartOver(NodeId told_by);
@@ -76,7 +79,7 @@ class Joiner {
   bool Rejoins() const;
   bool HasMeta() const;
   Status NoteJoined(const NodeIdentity& identity);
-  Result<std::string> AnswerJoin(const std::string& request);
+  Result<std::string> AnswerJoin(NodeId from, const std::string& request);
   Status RemoveFormerNode(NodeId node, const std::function<Status(NodeId)>& remove);
   void NoteRemoved();
   NodeId self() const { return deps_.records.identity()->node; }

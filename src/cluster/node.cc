@@ -347,6 +347,15 @@ Error Node::ReferElsewhere(Error reason, const std::string& name) {
              : impl_->others()->services().locator().Elsewhere(std::move(reason), name);
 }
 
+bool Node::is_read_replica() const {
+  return impl_->others() != nullptr && impl_->others()->services().is_read_replica();
+}
+
+Status Node::CheckMayLead(const std::string& name) {
+  return impl_->others() == nullptr ? Ok()
+                                    : impl_->others()->services().locator().CheckMayLead(name);
+}
+
 Status Node::CheckDisksServe(bool creates, const std::string& name) {
   return impl_->others() == nullptr
              ? Ok()

@@ -54,6 +54,7 @@ class Node {
   ~Node();
 
   NodeId id() const;
+  bool is_read_replica() const;
   std::string cluster_id() const;  // 16 bytes. A recovery makes a new one.
 
   // The rules are in git/repository_name.h. kInvalidArgument says which one is broken.
@@ -76,8 +77,10 @@ class Node {
   // Gives `reason` a NoLocalReplica that refers to other nodes: to those with a replica of `name`, or without a name to
   // those that can create a repository. Returns it unchanged if this node reaches no other.
   Error ReferElsewhere(Error reason, const std::string& name = {});
+  // Fails with such a detail on a read replica. Creations, forks, pruning and purges need a node that can lead.
+  Status CheckMayLead(const std::string& name = {});
   // Fails with such a detail if another node should serve a request because of this node's disks: one hangs, or the
-  // request `creates` a repository and one is full. Cheap.
+  // request `creates` a repository and one is full. A creation also needs CheckMayLead(). Cheap.
   Status CheckDisksServe(bool creates, const std::string& name = {});
   // Like cluster::RedeemTicket(), for a referral without a name and for a signed ticket.
   std::optional<ReferredClient> RedeemTicket(std::string_view ticket);

@@ -287,6 +287,9 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
     // Also if there was nothing to remove: an earlier call may have been cut off, or have missed a node.
     const Lsn entry = repository.transactions().status().applied;
     report.missed = object_tasks_->Erase(repository, entry, on_step);
+    if (others_ != nullptr) {
+      others_->services().missed_purges().Note(repository.partition(), entry, report.missed);
+    }
   }
   return report;
 }
@@ -294,6 +297,7 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
 Status Node::Fork(const ForkOptions& options) {
   QUORATE_TRY(CheckRepositoryName(options.to));
   QUORATE_TRY(CheckWritable());
+  QUORATE_TRY(CheckMayLead(options.from));
   return impl_->Fork(options);
 }
 
@@ -301,6 +305,7 @@ Result<std::shared_ptr<Repository>> Node::CreateHidden(CreateRepositoryOptions o
   QUORATE_TRY(CheckRepositoryName(options.name));
   QUORATE_TRY(CheckDefaultBranch(options.default_branch));
   QUORATE_TRY(CheckWritable());
+  QUORATE_TRY(CheckMayLead());
   return impl_->CreateHidden(std::move(options));
 }
 
@@ -313,6 +318,7 @@ Status Node::RemoveUnfinished(const std::string& name) {
 }
 
 Result<PruneReport> Node::Prune(Repository& repository, const PruneOptions& options) {
+  QUORATE_TRY(CheckMayLead(repository.name()));
   return impl_->Prune(repository, options);
 }
 
@@ -323,6 +329,7 @@ std::chrono::microseconds Node::prune_grace() const {
 Result<PurgeReport> Node::Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                                 std::stop_token cancelled,
                                 const std::function<void(std::string_view)>& on_step) {
+  QUORATE_TRY(CheckMayLead(repository.name()));
   return impl_->Purge(repository, objects, std::move(cancelled), on_step);
 }
 

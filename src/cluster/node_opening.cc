@@ -34,7 +34,13 @@ Status Node::Impl::Open() {
   catalog_ = std::make_unique<Catalog>(
       *catalog_strand_,
       Catalog::Observer{.deleted = [this](PartitionId id) { repositories_->Drop(id); },
-                        .renamed = [this](PartitionId id) { repositories_->Renamed(id); }});
+                        .renamed =
+                            [this](PartitionId id) {
+                              repositories_->Renamed(id);
+                              if (others_ != nullptr) {
+                                others_->Renamed(id);
+                              }
+                            }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
   QUORATE_TRY(OpenVersion());
@@ -56,6 +62,7 @@ Status Node::Impl::Open() {
          .scrubber = *scrubber_,
          .probe = probe_,
          .quotas = *quotas_,
+         .access = access_,
          .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
          .give_up = [this] { GiveUp(); }});
   }
@@ -133,6 +140,9 @@ Status Node::Impl::OpenIdentity() {
   }
   if (joins && options_.links == nullptr) {
     return Error(Code::kInvalidArgument, "a node without a peer address cannot join a cluster");
+  }
+  if (!records_->identity() && !joins && options_.read_replica) {
+    return Error(Code::kInvalidArgument, "a read replica cannot found a cluster: add --join");
   }
   if (!records_->identity() && !joins) {
     QUORATE_TRY(records_->SaveFirstNode(env_.random.Next(), env_.random));

@@ -72,6 +72,7 @@ Status OtherNodes::Open() {
                                .data = base_.data,
                                .records = base_.records,
                                .nodes = nodes_,
+                               .version = base_.version,
                                .events = base_.events,
                                .rollback = rollback_,
                                .identity = identity_,
@@ -169,6 +170,7 @@ void OtherNodes::LoadNodes(txn::TransactionManager& meta) {
 
 Status OtherNodes::FindOthers(Partition& meta) {
   LoadNodes(meta.transactions());
+  QUORATE_TRY(joiner_->CheckRole());
   const bool decides_alone = meta.transactions().members().voters == std::vector{meta.replica()} &&
                              !base_.records.recovery();
   // The data may be a copy from before the others joined, or its first start may have lacked --join. A node that has or had
@@ -342,6 +344,12 @@ NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {
 void OtherNodes::Behind(PartitionId partition, ReplicaId leader) {
   if (rpc_.is_open() && partition != kMetaPartition) {
     services_->provisioner().Behind(partition, leader);
+  }
+}
+
+void OtherNodes::Renamed(PartitionId partition) {
+  if (rpc_.is_open()) {
+    services_->waker().NoteRenamed(partition);
   }
 }
 

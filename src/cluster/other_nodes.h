@@ -59,6 +59,8 @@ class OtherNodes {
   std::uint64_t durable() const { return rollback_.durable(); }
   // RepositoriesOptions::on_behind
   void Behind(PartitionId partition, ReplicaId leader);
+  // Catalog::Observer::renamed
+  void Renamed(PartitionId partition);
   // Of all other nodes that can be reached. `unknown`: see cluster_status.h. Blocks.
   NodeReports AskForReports(const std::vector<PartitionId>& unknown);
 

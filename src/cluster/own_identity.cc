@@ -59,7 +59,8 @@ Status OwnIdentity::Announce() {
   return deps_.nodes.Announce(identity.node, {.incarnation = identity.incarnation,
                                               .peer_address = identity.peer_address,
                                               .http_address = identity.http_address,
-                                              .zone = deps_.options.zone});
+                                              .zone = deps_.options.zone,
+                                              .hold = deps_.options.hold});
 }
 
 }  // namespace quorate::cluster

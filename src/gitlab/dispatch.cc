@@ -213,7 +213,9 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
                              .is_gitlab = true},
                   .message = **first,
                   .name = name_};
-  request.read.may_skip_barrier = rpc_.needs == Rpc::Needs::kReadById;
+  // A read replica may have missed a purge or a deletion.
+  request.read.may_skip_barrier =
+      rpc_.needs == Rpc::Needs::kReadById && (in_quarantine || !deps_.node.is_read_replica());
   if (in_quarantine && writes()) {
     co_return Invalid("a write cannot name a quarantine");
   }
@@ -226,6 +228,8 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
   const service::RequestNeeds needs{
       .replica_of = needs_replica ? name_ : "",
       .may_create = writes() && !needs_replica,
+      .may_prune = rpc_.name.ends_with("/OptimizeRepository") ||
+                   rpc_.name.ends_with("/PruneUnreachableObjects"),
       .node_stops = is_late_write_ || (is_repeat_ && backend_.stopping)};
   const bool is_status = rpc_.name.starts_with("ServerService/");
   const Status here =

@@ -56,7 +56,17 @@ Status AuthorizeRoute(const Route& route, const Request& request) {
                             scope_in_body ? service::Action::kShowOwn : route.action, request.name);
 }
 
-Status CheckDisksFor(const Route& route, const Request& request) {
+// These lead the repository's group or write the archive.
+bool NeedsFullNode(const Route& route) {
+  return route.action == service::Action::kRestore || route.path.ends_with("/gc") ||
+         route.path.ends_with("/purge");
+}
+
+Status CheckRunsHere(const Route& route, const Request& request) {
+  if (NeedsFullNode(route)) {
+    return request.node().CheckMayLead(request.node().KnowsRepository(request.name) ? request.name
+                                                                                    : "");
+  }
   if (route.runs == Runs::kAnywhere) {
     return request.node().CheckDisksServe(route.action == service::Action::kCreate);
   }
@@ -216,7 +226,7 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
       co_return;
     }
   }
-  if (const Status disks = CheckDisksFor(route, request_); !disks) {
+  if (const Status disks = CheckRunsHere(route, request_); !disks) {
     const bool forwarded = co_await ForwardIfReferred(request_.frontend, exchange_,
                                                       request_.context, disks, send_error_);
     if (forwarded) {

@@ -9,6 +9,7 @@
 #include <limits>
 #include <variant>
 
+#include "access/names.h"
 #include "archive/write/expiry.h"
 #include "base/edit_distance.h"
 #include "base/time_span.h"
@@ -54,6 +55,7 @@ const std::vector<Key>& Keys() {
       {"server.advertise", &Config::advertise},
       {"server.advertise_http", &Config::advertise_http},
       {"server.zone", &Config::zone},
+      {"server.read_replica", &Config::read_replica},
       {"server.peer_ca", &Config::peer_ca},
       {"server.peer_cert", &Config::peer_cert},
       {"server.peer_key", &Config::peer_key},
@@ -95,6 +97,7 @@ const std::vector<Key>& Keys() {
       {"backup.trial_bytes_per_second", &Config::backup_trial_bytes_per_second, 1 << 20, 1 << 30},
       {"backup.scratch", &Config::backup_scratch},
       {"cluster.leader_zones", &Config::leader_zones},
+      {"cluster.hold", &Config::hold},
       {"cluster.election_timeout_ms", &Config::election_timeout_ms, 1'000, 30'000},
       {"cluster.replace_after_ms", &Config::replace_after_ms, 5'000, 365 * 86'400'000LL},
       {"cluster.copy_bytes_per_second", &Config::copy_bytes_per_second, 0, 1LL << 40},
@@ -348,6 +351,29 @@ Status CheckPeer(const Config& config) {
   return Ok();
 }
 
+Status CheckPlacement(const Config& config) {
+  constexpr std::size_t kZoneBytesMax = 64;
+  if (config.zone.size() > kZoneBytesMax) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the name of a zone may have at most {} bytes", kZoneBytesMax));
+  }
+  constexpr std::size_t kHeldScopesMax = 1000;
+  if (config.hold.size() > kHeldScopesMax) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("cluster.hold may have at most {} entries", kHeldScopesMax));
+  }
+  for (const std::string& scope : config.hold) {
+    if (const Result<std::string> parsed = access::ParseScope(scope); !parsed || *parsed != scope) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format(
+              "cluster.hold: '{}' is neither a prefix such as team/ nor a name such as team/tool",
+              scope));
+    }
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Status CheckConfig(const Config& config) {
@@ -359,11 +385,7 @@ Status CheckConfig(const Config& config) {
   QUORATE_TRY(CheckOneOf("observability.log_level", config.log_level,
                          {"debug", "info", "warning", "warn", "error"}));
   QUORATE_TRY(CheckOneOf("observability.log_format", config.log_format, {"text", "json"}));
-  constexpr std::size_t kZoneBytesMax = 64;
-  if (config.zone.size() > kZoneBytesMax) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("the name of a zone may have at most {} bytes", kZoneBytesMax));
-  }
+  QUORATE_TRY(CheckPlacement(config));
   if (!config.backup_target.empty() && !config.backup_folder.empty()) {
     return Error(Code::kInvalidArgument,
                  "backup.folder is the older name of backup.target: give one of them");

@@ -31,6 +31,7 @@ struct Config {
   std::string advertise;       // HOST:PORT; empty: `peer`.
   std::string advertise_http;  // HOST:PORT; empty: `http`.
   std::string zone;
+  bool read_replica = false;
   // Files for TLS between nodes; all or none.
   std::string peer_ca;
   std::string peer_cert;
@@ -43,6 +44,7 @@ struct Config {
 
   // [cluster]
   std::vector<std::string> leader_zones;
+  std::vector<std::string> hold;
   std::int64_t election_timeout_ms = 1'000;
   std::int64_t replace_after_ms = 600'000;
   std::int64_t copy_bytes_per_second = 256 << 20;

@@ -39,6 +39,8 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.peer_address = config.advertise.empty() ? config.peer : config.advertise;
   options.zone = config.zone;
   options.leader_zones = config.leader_zones;
+  options.read_replica = config.read_replica;
+  options.hold = config.hold;
   options.election_timeout = std::chrono::milliseconds(config.election_timeout_ms);
   options.replace_after = std::chrono::milliseconds(config.replace_after_ms);
   options.copy_bytes_per_second = static_cast<std::uint64_t>(config.copy_bytes_per_second);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <iostream>
@@ -89,6 +90,9 @@ void Print(const RecoveryPlan& plan) {
   }
   cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
              List(plan.abandoned));
+  if (std::ranges::all_of(plan.survivors, &ListedNode::read_replica)) {
+    cli::Print("Only read replicas survive. They become full nodes, which vote and lead.\n");
+  }
   if (untouched > 0) {
     cli::Print("{} of {} have a majority among the survivors, and keep their replicas.\n",
                untouched, plan.groups.size());

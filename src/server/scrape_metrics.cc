@@ -136,6 +136,7 @@ void ScrapeMetrics::UpdateGroups(const cluster::Node& node) {
         {.id = node.id(), .http_address = {}, .peer_address = {}, .alive = true});
   }
   Set("quorate_nodes", "Members of the cluster.", static_cast<double>(cluster.nodes.size()));
+  Set("quorate_read_replica", "1 if this node is a read replica.", node.is_read_replica() ? 1 : 0);
   Set("quorate_nodes_unreachable", "Members that this node does not reach.",
       static_cast<double>(
           std::ranges::count(cluster.nodes, false, &cluster::NodeDescription::alive)));

@@ -62,6 +62,9 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   if (given("--zone")) {
     config.zone = override.zone;
   }
+  if (given("--read-replica")) {
+    config.read_replica = override.read_replica;
+  }
   if (given("--join")) {
     config.join = override.join;
   }
@@ -157,6 +160,9 @@ void AddServe(cli::CommandLine& line) {
   serve->add_option("--zone", overrides.zone,
                     "The failure domain of this node, such as a building. The replicas of a "
                     "repository are in different zones if there are enough.");
+  serve->add_flag("--read-replica", overrides.read_replica,
+                  "Join as a node that serves clients from its own copies, and never votes or "
+                  "leads. cluster.hold chooses the repositories.");
   serve->add_option("--config", arguments.config_file, "TOML configuration file.");
   serve->add_option("--log-mode", overrides.log_mode, "raft (default) or local.")
       ->check(CLI::IsMember({"raft", "local"}));

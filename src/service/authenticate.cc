@@ -45,7 +45,7 @@ Awaitable<Status> ConfirmAccess(const Services& services) {
   if (current) {
     table.Confirm();
   }
-  co_return table.CheckCurrent();
+  co_return current ? Ok() : table.CheckCurrent();
 }
 
 Result<access::Caller> FindCaller(const Services& services, const Credential& credential) {

@@ -10,6 +10,7 @@ Status CheckServesHere(cluster::Node& node, const RequestNeeds& needs) {
   if (!serves) {
     return node.ReferElsewhere(std::move(serves).error(), needs.replica_of);
   }
+  QUORATE_TRY(needs.may_prune ? node.CheckMayLead(needs.replica_of) : Ok());
   return node.CheckDisksServe(needs.may_create, needs.replica_of);
 }
 

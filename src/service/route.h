@@ -11,7 +11,8 @@ namespace quorate::service {
 struct RequestNeeds {
   std::string replica_of{};  // A repository. Empty: the request needs no replica.
   bool may_create = false;   // A repository.
-  bool node_stops = false;   // The request must not delay that stop.
+  bool may_prune = false;
+  bool node_stops = false;  // The request must not delay that stop.
 };
 
 // Fails if a disk hangs or lacks the space, or if the node stops or is cut off. The error has a cluster::NoLocalReplica if

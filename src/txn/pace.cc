@@ -30,12 +30,14 @@ void Pace::Follow(Duration own_sync, const std::vector<OtherNode>& others) {
     }
     const Duration round_trip = std::min(other.round_trip, kFollowedDelayMax);
     longest = std::max(longest, round_trip);
-    if (const Duration sync = std::max(own_sync, other.sync); sync <= kFollowedDelayMax) {
+    if (const Duration sync = std::max(own_sync, other.sync);
+        other.may_vote && sync <= kFollowedDelayMax) {
       rounds.push_back(round_trip + 2 * sync);  // A write first waits for the sync under way.
     }
   }
   longest_round_trip_ = IfNoticeable(longest);
-  if (others.empty() && own_sync <= kFollowedDelayMax) {
+  const auto voters = std::ranges::count(others, true, &OtherNode::may_vote);
+  if (voters == 0 && own_sync <= kFollowedDelayMax) {
     rounds.push_back(2 * own_sync);
   }
   if (rounds.empty()) {  // Longer waits would only delay the errors.
@@ -44,7 +46,7 @@ void Pace::Follow(Duration own_sync, const std::vector<OtherNode>& others) {
   }
   // Every group can do without one node: a lost one, or else the slowest.
   std::ranges::sort(rounds, std::greater());
-  const bool spares_slowest = rounds.size() == others.size() && rounds.size() > 1;
+  const bool spares_slowest = std::ssize(rounds) == voters && rounds.size() > 1;
   round_ = IfNoticeable(rounds[spares_slowest ? 1 : 0]);
   // It halves in seven seconds, so that requests that have waited do not fail when the delay ends.
   recent_round_ = std::max(round_.load(), recent_round_.load() * 99 / 100);

@@ -26,6 +26,7 @@ class Pace {
     bool alive = false;
     Duration round_trip{0};
     Duration sync{0};
+    bool may_vote = true;  // Otherwise only calls wait for it.
   };
 
   explicit Pace(Duration election_timeout = kElectionTimeout)

@@ -67,5 +67,13 @@ TEST(PaceTest, WaitsOutlastALongElectionTimeout) {
   EXPECT_EQ(Pace(10s).Extend(10s), 46s);
 }
 
+TEST(PaceTest, OnlyCallsWaitForAReadReplica) {
+  Pace pace;
+  const Pace::OtherNode reader{.alive = true, .round_trip = 1s, .may_vote = false};
+  pace.Follow(0ms, {kNearNode, kLostNode, reader});
+  EXPECT_EQ(pace.Extend(10s), 10s);
+  EXPECT_EQ(pace.ExtendCall(10s), 13s);
+}
+
 }  // namespace
 }  // namespace quorate::txn

@@ -112,6 +112,7 @@ struct LinkDescription {
   std::uint32_t losses = 0;  // Of contact, within five minutes. Restarts do not count.
   bool flapping = false;
   std::vector<PortDescription> ports{};  // Those that were checked.
+  bool to_read_replica = false;
 };
 
 struct NodeDescription {
@@ -122,6 +123,8 @@ struct NodeDescription {
   bool alive = false;
   bool leaving = false;  // Its replicas move to other nodes.
   bool drained = false;  // The same, but it remains a member.
+  bool read_replica = false;
+  std::vector<std::string> hold{};  // NodeOptions::hold of a read replica.
   // Why it does not lead groups now, such as "its disk is almost full".
   std::vector<std::string> problems{};
   // As it has reported them lately. Earlier releases report none.
@@ -139,6 +142,11 @@ struct NodeDescription {
   std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
   std::optional<ProcessDescription> process{};       // The same.
 };
+
+// Those that are not read replicas.
+inline std::ptrdiff_t CountFullNodes(const std::vector<NodeDescription>& nodes) {
+  return std::ranges::count(nodes, false, &NodeDescription::read_replica);
+}
 
 // What a node has to do for the cluster.
 struct NodeLoad {

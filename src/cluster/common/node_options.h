@@ -44,6 +44,10 @@ struct NodeOptions {
   std::string zone{};
   // A node in none of these zones leads only where no sound node in them can. Empty: all zones lead.
   std::vector<std::string> leader_zones{};
+  // A new node joins as a read replica. The role of a member is in its record (meta/node_table.h).
+  bool read_replica = false;
+  // A read replica has the repositories that these scopes cover (access/names.h). Empty: all.
+  std::vector<std::string> hold{};
   // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
   std::vector<std::string> join{};
   // Returns all addresses of an entry of `join`. May block.

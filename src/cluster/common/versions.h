@@ -19,6 +19,7 @@ inline constexpr std::uint32_t kVersionOfStorages     = 3;  // The storages of G
 inline constexpr std::uint32_t kVersionOfMovingIn     = 3;  // LFS files and locks; imports; former names.
 inline constexpr std::uint32_t kVersionOfEarlyVotes   = 4;  // A new group votes while its replicas are being created.
 inline constexpr std::uint32_t kVersionOfQuotas       = 4;  // Quotas; the counter of a repository's bytes.
+inline constexpr std::uint32_t kVersionOfReadReplicas = 4;  // The roles of nodes; missed purges.
 inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the leases of those that push.
 // clang-format on
 

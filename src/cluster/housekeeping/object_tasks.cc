@@ -197,7 +197,8 @@ Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
       QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));
   QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));
   ForgetCopies();
-  return repository->EraseRemoved(entry);
+  // A recovery may have lost the entry of a missed purge.
+  return repository->EraseRemoved(std::min(entry, repository->transactions().status().applied));
 }
 
 // The origin cannot catch up on a full or hung disk, and each fork would wait for that.

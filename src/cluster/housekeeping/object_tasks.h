@@ -45,6 +45,8 @@ class ObjectTasks {
   std::vector<NodeId> Erase(Repository& repository, Lsn entry,
                             const std::function<void(std::string_view)>& on_step);
 
+  // The part of this node.
+  Status EraseHere(PartitionId partition, Lsn entry);
   // Called after Erase on this node: others may have copies of the objects. Any thread.
   void OnErased(std::function<void()> forget);
   // Calls that.
@@ -57,7 +59,6 @@ class ObjectTasks {
   Result<std::string> Answer(std::string_view method, const std::string& request);
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
   Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
-  Status EraseHere(PartitionId partition, Lsn entry);
   Status EraseWithoutReplica(PartitionId partition);
   // Does `here`, and has `others` do the same. Returns those that failed. As long as these are at most
   // `dispensable`, nodes that are late count as failed.

@@ -33,7 +33,7 @@ Measured SyncTimeOf(const HealthReport& report) {
 Measured RoundTripToMajority(const HealthReport& report) {
   std::vector<std::chrono::microseconds> times;
   for (const LinkDescription& link : report.links) {
-    if (link.round_trip) {
+    if (link.round_trip && !link.to_read_replica) {
       times.push_back(*link.round_trip);
     }
   }

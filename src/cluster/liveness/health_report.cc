@@ -24,6 +24,7 @@ void EncodeLink(const LinkDescription& link, proto::HealthReport::Link& message)
   }
   message.set_losses(link.losses);
   message.set_flapping(link.flapping);
+  message.set_to_read_replica(link.to_read_replica);
   for (const PortDescription& port : link.ports) {
     proto::HealthReport::Port& added = *message.add_ports();
     added.set_protocol(port.protocol);
@@ -33,8 +34,10 @@ void EncodeLink(const LinkDescription& link, proto::HealthReport::Link& message)
 }
 
 LinkDescription DecodeLink(const proto::HealthReport::Link& message) {
-  LinkDescription link{
-      .node = NodeId{message.node()}, .losses = message.losses(), .flapping = message.flapping()};
+  LinkDescription link{.node = NodeId{message.node()},
+                       .losses = message.losses(),
+                       .flapping = message.flapping(),
+                       .to_read_replica = message.to_read_replica()};
   if (message.has_round_trip_micros()) {
     link.round_trip = std::chrono::microseconds(message.round_trip_micros());
   }
@@ -93,6 +96,7 @@ std::string EncodeHealth(const HealthReport& report) {
   message.set_http_address(report.ports.http);
   message.set_grpc_address(report.ports.grpc);
   message.set_outside_leader_zones(report.outside_leader_zones);
+  message.set_read_replica(report.read_replica);
   for (const Handicap& handicap : report.handicaps) {
     proto::HealthReport::Handicap& added = *message.add_handicaps();
     added.set_kind(handicap.kind);
@@ -120,7 +124,8 @@ std::optional<HealthReport> DecodeHealth(const std::string& bytes) {
                       .disk_problem = message.disk_problem(),
                       .sync_time = std::chrono::microseconds(message.sync_micros()),
                       .ports = {message.http_address(), message.grpc_address()},
-                      .outside_leader_zones = message.outside_leader_zones()};
+                      .outside_leader_zones = message.outside_leader_zones(),
+                      .read_replica = message.read_replica()};
   for (const proto::HealthReport::Handicap& handicap : message.handicaps()) {
     report.handicaps.push_back({handicap.kind(), handicap.what()});
   }

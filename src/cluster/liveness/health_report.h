@@ -44,6 +44,7 @@ struct HealthReport {
   std::vector<Handicap> handicaps{};
   std::vector<LinkDescription> links{};
   bool outside_leader_zones = false;
+  bool read_replica = false;
 
   bool HasBadDisk() const { return hung_disk || (slow_log && !all_slow); }
   bool MayLead() const;

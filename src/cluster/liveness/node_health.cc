@@ -121,10 +121,13 @@ HealthReport NodeHealth::Here() const {
                       .disk_problem = deps_.log.Problem(),
                       .sync_time = deps_.log.SyncTime(),
                       .links = table_->ListLinks(),
-                      .outside_leader_zones = !deps_.in_leader_zone.value_or(true)};
+                      .outside_leader_zones = !deps_.in_leader_zone.value_or(true),
+                      .read_replica = deps_.read_replica};
   const MutexLock lock(mutex_);
   report.all_slow = judge_.all_slow();
-  report.handicaps = judge_.handicaps();
+  if (!deps_.read_replica) {
+    report.handicaps = judge_.handicaps();
+  }
   report.ports = ports_;
   return report;
 }

@@ -44,6 +44,7 @@ class NodeHealth {
     NodeId self{};
     ProbePort probe_port{};
     std::optional<bool> in_leader_zone{};  // Nothing: no zone is preferred.
+    bool read_replica = false;
   };
 
   explicit NodeHealth(Deps deps);

@@ -158,7 +158,7 @@ std::vector<HealthReport> PeerTable::ListReports() const {
   std::vector<HealthReport> reports;
   const MutexLock lock(mutex_);
   for (const auto& [node, row] : rows_) {
-    if (IsFresh(row)) {
+    if (IsFresh(row) && !row.last.report.read_replica) {
       reports.push_back(row.last.report);
     }
   }
@@ -169,7 +169,7 @@ std::vector<std::chrono::microseconds> PeerTable::ListClockDifferences() const {
   std::vector<std::chrono::microseconds> differences;
   const MutexLock lock(mutex_);
   for (const auto& [node, row] : rows_) {
-    if (IsFresh(row)) {
+    if (IsFresh(row) && !row.last.report.read_replica) {
       differences.push_back(row.last.ahead);
     }
   }
@@ -205,7 +205,8 @@ std::vector<LinkDescription> PeerTable::ListLinks() const {
   for (const auto& [node, row] : rows_) {
     links.push_back({.node = node,
                      .losses = static_cast<std::uint32_t>(row.losses.size()),
-                     .flapping = Flaps(row)});
+                     .flapping = Flaps(row),
+                     .to_read_replica = row.last.report.read_replica});
     if (row.lost) {
       continue;
     }

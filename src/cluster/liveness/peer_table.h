@@ -57,7 +57,7 @@ class PeerTable {
   std::vector<Probe> BeginProbes();
   void NoteProbe(const Probe& probe, bool answered);
 
-  // These see only nodes that have answered lately.
+  // These see only nodes that have answered lately. The lists leave out read replicas, which are no measure for a voter.
   std::vector<HealthReport> ListReports() const;
   std::vector<std::chrono::microseconds> ListClockDifferences() const;
   std::optional<HealthReport> FindReport(NodeId node) const;

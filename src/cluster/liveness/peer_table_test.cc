@@ -229,5 +229,16 @@ TEST_F(PeerTableTest, ARemovedNodeIsForgotten) {
   EXPECT_EQ(LastLink().node, NodeId{2});
 }
 
+TEST_F(PeerTableTest, FarReadReplicasHideNoFarVoter) {
+  for (const Id id : {4U, 5U, 6U, 7U}) {
+    nodes_[id].report.read_replica = true;
+    nodes_[id].distance = milliseconds(150);
+  }
+  nodes_[3].distance = milliseconds(150);
+  Pass(15);
+  EXPECT_TRUE(HasHandicap(nodes_[3].judge.handicaps(), Handicap::kFar));
+  EXPECT_TRUE(nodes_[1].judge.handicaps().empty());
+}
+
 }  // namespace
 }  // namespace quorate::cluster

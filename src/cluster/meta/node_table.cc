@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr char kWithoutZone = 1;  // The versions of the format.
 constexpr char kWithZone = 2;
+constexpr char kWithRole = 3;
 constexpr std::size_t kFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
 
 std::string KeyOf(NodeId id) {
@@ -30,12 +32,41 @@ Result<std::optional<NodeRecord>> ReadCurrentRecord(txn::TransactionManager& met
   return RecordIn(QUORATE_TRY(ReadNodes(snapshot)), id);
 }
 
+// These bytes precede a record of an earlier version.
+std::string EncodeRole(const NodeRecord& record) {
+  std::string bytes = {kWithRole, static_cast<char>(record.role)};
+  for (const std::string& scope : record.hold) {
+    bytes += scope + '\n';
+  }
+  return bytes + '\0';
+}
+
+Result<NodeRecord> DecodeWithRole(std::string_view bytes) {
+  const std::size_t end = bytes.find('\0', 2);
+  if (end == std::string_view::npos || bytes.substr(end + 1).starts_with(kWithRole)) {
+    return Error(Code::kCorruption, "the record of a node cannot be read");
+  }
+  NodeRecord record = QUORATE_TRY(NodeRecord::Decode(bytes.substr(end + 1)));
+  record.role = static_cast<NodeRecord::Role>(bytes[1]);
+  for (std::size_t at = 2; at < end; at += record.hold.back().size() + 1) {
+    record.hold.emplace_back(bytes.substr(at, std::min(bytes.find('\n', at), end) - at));
+  }
+  if (!record.is_read_replica() && record.role != NodeRecord::Role::kPromoted) {
+    return Error(Code::kCorruption, "the role of a node is unknown");
+  }
+  return record;
+}
+
 NodeRecord Announced(const std::optional<NodeRecord>& before, NodeRecord record) {
   if (before) {
     record.state = before->state;
+    record.role = before->role;
     if (record.http_address.empty()) {
       record.http_address = before->http_address;  // Its server starts a moment later.
     }
+  }
+  if (!record.is_read_replica()) {
+    record.hold.clear();
   }
   return record;
 }
@@ -62,10 +93,14 @@ std::string NodeRecord::Encode() const {
     bytes.push_back(static_cast<char>(zone.size()));
     bytes += zone;
   }
-  return bytes + http_address;
+  bytes += http_address;
+  return role == Role::kFull ? bytes : EncodeRole(*this) + bytes;
 }
 
 Result<NodeRecord> NodeRecord::Decode(std::string_view bytes) {
+  if (bytes.starts_with(kWithRole)) {
+    return DecodeWithRole(bytes);
+  }
   const std::size_t size =
       bytes.size() < kFixedBytes ? 0 : static_cast<std::uint8_t>(bytes[kFixedBytes - 1]);
   const bool has_zone = !bytes.empty() && bytes[0] == kWithZone;
@@ -141,6 +176,12 @@ NodeTable::Nodes NodeTable::List() const {
   return nodes_;
 }
 
+std::optional<NodeRecord::Role> NodeTable::FindRole(NodeId node) const {
+  const MutexLock lock(mutex_);
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? std::nullopt : std::optional(found->second.role);
+}
+
 Result<NodeId> NodeTable::Join(const NodeRecord& node) {
   return RetryOnConflict([&] { return TryJoin(node); });
 }
@@ -150,7 +191,10 @@ Result<NodeId> NodeTable::TryJoin(const NodeRecord& node) {
   const Nodes known = QUORATE_TRY(ReadNodes(snapshot));
   for (const auto& [id, record] : known) {
     if (record.incarnation == node.incarnation && record.state != NodeRecord::State::kRemoved) {
-      QUORATE_TRY(record == node ? Ok() : Store(id, record, node));
+      NodeRecord again = node;
+      again.role = record.role;
+      again.hold = record.hold;
+      QUORATE_TRY(record == again ? Ok() : Store(id, record, again));
       return id;
     }
   }
@@ -192,18 +236,42 @@ Status NodeTable::SetState(NodeId node, NodeRecord::State state) {
   });
 }
 
+Status NodeTable::PromoteIfNoFullNode() {
+  return RetryOnConflict([&]() -> Status {
+    const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
+    const Nodes before = QUORATE_TRY(ReadNodes(snapshot));
+    Nodes members = before;
+    std::erase_if(members,
+                  [](const auto& one) { return one.second.state == NodeRecord::State::kRemoved; });
+    for (auto& [id, record] : members) {
+      if (!record.is_read_replica()) {
+        return Ok();
+      }
+      record.role = NodeRecord::Role::kPromoted;
+      record.hold.clear();
+    }
+    return members.empty() ? Ok() : StoreAll(before, members);
+  });
+}
+
 Status NodeTable::Store(NodeId id, const std::optional<NodeRecord>& before,
                         const NodeRecord& record) {
+  return StoreAll(before ? Nodes{{id, *before}} : Nodes(), {{id, record}});
+}
+
+Status NodeTable::StoreAll(const Nodes& before, const Nodes& changed) {
   txn::TransactionOptions options;
   options.actor = "quorate";
   txn::Transaction transaction = QUORATE_TRY(meta_->Begin(std::move(options)));
-  std::optional<std::string> expected;
-  if (before) {
-    expected = before->Encode();
+  for (const auto& [id, record] : changed) {
+    std::optional<std::string> expected;
+    if (const std::optional<NodeRecord> stored = RecordIn(before, id)) {
+      expected = stored->Encode();
+    }
+    QUORATE_TRY(transaction.StageKey(
+        KeyOf(id), std::optional<std::optional<std::string>>(std::in_place, expected),
+        record.Encode()));
   }
-  QUORATE_TRY(transaction.StageKey(
-      KeyOf(id), std::optional<std::optional<std::string>>(std::in_place, expected),
-      record.Encode()));
   QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
   // OnKey() has seen it, and whatever came after it, when this replica is current.
   QUORATE_TRY(txn::AwaitSnapshot(*meta_));

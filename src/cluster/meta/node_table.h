@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/mutex.h"
@@ -28,11 +29,21 @@ struct NodeRecord {
     kDrained = 4,   // A member that leads nothing, and whose replicas move to other nodes.
     kReplaced = 5,  // Away: other nodes get its replicas now. A member again once it is back.
   };
+  // Chosen when the node joins. Only a recovery changes it.
+  enum class Role : std::uint8_t {
+    kFull = 0,
+    kReadReplica = 1,  // It only learns, and no group counts on it.
+    kPromoted = 2,     // A full node that was a read replica.
+  };
   State state = State::kMember;
   std::uint64_t incarnation = 0;  // Of the data directory that joined.
   std::string peer_address;       // HOST:PORT; empty if the node has none.
   std::string http_address;
   std::string zone{};  // `serve --zone`; at most 255 bytes.
+  Role role = Role::kFull;
+  std::vector<std::string> hold{};  // NodeOptions::hold of a read replica.
+
+  bool is_read_replica() const { return role == Role::kReadReplica; }
 
   std::string Encode() const;
   static Result<NodeRecord> Decode(std::string_view bytes);
@@ -66,19 +77,25 @@ class NodeTable {
   Status Load(txn::TransactionManager& meta);
 
   Nodes List() const;
+  // Nothing: this node has not heard of it yet.
+  std::optional<NodeRecord::Role> FindRole(NodeId node) const;
+  bool IsReadReplica(NodeId node) const { return FindRole(node) == NodeRecord::Role::kReadReplica; }
 
-  // Takes a node in and returns its id. A second call with the same incarnation returns the same id.
+  // Takes a node in and returns its id. A second call with the same incarnation returns the same id, and keeps the role.
   Result<NodeId> Join(const NodeRecord& node);
   // `node` has these addresses from now on. An empty one for clients leaves that as it is.
   Status Announce(NodeId node, const NodeRecord& record);
   // kNotFound: there is no such node, or it was removed. kConflict: it got a third state meanwhile.
   Status SetState(NodeId node, NodeRecord::State state);
+  // Makes full nodes of all members at once, if only read replicas are left.
+  Status PromoteIfNoFullNode();
   // This node is removed, and does not follow the meta partition any more.
   void SetRemovedHere(NodeId self);
 
  private:
   Result<NodeId> TryJoin(const NodeRecord& node);
   Status Store(NodeId id, const std::optional<NodeRecord>& before, const NodeRecord& record);
+  Status StoreAll(const Nodes& before, const Nodes& changed);
   void Set(NodeId id, const NodeRecord& record);
 
   const Observer on_change_;

@@ -49,5 +49,44 @@ TEST(NodeTableTest, AChangeOfStateOutlastsNewAddressesButNotAnotherState) {
           .state = NodeRecord::State::kLeaving, .peer_address = "b:3", .http_address = "b:2"}));
 }
 
+TEST(NodeRecordTest, ARolePrecedesTheRecord) {
+  const NodeRecord record{.incarnation = 258,
+                          .peer_address = "a:1",
+                          .http_address = "",
+                          .role = NodeRecord::Role::kReadReplica,
+                          .hold = {"a/", "b"}};
+  const std::string bytes = record.Encode();
+  EXPECT_EQ(HexEncode(bytes), "0301612f0a620a000101000000000000010203613a31");
+  EXPECT_EQ(*NodeRecord::Decode(bytes), record);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(NodeRecord::Decode(bytes.substr(0, size))) << size;
+  }
+}
+
+TEST(NodeTableTest, AReadReplicaKeepsItsRoleUntilNoFullNodeIsLeft) {
+  using Role = NodeRecord::Role;
+  const env::TemporaryFolder folder;
+  World world(folder.path(), LogMode::kRaft);
+  ASSERT_TRUE(world.Open());
+  txn::TransactionManager& meta = world.node->meta();
+  NodeTable table([](NodeId, const NodeRecord&) {});
+  ASSERT_TRUE(table.Load(meta));
+  const NodeId full =
+      table.Join({.incarnation = 1, .peer_address = "a:1", .http_address = ""}).value();
+  const NodeId reader =
+      table.Join({.peer_address = "b:1", .http_address = "", .role = Role::kReadReplica}).value();
+
+  ASSERT_EQ(table.Join({.peer_address = "b:2", .http_address = ""}).value(), reader);
+  ASSERT_TRUE(table.Announce(reader, {.peer_address = "b:3", .http_address = ""}));
+  ASSERT_TRUE(table.PromoteIfNoFullNode());
+  ASSERT_TRUE(table.Load(meta));
+  EXPECT_EQ(table.FindRole(reader), Role::kReadReplica);
+
+  ASSERT_TRUE(table.SetState(full, NodeRecord::State::kRemoved));
+  ASSERT_TRUE(table.PromoteIfNoFullNode());
+  ASSERT_TRUE(table.Load(meta));
+  EXPECT_EQ(table.FindRole(reader), Role::kPromoted);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

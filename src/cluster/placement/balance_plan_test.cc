@@ -436,5 +436,16 @@ TEST(BalancePlanTest, AChosenLeaderCountsAndStays) {
   EXPECT_EQ(PlanLeaderMove(groups, nodes).value().partition, PartitionId{3});
 }
 
+TEST(LeaderZonesTest, AReplicaMovesThere) {
+  const PartitionId partition{2};
+  const Groups groups = {
+      {partition, {.partition = partition, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
+  std::vector<BalancedNode> nodes = {
+      {NodeId{1}, "a"}, {NodeId{2}, "b"}, {NodeId{3}, "c"}, {NodeId{4}, "d"}};
+  EXPECT_FALSE(PlanReplicaMove(groups, nodes));
+  nodes.back().in_leader_zone = true;
+  EXPECT_EQ(PlanReplicaMove(groups, nodes).value_or(ReplicaMove()).move.to, NodeId{4});
+}
+
 }  // namespace
 }  // namespace quorate::cluster

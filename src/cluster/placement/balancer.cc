@@ -32,6 +32,9 @@ void Balancer::Continue() {
   orders_ = std::move(orders);
   deps_.orders.Forget();
   Groups groups = deps_.survey.Ask();
+  for (auto& [partition, group] : groups) {  // To the plans, a learner is a replica that moves.
+    std::erase_if(group.learners, [this](NodeId node) { return deps_.roles.IsReadReplica(node); });
+  }
   deps_.survey.AddSizes(groups);
   const bool replica = MoveReplicas(groups);
   const bool leader = MoveLeader(groups);

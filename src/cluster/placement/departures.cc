@@ -30,6 +30,16 @@ bool MayHaveLfsFiles(const Partition& partition) {
   return !has_had || *has_had;
 }
 
+std::vector<NodeId> ListLeaving(const NodesForReplicas& nodes) {
+  std::vector<NodeId> leaving = nodes.leaving;
+  for (const ReadReplica& reader : nodes.read_replicas) {
+    if (reader.state == ReadReplica::State::kLeaves) {
+      leaving.push_back(reader.node);
+    }
+  }
+  return leaving;
+}
+
 }  // namespace
 
 void Departures::Poll() {
@@ -80,7 +90,7 @@ void Departures::FinishLeaving(const NodesForReplicas& nodes) {
     }
   }
   std::set<NodeId> emptied;
-  for (const NodeId node : nodes.leaving) {
+  for (const NodeId node : ListLeaving(nodes)) {
     if (!IsEmpty(node)) {
       continue;
     }

@@ -22,7 +22,7 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
     const bool alive = view.links.IsAlive(node);
     const bool votes = std::ranges::count(view.catalog_voters, node) > 0;
     zones.insert_or_assign(node, record.zone);
-    if (node == view.self) {
+    if (node == view.self || record.is_read_replica()) {
       continue;
     }
     if (alive && record.state == NodeRecord::State::kMember) {

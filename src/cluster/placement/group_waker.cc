@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
@@ -27,7 +28,9 @@ void GroupWaker::Poll() {
       QUORATE_INJECTED(injected_bugs, wake_only_among_usable)
           ? nodes_.usable.size()
           : nodes_.usable.size() + nodes_.leaving.size() + nodes_.drained.size();
-  if (running < 2) {
+  FollowRenames();
+  WakeUnfed();
+  if (running + nodes_.read_replicas.size() < 2) {
     return;
   }
   for (const PartitionId partition :
@@ -67,33 +70,71 @@ void GroupWaker::Poll() {
 }
 
 void GroupWaker::WakeIfUnfit(PartitionId partition, int& space) {
-  if (!deps_.registry.Find(partition) && MayNeedChange(partition, nodes_)) {
+  if (deps_.registry.Find(partition)) {
+    return;
+  }
+  if (const GroupPlan plan = PlanClosed(partition); !plan.members.complete) {
     deps_.repositories.Wake(partition);
     --space;
+  } else if (plan.addition && !deps_.roles.IsReadReplica(deps_.roles.self())) {
+    unfed_.insert(partition);
   }
 }
 
-// Whether the group of a closed replica may need a change, as far as its stored members show.
-bool GroupWaker::MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const {
+void GroupWaker::NoteRenamed(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  renamed_.insert(partition);
+}
+
+void GroupWaker::FollowRenames() {
+  MutexLock lock(mutex_);
+  const std::set<PartitionId> renamed = std::exchange(renamed_, {});
+  lock.Unlock();
+  if (nodes_.read_replicas.empty() || QUORATE_INJECTED(injected_bugs, overlook_renames)) {
+    return;
+  }
+  int space = kUnfinishedMax;
+  for (const PartitionId partition : renamed) {
+    if (space > 0) {
+      deps_.placement.Reconsider(partition);
+      WakeIfUnfit(partition, space);
+    } else {
+      NoteRenamed(partition);
+    }
+  }
+}
+
+void GroupWaker::WakeUnfed() {
+  int space = unfed_.empty() ? 0 : deps_.placement.CountFreeFeeds();
+  for (std::size_t seen = 0; space > 0 && !unfed_.empty() && seen < kSeenAtOnce; ++seen) {
+    const PartitionId partition = unfed_.extract(unfed_.begin()).value();
+    if (!deps_.registry.Find(partition) && PlanClosed(partition).addition) {
+      deps_.repositories.Wake(partition);
+      --space;
+    }
+  }
+}
+
+// What the group of a closed replica may need, as far as its stored members show.
+GroupPlan GroupWaker::PlanClosed(PartitionId partition) const {
   const PartitionId number = deps_.records.StoredAs(partition);
   const Result<log::Member> stored = deps_.stores.logs->FindMember(number);
   if (!stored) {
-    return false;
+    return {.members = {.complete = true}};
   }
   const Result<log::StoredReplica> log = deps_.stores.logs->FindReplica(number);
   const auto members = consensus::ConfState::Decode(stored->conf_state);
   // A group that fell asleep has applied its whole log. Otherwise the rest may change the members.
   if (!log || !members || stored->conf_state_lsn < log->last ||
       !members->Contains(stored->identity.replica) || members->voters.empty()) {
-    return true;
+    return {};
   }
   // Without progress, no learner may vote, and a plan that needs one is not complete.
-  return !PlanMembers({.partition = partition,
-                       .leader = members->voters.front(),
-                       .members = *members,
-                       .last = log->last},
-                      nodes)
-              .complete;
+  return PlanGroup({.partition = partition,
+                    .leader = members->voters.front(),
+                    .members = *members,
+                    .last = log->last},
+                   deps_.catalog.FindName(partition), nodes_);
 }
 
 }  // namespace quorate::cluster

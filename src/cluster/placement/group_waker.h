@@ -1,5 +1,6 @@
 // GroupWaker wakes the sleeping groups whose members no longer fit the nodes, a few at a time. It looks at each
 // closed replica once for each change of the nodes, and again at those that were closed while this node led them.
+// Groups that only lack a read replica have a queue of their own, so that a slow link delays no repair.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <string>
 
 #include "base/ids.h"
+#include "base/mutex.h"
 #include "cluster/placement/placement.h"
 
 namespace quorate::cluster {
@@ -21,15 +23,19 @@ class GroupWaker {
     const Catalog& catalog;
     Repositories& repositories;
     const NodeRoles& roles;
-    const Placement& placement;
+    Placement& placement;
   };
   explicit GroupWaker(const Deps& deps) : deps_(deps) {}
 
-  // Twice a second, on one thread. Blocks.
+  // Twice a second, on the thread of Placement::PlaceMembers(). Blocks.
   void Poll();
+  // A read replica may have to take or drop the repository. Any thread.
+  void NoteRenamed(PartitionId partition);
 
  private:
-  bool MayNeedChange(PartitionId partition, const NodesForReplicas& nodes) const;
+  GroupPlan PlanClosed(PartitionId partition) const;
+  void FollowRenames();
+  void WakeUnfed();
   void WakeIfUnfit(PartitionId partition, int& space);
 
   const Deps deps_;
@@ -38,6 +44,10 @@ class GroupWaker {
   bool seen_all_ = false;
   std::uint64_t closings_ = 0;    // The cursor for Repositories::ClosedSince().
   std::set<PartitionId> closed_;  // Not looked at since.
+  std::set<PartitionId> unfed_;   // They sleep without a read replica that should hold them.
+
+  Mutex mutex_;
+  std::set<PartitionId> renamed_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

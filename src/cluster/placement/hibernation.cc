@@ -90,7 +90,7 @@ bool Hibernation::TrySleep(PartitionId id, std::chrono::nanoseconds unused_since
   if (partition == nullptr || !partition->transactions().status().leading ||
       !partition->has_others() || partition->is_deleted() ||
       deps_.repositories.IsUsedSince(id, unused_since) ||
-      !deps_.placement.IsStillComplete(partition->id()) ||
+      !deps_.placement.IsStillComplete(partition->id()) || deps_.placement.Feeds(id) ||
       !deps_.publisher.IsPublished(*partition)) {
     return false;
   }

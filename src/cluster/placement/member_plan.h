@@ -35,6 +35,19 @@ inline constexpr std::size_t kVoters = 3;  // Of a group, if there are as many n
 
 using Zones = std::map<NodeId, std::string>;  // A node without a zone has the name "".
 
+struct ReadReplica {
+  enum class State : std::uint8_t {
+    kTakes,
+    kKeeps,  // It is away, or its disk is full: it gets no further replica.
+    kLeaves,
+  };
+  NodeId node;
+  State state = State::kTakes;
+  std::vector<std::string> hold{};  // NodeOptions::hold
+
+  friend bool operator==(const ReadReplica&, const ReadReplica&) = default;
+};
+
 // In the order of ids. Nodes that were not heard of for a short while, or whose disks are full, are in
 // none of the lists: their replicas stay where they are.
 struct NodesForReplicas {
@@ -57,6 +70,8 @@ struct NodesForReplicas {
   std::vector<NodeId> retiring{};
   // Only for the catalog: one of them should vote.
   std::vector<NodeId> in_leader_zones{};
+  // They are in no other list until they are removed. Only PlanGroup() looks at them.
+  std::vector<ReadReplica> read_replicas{};
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
 };

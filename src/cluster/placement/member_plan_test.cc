@@ -474,5 +474,21 @@ TEST_F(MemberPlanTest, ADrainedNodeKeepsItsVoteInTheDirectoryWhileAVoterIsAway) 
   EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
 }
 
+TEST_F(MemberPlanTest, TheCatalogGetsAVoteInALeaderZone) {
+  group_.partition = kMetaPartition;
+  Settle(3);
+  NodesForReplicas nodes = Nodes(4);
+  nodes.in_leader_zones = {NodeId{4}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters().back(), NodeId{4});
+}
+
+TEST(LeaderZonesTest, ANewGroupHasAMemberThere) {
+  for (std::uint64_t salt = 0; salt < 20; ++salt) {
+    EXPECT_EQ(ChooseFirstMembers(NodeId{9}, Nodes(8).usable, {}, salt, {}, {}, {NodeId{1}}).front(),
+              FirstReplicaId(NodeId{1}));
+  }
+}
+
 }  // namespace
 }  // namespace quorate::cluster

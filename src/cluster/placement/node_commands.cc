@@ -31,14 +31,25 @@ Result<NodeRecord> NodeCommands::FindNode(NodeId node) const {
   return found->second;
 }
 
+Result<NodeRecord> NodeCommands::FindFullNode(NodeId node) const {
+  NodeRecord record = QUORATE_TRY(FindNode(node));
+  if (record.is_read_replica()) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("node {} is a read replica: it has no vote and may be stopped at any "
+                             "time. Its cluster.hold decides which repositories it has",
+                             node.value));
+  }
+  return record;
+}
+
 Status NodeCommands::RemoveNode(NodeId node) {
-  QUORATE_TRY(FindNode(node));
+  const NodeRecord record = QUORATE_TRY(FindNode(node));
   if (deps_.roles.CountFree(node) == 0) {
     return Error(Code::kInvalidArgument, "no other node would be left");
   }
   QUORATE_TRY(deps_.survey.CheckCanLose(node));
   const bool alive = deps_.roles.IsAlive(node);
-  if (alive) {
+  if (alive && !record.is_read_replica()) {
     QUORATE_TRY(CheckNoOtherIsAway(node));
   }
   QUORATE_TRY(deps_.nodes.SetState(
@@ -84,7 +95,8 @@ Status NodeCommands::KeepNode(NodeId node) {
 
 std::string NodeCommands::AdviseMoreNodes() const {
   for (const auto& [node, record] : deps_.nodes.List()) {
-    if (record.state == NodeRecord::State::kMember && !deps_.roles.IsAlive(node)) {
+    if (record.state == NodeRecord::State::kMember && !record.is_read_replica() &&
+        !deps_.roles.IsAlive(node)) {
       return fmt::format("Node {} cannot be reached: start it, or add a node, first", node.value);
     }
   }
@@ -92,7 +104,7 @@ std::string NodeCommands::AdviseMoreNodes() const {
 }
 
 Status NodeCommands::Drain(NodeId node) {
-  const NodeRecord record = QUORATE_TRY(FindNode(node));
+  const NodeRecord record = QUORATE_TRY(FindFullNode(node));
   if (record.state == NodeRecord::State::kDrained) {
     return Ok();
   }
@@ -127,7 +139,7 @@ Status NodeCommands::EndDrain(NodeId node) {
 }
 
 Status NodeCommands::Replace(NodeId node) {
-  QUORATE_TRY(FindNode(node));
+  QUORATE_TRY(FindFullNode(node));
   if (deps_.roles.IsAlive(node)) {
     return Error(Code::kConflict,
                  fmt::format("node {} runs. `quorate cluster drain {}` moves its replicas",
@@ -149,8 +161,8 @@ Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
   if (partition == kMetaPartition) {
     return Error(Code::kInvalidArgument, "every node has a replica of partition 1, the directory");
   }
-  QUORATE_TRY(FindNode(move.from));
-  QUORATE_TRY(FindNode(move.to));
+  QUORATE_TRY(FindFullNode(move.from));
+  QUORATE_TRY(FindFullNode(move.to));
   Groups groups = deps_.survey.Ask();
   const auto group = groups.find(partition);
   if (group == groups.end()) {

@@ -41,6 +41,7 @@ class NodeCommands {
 
  private:
   Result<NodeRecord> FindNode(NodeId node) const;
+  Result<NodeRecord> FindFullNode(NodeId node) const;
   Status CheckNoOtherIsAway(NodeId leaving) const;
   std::string AdviseMoreNodes() const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;

@@ -4,8 +4,38 @@
 #include <map>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 
 namespace quorate::cluster {
+namespace {
+
+// One that was removed is gone like any other node.
+bool CountsAsReadReplica(const NodeRecord& record) {
+  return record.is_read_replica() && record.state != NodeRecord::State::kRemoved &&
+         !QUORATE_INJECTED(injected_bugs, place_on_read_replicas);
+}
+
+}  // namespace
+
+NodeTable::Nodes NodeRoles::ListFullNodes() const {
+  NodeTable::Nodes nodes = deps_.nodes.List();
+  std::erase_if(nodes, [](const auto& one) { return CountsAsReadReplica(one.second); });
+  return nodes;
+}
+
+std::vector<ReadReplica> NodeRoles::ListReadReplicas() const {
+  using State = ReadReplica::State;
+  std::vector<ReadReplica> readers;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (CountsAsReadReplica(record)) {
+      const State state = record.state == NodeRecord::State::kLeaving ? State::kLeaves
+                          : IsAlive(node) && !FullFor(node)           ? State::kTakes
+                                                                      : State::kKeeps;
+      readers.push_back({.node = node, .state = state, .hold = record.hold});
+    }
+  }
+  return readers;
+}
 
 std::optional<std::chrono::nanoseconds> NodeRoles::FullFor(NodeId node) const {
   return node == self() ? deps_.health.FullHere() : deps_.health.FullAt(node);
@@ -17,7 +47,7 @@ bool NodeRoles::HasEnoughOthers() const {
     return one.second.state == NodeRecord::State::kMember && IsAlive(one.first) &&
            !FullFor(one.first);
   };
-  return static_cast<std::size_t>(std::ranges::count_if(deps_.nodes.List(), has_space)) >= kVoters;
+  return static_cast<std::size_t>(std::ranges::count_if(ListFullNodes(), has_space)) >= kVoters;
 }
 
 NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
@@ -26,7 +56,8 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
     silent.emplace(peer.node, peer.silent_for);
   }
   NodesForReplicas nodes;
-  for (const auto& [node, record] : deps_.nodes.List()) {
+  nodes.read_replicas = ListReadReplicas();
+  for (const auto& [node, record] : ListFullNodes()) {
     const bool alive = IsAlive(node);
     nodes.zones.emplace(node, record.zone);
     if (record.state == NodeRecord::State::kRemoved ||
@@ -67,7 +98,7 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
 
 std::vector<NodeId> NodeRoles::ListMayLead() const {
   std::vector<NodeId> may_lead;
-  for (const auto& [node, record] : deps_.nodes.List()) {
+  for (const auto& [node, record] : ListFullNodes()) {
     const bool member =
         record.state == NodeRecord::State::kMember || record.state == NodeRecord::State::kReplaced;
     const HealthReport health = node == self() ? deps_.health.Here() : deps_.health.Of(node);
@@ -80,7 +111,7 @@ std::vector<NodeId> NodeRoles::ListMayLead() const {
 
 std::vector<NodeId> NodeRoles::ListInLeaderZones() const {
   std::vector<NodeId> nodes;
-  for (const auto& [node, record] : deps_.nodes.List()) {
+  for (const auto& [node, record] : ListFullNodes()) {
     if (std::ranges::count(deps_.leader_zones, record.zone) > 0) {
       nodes.push_back(node);
     }

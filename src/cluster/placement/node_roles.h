@@ -49,10 +49,13 @@ class NodeRoles {
 
   NodeId self() const { return deps_.self; }
   bool IsAlive(NodeId node) const { return node == self() || deps_.links.IsAlive(node); }
+  bool IsReadReplica(NodeId node) const { return deps_.nodes.IsReadReplica(node); }
 
  private:
   std::optional<std::chrono::nanoseconds> FullFor(NodeId node) const;
   bool HasEnoughOthers() const;
+  NodeTable::Nodes ListFullNodes() const;
+  std::vector<ReadReplica> ListReadReplicas() const;
 
   const Deps deps_;
 };

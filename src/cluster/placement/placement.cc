@@ -20,6 +20,16 @@ constexpr std::chrono::seconds kMoveOrdered(60);  // Balancer repeats the order 
 constexpr std::chrono::seconds kOrderTimeout(10);
 // For a far or slow leader. The pace leaves out a single such node.
 constexpr std::chrono::seconds kHandOverTakes(3);
+// Groups that stay awake here for the copies of read replicas. The others wait asleep.
+constexpr int kFeedsMax = 32;
+
+// This node's catalog may be too old to show that a learner is on a read replica.
+bool PromotesUnknownNode(const consensus::ConfChange& change, const NodesForReplicas& nodes) {
+  return std::ranges::any_of(change.changes, [&nodes](const consensus::ConfChange::Single& step) {
+    return step.kind == consensus::ConfChangeKind::kAddVoter &&
+           !nodes.zones.contains(NodeOf(step.replica));
+  });
+}
 
 std::ptrdiff_t CountVotersAmong(Partition& partition, const NodeRoles::Successors& successors) {
   std::ptrdiff_t count = 0;
@@ -51,10 +61,16 @@ NodesForReplicas Placement::NodesForMeta(NodesForReplicas nodes) const {
   // A node that leaves needs the catalog as long as it has replicas: it learns there which of them were deleted.
   const txn::TransactionManager::Members members = deps_.meta.members();
   const std::vector<NodeId> has_catalog = NodesBut(NodeId{}, members.voters, members.learners);
+  const auto stays = [&](NodeId node) {
+    return !deps_.departures.IsEmptied(node) && std::ranges::count(has_catalog, node) > 0;
+  };
   for (const NodeId node : std::exchange(nodes.leaving, {})) {
-    const bool stays =
-        !deps_.departures.IsEmptied(node) && std::ranges::count(has_catalog, node) > 0;
-    (stays ? nodes.drained : nodes.leaving).push_back(node);
+    (stays(node) ? nodes.drained : nodes.leaving).push_back(node);
+  }
+  for (ReadReplica& reader : nodes.read_replicas) {
+    if (reader.state == ReadReplica::State::kLeaves && stays(reader.node)) {
+      reader.state = ReadReplica::State::kKeeps;
+    }
   }
   return nodes;
 }
@@ -74,7 +90,10 @@ void Placement::PlaceMembers() {
       complete_.erase(kMetaPartition);
     }
   }
-  if (nodes.usable.size() + nodes.leaving.size() + nodes.gone.size() + nodes.drained.size() < 2) {
+  ForgetClosedFeeds();
+  if (nodes.usable.size() + nodes.leaving.size() + nodes.gone.size() + nodes.drained.size() +
+          nodes.read_replicas.size() <
+      2) {
     return;
   }
   const std::vector<NodeId> may_lead = deps_.roles.ListMayLead();
@@ -94,6 +113,7 @@ void Placement::PlaceMembers() {
       complete_.erase(partition->id());  // Another leader may change the group.
       deleted_.erase(partition->id());
       asked_.erase(partition->id());
+      feeds_.erase(partition->id());
       next_attempts_.erase(partition->id());
       continue;
     }
@@ -146,7 +166,8 @@ void Placement::LogFitness(Fitness fitness) {
 
 bool Placement::NeedsPlacing(PartitionId partition) const {
   const MutexLock lock(mutex_);
-  return !complete_.contains(partition) || deleted_.contains(partition);
+  return !complete_.contains(partition) || deleted_.contains(partition) ||
+         feeds_.contains(partition);
 }
 
 // Only its leader can finish a fork, so leader and members stay until then.
@@ -164,6 +185,55 @@ bool Placement::IsStillComplete(PartitionId partition) const {
   const NodesForReplicas nodes = deps_.roles.Sort(NodeRoles::Silent::kLeftOut);
   const MutexLock lock(mutex_);
   return nodes == placed_for_ && complete_.contains(partition);
+}
+
+void Placement::Reconsider(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  complete_.erase(partition);
+}
+
+bool Placement::Feeds(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = feeds_.find(partition);
+  return found != feeds_.end() && found->second == Feed::kCopy;
+}
+
+int Placement::CountFreeFeeds() const {
+  const auto copies = [](const auto& one) { return one.second == Feed::kCopy; };
+  const MutexLock lock(mutex_);
+  return kFeedsMax - static_cast<int>(std::ranges::count_if(feeds_, copies));
+}
+
+void Placement::ForgetClosedFeeds() {
+  const MutexLock lock(mutex_);
+  for (auto one = feeds_.begin(); one != feeds_.end();) {
+    if (deps_.registry.Find(one->first) == nullptr) {
+      complete_.erase(one->first);
+      one = feeds_.erase(one);
+    } else {
+      ++one;
+    }
+  }
+}
+
+// Returns the step to take now.
+MemberPlan Placement::NotePlan(PartitionId partition, const GroupPlan& plan) {
+  const bool adds =
+      plan.addition && !plan.members.change &&
+      (partition == kMetaPartition || plan.feed == Feed::kCopy || CountFreeFeeds() > 0);
+  const MutexLock lock(mutex_);
+  if (plan.members.complete) {
+    complete_.insert(partition);
+    moves_.erase(partition);
+  } else {
+    complete_.erase(partition);
+  }
+  if (plan.feed == Feed::kNothing) {
+    feeds_.erase(partition);
+  } else {
+    feeds_.insert_or_assign(partition, adds ? Feed::kCopy : plan.feed);
+  }
+  return adds ? MemberPlan{.change = plan.addition} : plan.members;
 }
 
 bool Placement::HandOver(Partition& partition, const NodeRoles::Successors& successors) {
@@ -232,14 +302,11 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                          .move = FindMove(partition.id()),
                          .may_lead = may_lead};
   const MemberPlan plan =
-      PlanMembers(state, nodes, WeighRooms(rooms, deps_.records.SizeOf(partition.id())));
-  if (plan.complete) {
-    const MutexLock lock(mutex_);
-    complete_.insert(partition.id());
-    moves_.erase(partition.id());
-  }
+      NotePlan(partition.id(), PlanGroup(state, deps_.catalog.FindName(partition.id()), nodes,
+                                         WeighRooms(rooms, deps_.records.SizeOf(partition.id()))));
   Status changed;
-  if (plan.change && deps_.release.MayChange(partition.id(), *plan.change)) {
+  if (plan.change && !PromotesUnknownNode(*plan.change, nodes) &&
+      deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
     changed = HandOverToLeave(partition, state, nodes.usable);

@@ -1,5 +1,5 @@
 // Placement keeps the members of the groups where the nodes of the cluster are: each group that this
-// node leads gets the members that MemberPlan wants, one change at a time. It also hands the groups over to nodes that are
+// node leads gets the members that PlanGroup() wants, one change at a time. It also hands the groups over to nodes that are
 // fitter to lead.
 //
 // Safe from any thread. Every call may block.
@@ -23,6 +23,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/chosen_leaders.h"
 #include "cluster/placement/departures.h"
+#include "cluster/placement/group_plan.h"
 #include "cluster/placement/node_roles.h"
 #include "cluster/placement/replica_release.h"
 #include "cluster/repositories/repositories.h"
@@ -64,6 +65,13 @@ class Placement {
   bool IsComplete(PartitionId partition) const;
   // And the nodes have not changed since that was found.
   bool IsStillComplete(PartitionId partition) const;
+  // The group is planned again. On the thread of PlaceMembers().
+  void Reconsider(PartitionId partition);
+
+  // Whether a read replica is copying the group, which must stay awake for that.
+  bool Feeds(PartitionId partition) const;
+  // So many more groups may begin that.
+  int CountFreeFeeds() const;
 
   // The group moves one of its replicas if `node` leads it in the next minute. The order may get lost.
   void OrderMoveAt(NodeId node, PartitionId partition, const MemberMove& move);
@@ -96,6 +104,8 @@ class Placement {
   bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
   bool NeedsPlacing(PartitionId partition) const;
+  MemberPlan NotePlan(PartitionId partition, const GroupPlan& plan);
+  void ForgetClosedFeeds();
   void AwaitSuccessor(PartitionId partition, std::chrono::nanoseconds at_least);
   void LogFitness(Fitness fitness);
   bool IsUnfinishedFork(PartitionId partition) const;
@@ -107,8 +117,9 @@ class Placement {
 
   mutable Mutex mutex_;                                     // Guards what follows.
   NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,
-  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);  // and for the catalog for these.
-  std::set<PartitionId> complete_ QUORATE_GUARDED_BY(mutex_);    // Groups that need no change.
+  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);   // and for the catalog for these.
+  std::set<PartitionId> complete_ QUORATE_GUARDED_BY(mutex_);     // Groups that need no change.
+  std::map<PartitionId, Feed> feeds_ QUORATE_GUARDED_BY(mutex_);  // Never kNothing.
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
   // Replicas that their nodes have deleted.
   std::map<PartitionId, ReplicaId> deleted_ QUORATE_GUARDED_BY(mutex_);

@@ -92,8 +92,10 @@ Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary
   }
   for (const auto& [node, record] : QUORATE_TRY(ReadNodes(meta))) {
     if (record.state != NodeRecord::State::kRemoved) {
-      summary.nodes.push_back(
-          {.node = node, .incarnation = record.incarnation, .address = record.peer_address});
+      summary.nodes.push_back({.node = node,
+                               .incarnation = record.incarnation,
+                               .address = record.peer_address,
+                               .read_replica = record.is_read_replica()});
     }
   }
   return Ok();
@@ -123,11 +125,13 @@ Status CheckFit(const std::vector<NodeSummary>& survivors) {
 struct Candidate {
   NodeId node;
   ReplicaSummary replica;
+  bool read_replica = false;
 
   std::pair<Term, Lsn> length() const { return {replica.last.term, replica.last.lsn}; }
   // Higher is better.
   auto rank() const {
-    return std::tuple(!replica.fenced, length(), !replica.set_aside, replica.applied);
+    return std::tuple(!replica.fenced, length(), !replica.set_aside, !read_replica,
+                      replica.applied);
   }
 };
 
@@ -141,8 +145,13 @@ std::vector<Candidate> ListCandidates(PartitionId partition,
     if (found == survivor.replicas.end() || found->partition != partition) {
       continue;
     }
+    const auto own = std::ranges::find(survivor.nodes, survivor.node, &ListedNode::node);
+    const bool reads = own != survivor.nodes.end() && own->read_replica;
     ReplicaSummary& replica =
-        candidates.emplace_back(Candidate{.node = survivor.node, .replica = *found}).replica;
+        candidates
+            .emplace_back(
+                Candidate{.node = survivor.node, .replica = *found, .read_replica = reads})
+            .replica;
     if (!detailed) {
       replica.applied = {};
       replica.fenced = replica.set_aside = false;
@@ -151,8 +160,8 @@ std::vector<Candidate> ListCandidates(PartitionId partition,
   return candidates;
 }
 
-// Of the usable replicas of a group an unfenced one with the longest log. Of equal ones that which has applied most, and
-// then that on the first node.
+// Of the usable replicas of a group an unfenced one with the longest log. Of equal ones that of a full node,
+// then that which has applied most, and then that on the first node.
 RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>& survivors) {
   const bool detailed = std::ranges::all_of(survivors, &NodeSummary::detailed);
   std::vector<Candidate> usable = ListCandidates(partition, survivors, detailed);

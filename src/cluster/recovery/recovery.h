@@ -44,6 +44,7 @@ struct ListedNode {
   NodeId node;
   std::uint64_t incarnation = 0;
   std::string address;  // For other nodes.
+  bool read_replica = false;
 
   friend bool operator==(const ListedNode&, const ListedNode&) = default;
 };

@@ -42,6 +42,9 @@ Json ToJson(const NodeSummary& summary) {
   for (const ListedNode& node : summary.nodes) {
     nodes.push_back(
         {{"id", node.node.value}, {"incarnation", node.incarnation}, {"peer", node.address}});
+    if (node.read_replica) {
+      nodes.back()["read_replica"] = true;
+    }
   }
   Json repositories = Json::array();
   for (const ListedRepository& repository : summary.repositories) {
@@ -89,7 +92,8 @@ NodeSummary FromJson(const Json& json) {
   for (const Json& node : json.at("nodes")) {
     summary.nodes.push_back({.node = NodeId{number(node, "id")},
                              .incarnation = number(node, "incarnation"),
-                             .address = node.at("peer").get<std::string>()});
+                             .address = node.at("peer").get<std::string>(),
+                             .read_replica = node.value("read_replica", false)});
   }
   for (const Json& repository : json.at("repositories")) {
     summary.repositories.push_back({.partition = PartitionId{number(repository, "partition")},

@@ -120,7 +120,9 @@ Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
 Status GroupDeletion::Commit(PartitionId partition) {
   std::vector<NodeId> nodes;
   for (const auto& [node, record] : deps_.nodes.List()) {
-    if (record.state != NodeRecord::State::kRemoved) {
+    // A read replica takes no push without the voters, so its absence is no failure.
+    if (record.state != NodeRecord::State::kRemoved &&
+        (!record.is_read_replica() || node == deps_.self || deps_.links.Reaches(node))) {
       nodes.insert(node == deps_.self ? nodes.begin() : nodes.end(), node);
     }
   }

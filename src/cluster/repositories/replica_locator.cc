@@ -152,8 +152,19 @@ Status ReplicaLocator::CheckStall() const {
   return answers || std::ranges::none_of(deps_.peers.ListReports(), is_better) ? Ok() : answers;
 }
 
+Status ReplicaLocator::CheckMayLead(const std::string& name) {
+  if (!deps_.is_read_replica) {
+    return Ok();
+  }
+  Error reason(Code::kUnavailable,
+               "this node is a read replica, and reaches no voter that can do this");
+  auto detail = std::make_shared<ReferredRepository>(*this, name, reason);
+  return std::move(reason).WithDetail(std::move(detail));
+}
+
 // Without another node, the request waits for the disk here, or gets its refusal.
 Status ReplicaLocator::CheckDisks(bool creates, const std::string& name) {
+  QUORATE_TRY(creates ? CheckMayLead(name) : Ok());
   Status disks = CheckStall();
   if (disks && creates) {
     disks = deps_.guard.Check();
@@ -202,6 +213,7 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
     const std::optional<GroupDescriptor> descriptor = deps_.descriptors.Find(record->partition);
     likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
+  const std::set<NodeId> voters(likely.begin(), likely.end());
   {
     const MutexLock lock(mutex_);
     if (const auto found = preferred_.find(name); found != preferred_.end()) {
@@ -210,7 +222,10 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
   }
   std::deque<NodeId> nodes;
   for (const auto& [node, record] : deps_.nodes.List()) {
-    if (record.state != NodeRecord::State::kRemoved && deps_.links.IsAlive(node) &&
+    // A read replica would pass some requests on, and its port for clients may be closed to other nodes.
+    // After a recovery it may have the only replica.
+    if (record.state != NodeRecord::State::kRemoved &&
+        (!record.is_read_replica() || voters.contains(node)) && deps_.links.IsAlive(node) &&
         std::ranges::count(failed, node) == 0) {
       nodes.push_back(node);
     }

@@ -60,6 +60,7 @@ class ReplicaLocator {
     peer::Links& links;
     // Where this node takes requests; without an address while it does not listen.
     std::function<Referral()> self;
+    bool is_read_replica = false;
   };
 
   explicit ReplicaLocator(Deps deps) : deps_(std::move(deps)) {}
@@ -71,6 +72,8 @@ class ReplicaLocator {
   FindDone Wrap(const std::string& name, FindDone done);
   // DiskStallDetector::Check(), but Ok unless another node has better disks.
   Status CheckStall() const;
+  // Node::CheckMayLead()
+  Status CheckMayLead(const std::string& name);
   // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
   Error Elsewhere(Error reason, const std::string& name);
   Status CheckDisks(bool creates, const std::string& name);

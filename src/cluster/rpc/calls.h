@@ -40,6 +40,8 @@ struct JoinRequest {
   std::string peer_address;
   std::string http_address;
 };
+// From a read replica, with its NodeOptions::hold. An earlier release cannot read it, and so gives it no vote.
+using ReadReplicaJoinRequest = std::pair<JoinRequest, std::vector<std::string>>;
 struct JoinResponse {
   std::string cluster;
   NodeId node;

@@ -62,7 +62,8 @@ Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/
     item.set_fs_type("quorate");
     item.set_readable(node.CheckContact().has_value());
     item.set_writeable(item.readable() && node.CheckWritable());
-    item.set_replication_factor(node.DescribeNodes().size() < kReplicas ? 1 : kReplicas);
+    item.set_replication_factor(
+        cluster::CountFullNodes(node.DescribeNodes()) < kReplicas ? 1 : kReplicas);
   }
   return context.Send(response);
 }

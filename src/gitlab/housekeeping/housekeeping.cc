@@ -80,6 +80,11 @@ Status RepositoryReplicas(Context& context, const gitaly::RepositoryReplicasRequ
   }
   const NodeId leader = is_alone ? context.node().id() : cluster::NodeOf(members.leader);
   std::vector<NodeId> nodes = cluster::NodesBut(leader, members.voters, members.learners);
+  for (const cluster::NodeDescription& node : context.node().DescribeNodes()) {
+    if (node.read_replica) {  // It is none of the required copies, and may be away.
+      std::erase(nodes, node.id);
+    }
+  }
   nodes.push_back(leader);
   gitaly::RepositoryReplicasResponse response;
   for (const NodeId node : nodes) {

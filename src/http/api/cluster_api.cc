@@ -63,6 +63,8 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"stopping", node.process && node.process->stopping},
           {"leaving", node.leaving},
           {"drained", node.drained},
+          {"read_replica", node.read_replica},
+          {"hold", node.hold},
           {"problems", node.problems},
           {"handicaps", std::move(handicaps)},
           {"sync_micros", node.sync_time ? Json(node.sync_time->count()) : Json()},

@@ -28,7 +28,8 @@ Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectF
 
 Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
   constexpr std::int64_t kReplicas = 3;
-  if (replicas == 1 || (replicas == kReplicas && std::ssize(node.DescribeNodes()) >= kReplicas)) {
+  if (replicas == 1 ||
+      (replicas == kReplicas && cluster::CountFullNodes(node.DescribeNodes()) >= kReplicas)) {
     return Ok();
   }
   return Error(

@@ -82,7 +82,7 @@ else()
 endif()
 add_executable(cluster_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
-                           cluster/grey_check.cc cluster/grey_faults.cc cluster/requests.cc cluster/volume.cc
+                           cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/scheduler.cc ${threads})
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(cluster_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
@@ -99,6 +99,10 @@ if(NOT QUORATE_SANITIZE)
   set_tests_properties(cluster_sim.grey PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
   add_test(NAME cluster_sim.grey_seeds COMMAND cluster_seeds --grey --seeds 65..2000 --jobs 2)
   set_tests_properties(cluster_sim.grey_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  add_test(NAME cluster_sim.read_replicas COMMAND cluster_seeds --read-replicas --seeds 1..24 --jobs 2)
+  set_tests_properties(cluster_sim.read_replicas PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
+  add_test(NAME cluster_sim.read_replicas_seeds COMMAND cluster_seeds --read-replicas --seeds 25..300 --jobs 2)
+  set_tests_properties(cluster_sim.read_replicas_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
   add_test(NAME cluster_sim.twice COMMAND cluster_seeds --seeds 16..25 --twice)
   set_tests_properties(cluster_sim.twice PROPERTIES LABELS slow TIMEOUT 1200)
 endif()

@@ -39,6 +39,22 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
          node.transactions.testing.trust_known_lfs_records = true;
        };
      }},
+    {"voting-read-replica", "placement takes a read replica for any other node", 30,
+     [](ClusterRunOptions& options) {
+       options.read_replicas = true;
+       injected_bugs.place_on_read_replicas = true;
+     }},
+    {"stale-read-replica", "a read replica answers reads without asking the leader", 30,
+     [](ClusterRunOptions& options) {
+       options.read_replicas = true;
+       options.inject = [](NodeOptions& node) { node.transactions.testing.read_locally = node.read_replica; };
+     }},
+    {"held-after-rename", "read replicas do not follow a rename", 80,
+     [](ClusterRunOptions& options) {
+       options.read_replicas = true;
+       options.often = "rename";
+       injected_bugs.overlook_renames = true;
+     }},
     {"applied-twice", "a forwarded write that is repeated is taken for a new one", 200,
      [](ClusterRunOptions& options) {
        options.busy = true;

@@ -56,7 +56,8 @@ std::string FindUnrest(const RunFolder& place, const RunLog& log) {
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     // A node that has always been alone lists nobody.
-    if (std::max<std::size_t>(life->node().DescribeNodes().size(), 1) != size) {
+    if (std::max<std::size_t>(life->node().DescribeNodes().size(), 1) !=
+        size + place.read_replicas().size()) {
       return fmt::format("{} knows {} nodes", node->name(), life->node().DescribeNodes().size());
     }
     const auto partitions = life->node().DescribePartitions();
@@ -124,12 +125,12 @@ std::string FindDifference(RunFolder& place, SimulatedRepository& repository) {
   std::map<std::string, std::string> readers;  // By what they read.
   std::size_t replicas = 0;
   std::string trouble;
-  for (const auto& node : place.nodes()) {
+  for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     const Result<std::string> all = client.ReadAll(*life, repository);
     if (all) {
       readers.emplace(*all, node->name());
-      ++replicas;
+      replicas += life->node().is_read_replica() ? 0 : 1;
     } else {
       trouble = node->name() + ": " + all.error().ToString();
     }
@@ -175,7 +176,7 @@ std::string FindRemains(RunFolder& place, const SimulatedRepository& repository)
     return other->reuses_name && other->name == repository.name &&
            other->state != SimulatedRepository::State::kGone;
   });
-  for (const auto& node : place.nodes()) {
+  for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     const auto found = life->world().Find(repository.name);
     const bool remains = found ? (*found)->partition() == repository.partition
@@ -209,7 +210,7 @@ std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::N
 
 std::uint64_t CountBytesOfCopies(RunFolder& place) {
   std::uint64_t bytes = 0;
-  for (const auto& node : place.nodes()) {
+  for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     const auto cluster =
         life ? life->node().admin().DescribeCluster() : Error(Code::kUnavailable, "");

@@ -72,8 +72,15 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
   return kEvents;
 }
 
+std::span<const SimulationRun::Event> SimulationRun::EventsOf(bool grey, bool read_replicas) {
+  if (grey) {
+    return GreyEvents();
+  }
+  return read_replicas ? ReadReplicaEvents() : Events();
+}
+
 void SimulationRun::Happen() {
-  const std::span<const Event> events = options_.grey ? GreyEvents() : Events();
+  const std::span<const Event> events = EventsOf(options_.grey, options_.read_replicas);
   const auto often = std::ranges::find(events, options_.often, &Event::name);
   if (often != events.end() && (options_.grey || prng_.OneIn(2))) {
     (this->*(size() < often->nodes_min ? &SimulationRun::Join : often->happen))();
@@ -127,7 +134,7 @@ void SimulationRun::StopOne() {
 
 void SimulationRun::CutPower() {
   const bool all = prng_.OneIn(6);
-  for (const auto& node : place_.nodes()) {
+  for (const auto& node : place_.all_nodes()) {
     if (node->life() != nullptr && (all || prng_.OneIn(size()))) {
       Tell(node->name() + " loses power");
       node->CutPower(prng_);
@@ -147,7 +154,7 @@ void SimulationRun::MayStart(SimulatedNode& node) {
 void SimulationRun::Disconnect() {
   const SimulatedNode& one = AnyNode();
   const bool everywhere = prng_.OneIn(2);
-  for (const auto& other : place_.nodes()) {
+  for (const auto& other : place_.all_nodes()) {
     if (other.get() == &one || (!everywhere && prng_.OneIn(2))) {
       continue;
     }

@@ -27,7 +27,7 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--grey] [--log] [--twice] [--kernel-threads]\n"
+    "                   [--grey] [--read-replicas] [--log] [--twice] [--kernel-threads]\n"
     "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
@@ -47,6 +47,7 @@ struct Arguments {
   const ClusterBug* bug = nullptr;
   bool all_bugs = false;
   bool grey = false;
+  bool read_replicas = false;
   bool log = false;
   bool twice = false;
   bool kernel_threads = false;
@@ -79,13 +80,14 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
   const bool good = ReadArguments(argc, argv,
                                   {{"--log", &arguments.log},
                                    {"--grey", &arguments.grey},
+                                   {"--read-replicas", &arguments.read_replicas},
                                    {"--bugs", &arguments.all_bugs},
                                    {"--twice", &arguments.twice},
                                    {"--kernel-threads", &arguments.kernel_threads}},
                                   [&arguments](std::string_view name, std::string_view value) {
                                     return ParseOption(name, value, arguments);
                                   });
-  const auto events = arguments.grey ? SimulationRun::GreyEvents() : SimulationRun::Events();
+  const auto events = SimulationRun::EventsOf(arguments.grey, arguments.read_replicas);
   const bool known = arguments.often.empty() ||
                      std::ranges::count(events, arguments.often, &SimulationRun::Event::name) > 0;
   return good && known ? std::optional(arguments) : std::nullopt;
@@ -111,7 +113,8 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                                               .log = LogOf(folder, seed),
                                               .events = arguments.events,
                                               .often = arguments.often,
-                                              .grey = arguments.grey};
+                                              .grey = arguments.grey,
+                                              .read_replicas = arguments.read_replicas};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {
                       arguments.bug->inject(options);
@@ -190,6 +193,10 @@ int main(int argc, char** argv) {
     }
     fmt::print(stderr, "{}", quorate::sim::kGreyUsage);
     for (const auto& event : quorate::sim::SimulationRun::GreyEvents()) {
+      fmt::print(stderr, " {}", event.name);
+    }
+    fmt::print(stderr, "\n       --read-replicas: the cluster has some, and these events:");
+    for (const auto& event : quorate::sim::SimulationRun::ReadReplicaEvents()) {
       fmt::print(stderr, " {}", event.name);
     }
     fmt::print(stderr, "\n");

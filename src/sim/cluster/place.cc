@@ -10,6 +10,23 @@ RunFolder::Nodes RunFolder::nodes() const {
   return nodes_;
 }
 
+RunFolder::Nodes RunFolder::read_replicas() const {
+  const std::lock_guard lock(mutex_);
+  return read_replicas_;
+}
+
+RunFolder::Nodes RunFolder::all_nodes() const {
+  const std::lock_guard lock(mutex_);
+  Nodes all = nodes_;
+  all.insert(all.end(), read_replicas_.begin(), read_replicas_.end());
+  return all;
+}
+
+void RunFolder::AddReadReplica(std::shared_ptr<SimulatedNode> node) {
+  const std::lock_guard lock(mutex_);
+  read_replicas_.push_back(std::move(node));
+}
+
 void RunFolder::Add(std::shared_ptr<SimulatedNode> node) {
   const std::lock_guard lock(mutex_);
   nodes_.push_back(std::move(node));

@@ -54,7 +54,10 @@ class RunFolder {
  public:
   using Nodes = std::vector<std::shared_ptr<SimulatedNode>>;
 
-  Nodes nodes() const;
+  Nodes nodes() const;  // Without the read replicas.
+  Nodes read_replicas() const;
+  Nodes all_nodes() const;
+  void AddReadReplica(std::shared_ptr<SimulatedNode> node);
   void Add(std::shared_ptr<SimulatedNode> node);
   void Remove(const SimulatedNode& node);
 
@@ -80,6 +83,7 @@ class RunFolder {
   std::condition_variable roused_;
   int requests_ = 0;
   Nodes nodes_;
+  Nodes read_replicas_;
   Nodes removed_;  // Their processes may still be ending.
   std::vector<std::shared_ptr<SimulatedRepository>> repositories_;
   std::optional<std::string> failure_;

@@ -34,7 +34,7 @@ SimulatedNode& SimulationRun::AnyOther(const SimulatedNode& node) {
 
 void SimulationRun::Isolate(const SimulatedNode& node) {
   Tell(node.name() + " is cut off");
-  for (const auto& other : place_.nodes()) {
+  for (const auto& other : place_.all_nodes()) {
     network_.Cut(node.address(), other->address());
   }
 }

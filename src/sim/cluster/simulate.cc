@@ -77,7 +77,7 @@ ClusterRunResult SimulationRun::Play() {
   if (place_.failure()) {
     Tell("FAILED: " + *place_.failure());
   }
-  for (const auto& node : place_.nodes()) {
+  for (const auto& node : place_.all_nodes()) {
     if (node->life() != nullptr) {
       node->Stop();
     }
@@ -104,6 +104,9 @@ void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
   node.scrub_interval = kScrubInterval;
   node.open_partitions_max = crowded_ ? 2 : node.open_partitions_max;
   node.copy_bytes_per_second = slow_copies_ ? 50'000 : 0;
+  if (options_.read_replicas && zones_) {
+    node.leader_zones = {"zone-0"};
+  }
 }
 
 // Most simulation runs are cheap. A busy one has RocksDB, and clients that hardly rest.
@@ -149,6 +152,9 @@ void SimulationRun::Begin() {
       CreateRepository();
       errands_.clear();  // Waits for it.
     }
+  }
+  for (std::uint64_t left = options_.read_replicas ? 1 + prng_.Below(2) : 0; left > 0; --left) {
+    AddReadReplica();
   }
   CreateRepository();
   errands_.clear();
@@ -224,13 +230,14 @@ void SimulationRun::Start(SimulatedNode& node) {
 
 // Does what the server and its service manager do for a node. Nodes repair damage by themselves, so only their logs show it.
 void SimulationRun::Tend() {
-  for (const auto& node : place_.nodes()) {
+  for (const auto& node : place_.all_nodes()) {
     if (node->WantsRestart()) {
       Tell(node->name() + " restarts by itself");
       node->EndForRestart(prng_);
       Start(*node);
     }
   }
+  CheckReadReplicasOnlyLearn();
   if (const std::optional<std::string> surprise = log_.surprise()) {
     place_.Fail(*surprise);
   }
@@ -253,7 +260,7 @@ void SimulationRun::Repair() {
     targets_->archive.away = false;
   }
   for (const bool empty : {false, true}) {
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : place_.all_nodes()) {
       if (node->life() == nullptr && (node->id() == NodeId{}) == empty) {
         Start(*node);
       }
@@ -265,12 +272,12 @@ void SimulationRun::Repair() {
 void SimulationRun::CutAllPower() {
   for (bool may_repeat = true;; may_repeat = false) {
     Tell("all nodes lose power");
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : place_.all_nodes()) {
       node->CutPower(prng_);
     }
     const int copies = log_.copies();
     const auto begun = std::chrono::steady_clock::now();
-    for (const auto& node : place_.nodes()) {
+    for (const auto& node : place_.all_nodes()) {
       errands_.emplace_back([this, node] { Start(*node); });
     }
     errands_.clear();
@@ -308,6 +315,7 @@ void SimulationRun::Calm() {
                ? rotten_->name() + " has a rotten pack"
                : FindUnrest(place_, log_);
   });
+  ExpectReadReplicasServe();
   may_harm_ = size() >= 3;
   place_.disks_meant = may_harm_ ? 2 : 1;
   harmed_ = rotten_ = nullptr;
@@ -324,7 +332,7 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
   std::uint64_t copied = 0;
   while (!place_.failure()) {
     Tend();
-    const bool restarts = std::ranges::any_of(place_.nodes(), [this](const auto& node) {
+    const bool restarts = std::ranges::any_of(place_.all_nodes(), [this](const auto& node) {
       return node->WantsRestart() && node.get() != leaving_;
     });
     const std::string trouble = restarts ? "a node restarts" : find_trouble();

@@ -47,6 +47,8 @@ class SimulationRun {
   };
   static std::span<const Event> Events();
   static std::span<const Event> GreyEvents();
+  static std::span<const Event> ReadReplicaEvents();
+  static std::span<const Event> EventsOf(bool grey, bool read_replicas);
 
  private:
   using milliseconds = std::chrono::milliseconds;
@@ -177,6 +179,18 @@ class SimulationRun {
   void FinishLeaving();
   void RemoveLost();
   void ExpectRemoval(NodeId id, const SimulatedNode& through);
+
+  // read_replicas.cc
+  void AddReadReplica();
+  SimulatedNode& AnyReadReplica();
+  void RestartReadReplica();
+  void CutOffReadReplica();
+  void DelayReadReplica();
+  void WorkWithoutReadReplicas();
+  void ReplaceReadReplica();
+  void OrderReadReplica();
+  void CheckReadReplicasOnlyLearn();
+  void ExpectReadReplicasServe();
 
   // losses.cc
   void LoseMajority();

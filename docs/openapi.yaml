@@ -1833,6 +1833,9 @@ components:
         stopping: {type: boolean}
         leaving: {type: boolean}
         drained: {type: boolean}
+        read_replica: {type: boolean}
+        hold: {type: array, items: {type: string}}
+        outside_leader_zones: {type: boolean}
         problems: {type: array, items: {type: string}}
         handicaps: {type: array, items: {type: object, properties: {kind: {type: string}, what: {type: string}}}}
         sync_micros: {type: integer, nullable: true}

@@ -10,7 +10,7 @@ info:
 servers:
   - url: http://127.0.0.1:7080
 security: [{bearer: []}, {basic: []}, {}]
-tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: quotas}, {name: cluster}]
+tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: mirrors}, {name: quotas}, {name: cluster}]
 
 paths:
   /{repository}/info/refs:
@@ -1176,6 +1176,60 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/mirrors:
+    get:
+      operationId: listMirrors
+      tags: [mirrors]
+      summary: List the mirrors that the caller administers
+      parameters: [{name: scope, in: query, schema: {type: string, default: '*'}}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {mirrors: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: addMirror
+      tags: [mirrors]
+      summary: Add a mirror
+      parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              allOf:
+                - {$ref: '#/components/schemas/MirrorDefinition'}
+                - {type: object, properties: {credential: {type: string}, host_key: {type: string}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/mirrors/{mirror}:
+    parameters: [{name: mirror, in: path, required: true, schema: {type: string}}]
+    delete:
+      operationId: removeMirror
+      tags: [mirrors]
+      summary: Remove a mirror
+      parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {repository: {type: string}, removed: {type: string}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/mirrors/{mirror}/sync:
+    parameters: [{name: mirror, in: path, required: true, schema: {type: string}}]
+    post:
+      operationId: syncMirror
+      tags: [mirrors]
+      summary: Run a mirror and wait for it
+      parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
+      requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {force: {type: boolean}}}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/Mirror'}}}]}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/quotas:
     get:
       operationId: listQuotas
@@ -1789,6 +1843,32 @@ components:
         total_bytes: {type: integer, nullable: true, minimum: 0}
         each_bytes: {type: integer, nullable: true, minimum: 0}
         repositories: {type: integer, nullable: true, minimum: 0}
+    MirrorDefinition:
+      type: object
+      required: [name, direction, url]
+      properties:
+        name: {type: string}
+        direction: {type: string, enum: [pull, push]}
+        url: {type: string}
+        refs: {type: array, items: {type: string}}
+        every_seconds: {type: integer}
+    Mirror:
+      allOf:
+        - {$ref: '#/components/schemas/MirrorDefinition'}
+        - type: object
+          properties:
+            repository: {type: string}
+            public_key: {type: string, nullable: true}
+            added_by: {type: string, nullable: true}
+            state: {type: string, enum: [ok, unchecked, late, partial, failing, stopped, paused]}
+            running: {type: boolean}
+            reason: {type: string, nullable: true}
+            last_success_unix: {type: integer, nullable: true}
+            success_age_seconds: {type: integer}
+            next_unix: {type: integer, nullable: true}
+            warning: {type: string}
+            refs_changed: {type: integer, description: Only after a sync.}
+            lfs_files_copied: {type: integer, description: Only after a sync.}
     Quota:
       allOf:
         - {$ref: '#/components/schemas/QuotaLimits'}
@@ -1818,6 +1898,9 @@ components:
         version: {type: integer}
         version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
+        mirrors:
+          type: object
+          properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
         transfers:
           type: array
           items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}

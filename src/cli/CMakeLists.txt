@@ -3,7 +3,8 @@ find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc gitlab_command_line.cc
-  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc quota_command_line.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
+  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc mirror_command_line.cc
+  quota_command_line.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
@@ -47,6 +48,8 @@ quorate_module(cli
     lfs_command_line.h
     lfs_commands.h
     manual.h
+    mirror_command_line.h
+    mirror_commands.h
     protect_commands.h
     quota_command_line.h
     quota_commands.h
@@ -96,6 +99,8 @@ quorate_module(cli
     lfs_command_line.cc
     lfs_commands.cc
     manual.cc
+    mirror_command_line.cc
+    mirror_commands.cc
     protect_commands.cc
     quota_command_line.cc
     quota_commands.cc

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/cluster_health.h"
+#include "cli/mirror_commands.h"
 #include "cli/terminal.h"
 
 namespace quorate::cli {
@@ -244,6 +245,9 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   PrintMeasurements(document.value("nodes", Json::array()));
   PrintEvents(document.value("nodes", Json::array()));
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
+  if (document.contains("mirrors")) {
+    PrintMirrorSummary(document.at("mirrors"));
+  }
   if (const auto archive = document.find("archive"); archive != document.end()) {
     Print("\n{}\n", DescribeArchive(*archive));
     PrintTrials(*archive);

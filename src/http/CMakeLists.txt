@@ -29,6 +29,7 @@ quorate_module(http
     api/import_api.h
     api/job.h
     api/lfs_api.h
+    api/mirror_api.h
     api/quota_api.h
     api/repositories_api.h
     api/script_api.h
@@ -96,6 +97,7 @@ quorate_module(http
     api/import_api.cc
     api/job.cc
     api/lfs_api.cc
+    api/mirror_api.cc
     api/quota_api.cc
     api/repositories_api.cc
     api/script_api.cc
@@ -178,7 +180,7 @@ quorate_module(http
     transport/transport_test.cc
     transport/uri_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
-  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service
+  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service mirror
   PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt Boost::headers OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 

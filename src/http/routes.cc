@@ -11,6 +11,7 @@
 #include "http/api/history_api.h"
 #include "http/api/import_api.h"
 #include "http/api/lfs_api.h"
+#include "http/api/mirror_api.h"
 #include "http/api/quota_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
@@ -138,6 +139,11 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/hooks/{event}", kReadScripts, kWithoutMajority, &ShowScript},
     {"PUT",    "/api/v1/hooks/{event}", kSetScripts, kHere, &SetScript, kScript},
     {"DELETE", "/api/v1/hooks/{event}", kSetScripts, kHere, &RemoveScript},
+
+    {"GET",    "/api/v1/mirrors", kShowOwn, kWithoutMajority, &ListMirrors},
+    {"POST",   "/api/v1/mirrors?repository={repository}", kManageMirrors, kAtReplica, &PostMirror, kJson, 201},
+    {"POST",   "/api/v1/mirrors/{mirror}/sync?repository={repository}", kManageMirrors, kAtReplica, &SyncMirror, kJson},
+    {"DELETE", "/api/v1/mirrors/{mirror}?repository={repository}", kManageMirrors, kAtReplica, &DeleteMirror},
 
     {"GET",    "/api/v1/quotas", kShowCluster, kHere, &ListQuotas},
     {"PUT",    "/api/v1/quotas", kManageCluster, kHere, &PutQuota, kJson},

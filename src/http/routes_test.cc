@@ -104,6 +104,11 @@ std::map<std::string, Expectation> Expectations() {
        "POST /nodes/{node}/discard", "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain",
        "POST /nodes/{node}/replace"});
   add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top"});
+  add(Need::kUser, api, {"GET mirrors"});
+  add(Need::kAdminButNoJob, api + "mirrors",
+      {"POST ?repository={repository}", "POST /{mirror}/sync?repository={repository}",
+       "DELETE /{mirror}?repository={repository}"},
+      R"({"unknown":0})");
   add(Need::kServer, api, {"GET quotas", "PUT quotas", "DELETE quotas"});
   add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
   return all;
@@ -184,6 +189,7 @@ class RouteTableTest : public JobTest {
     const std::map<std::string, std::string> values = {
         {"{repository}", "team/tool"},
         {"{webhook}", "ci"},
+        {"{mirror}", "old"},
         {"{node}", "9"},
         {"{user}", need == Need::kToBeTheOwner ? "owner" : "none"}};
     std::string target(route.path);

@@ -88,7 +88,7 @@ quorate_module(server
     server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive service http gitlab cli
+  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive service mirror http gitlab cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

@@ -7,6 +7,7 @@
 #include "cli/help_command_line.h"
 #include "cli/hook_command_line.h"
 #include "cli/lfs_command_line.h"
+#include "cli/mirror_command_line.h"
 #include "cli/quota_command_line.h"
 #include "cli/repo_command_line.h"
 #include "server/data_command_line.h"
@@ -24,6 +25,7 @@ int Main(int argc, const char* const* argv) {
   cli::AddAccessCommands(line);
   cli::AddWebhookCommands(line);
   cli::AddHookCommands(line);
+  cli::AddMirrorCommands(line);
   cli::AddQuotaCommands(line);
   AddRestore(line);
   AddClusterCertificates(line, cli::AddClusterCommands(line));

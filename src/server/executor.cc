@@ -9,6 +9,7 @@
 #include "cluster/common/node_env.h"
 #include "gitlab/server.h"
 #include "hooks/webhooks.h"
+#include "mirror/mirrors.h"
 
 namespace quorate::server {
 
@@ -31,6 +32,7 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kLfsWaits, {"lfs-waits", 16}},      // what LFS needs of other nodes
       {Tasks::kScripts, {"scripts", 16}},         // pushes that scripts check
       {Tasks::kHooks, {"hooks", hooks::Webhooks::kThreads}},
+      {Tasks::kMirrors, {"mirrors", mirror::Mirrors::kThreads}},
       {Tasks::kArchive, {"archive", archive::Archiver::kThreads + archive::Rehearser::kThreads}},
       {Tasks::kOutbox, {"outbox", gitlab::GitLabServer::kOutboxThreads}},
       {Tasks::kOidc, {"oidc", 1, kNeverBlocks}},  // verifies tokens

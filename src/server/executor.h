@@ -30,6 +30,7 @@ enum class Tasks : std::uint8_t {
   kLfsWaits,
   kScripts,
   kHooks,
+  kMirrors,
   kArchive,
   kOutbox,
   kOidc,

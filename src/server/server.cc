@@ -93,6 +93,7 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   QUORATE_TRY(server->StartHttp());
   QUORATE_TRY(server->StartGitLab());
   server->StartWebhooks();
+  server->StartMirrors();
   return server;
 }
 
@@ -396,6 +397,20 @@ void Server::StartWebhooks() {
   OnStop("webhooks", [this] {
     webhooks_->Stop();
     executor_.Stop({Tasks::kHooks});
+  });
+}
+
+void Server::StartMirrors() {
+  mirror::Mirrors& mirrors = mirrors_.emplace(
+      mirror::HostOptions{
+          .allowed = service_options_.webhook_hosts,
+          .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)},
+          .resolve = ResolveAll},
+      layer_->services(), executor_[Tasks::kMirrors]);
+  mirrors.Start();
+  OnStop("mirrors", [this, &mirrors] {
+    mirrors.Stop();
+    executor_.Stop({Tasks::kMirrors});
   });
 }
 

@@ -36,6 +36,7 @@
 #include "hooks/webhooks.h"
 #include "http/server.h"
 #include "http/waiting_server.h"
+#include "mirror/mirrors.h"
 #include "net/port_prober.h"
 #include "oidc/issuers.h"
 #include "server/certificate_expiry.h"
@@ -108,6 +109,7 @@ class Server {
   cluster::ProcessDescription DescribeProcess();
   Status CheckReady() const;
   void StartWebhooks();
+  void StartMirrors();
   Status StartArchiver();
   archive::Trial NewTrial(std::string_view purpose);
   void OnStop(std::string_view name, std::function<void()> stop);
@@ -152,6 +154,7 @@ class Server {
   bool http_has_stopped_ = false;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;
+  std::optional<mirror::Mirrors> mirrors_;
 };
 
 }  // namespace quorate::server

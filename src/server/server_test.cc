@@ -52,7 +52,7 @@ TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
   std::filesystem::create_directory(config_.backup_target);
   Start().value()->Stop();
   EXPECT_THAT(StoppedParts(),
-              ElementsAre("webhooks", "http", "services", "workers", "archive", "node"));
+              ElementsAre("mirrors", "webhooks", "http", "services", "workers", "archive", "node"));
 }
 
 TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
+#include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 
@@ -201,7 +202,11 @@ Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*
 }  // namespace
 
 Result<Json> ShowCluster(Request& request) {
-  return DescribeCluster(request.frontend);
+  Json json = QUORATE_TRY(DescribeCluster(request.frontend));
+  if (Json mirrors = SummarizeMirrors(request); !mirrors.is_null()) {
+    json["mirrors"] = std::move(mirrors);
+  }
+  return json;
 }
 
 Result<Json> ReportInitialized(Request& /*request*/) {

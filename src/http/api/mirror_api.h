@@ -1,0 +1,17 @@
+// The mirrors of repositories, at /api/v1/mirrors (docs/operating/api.md).
+#pragma once
+
+#include "http/api/job.h"
+#include "http/common/request.h"
+
+namespace quorate::http {
+
+Result<Json> ListMirrors(Request& request);
+Result<Json> PostMirror(Request& request);
+Result<Json> DeleteMirror(Request& request);
+Result<Job> SyncMirror(Request& request);
+
+// For the status of the cluster. Null if there is no mirror.
+Json SummarizeMirrors(const Request& request);
+
+}  // namespace quorate::http

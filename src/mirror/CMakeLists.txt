@@ -1,0 +1,51 @@
+find_package(OpenSSL REQUIRED)
+find_package(fmt REQUIRED)
+find_package(nlohmann_json REQUIRED)
+
+quorate_module(mirror
+  HEADERS
+    call_fields.h
+    calls.h
+    commands.h
+    definition.h
+    host_rule.h
+    leases.h
+    lfs_batch.h
+    lfs_client.h
+    lfs_files.h
+    mirrors.h
+    pull.h
+    push.h
+    push_follower.h
+    push_plan.h
+    records.h
+    run.h
+    runner.h
+    schedule.h
+    ssh_keys.h
+    status.h
+    thread_fiber.h
+  SOURCES
+    calls.cc
+    commands.cc
+    definition.cc
+    host_rule.cc
+    leases.cc
+    lfs_batch.cc
+    lfs_client.cc
+    lfs_files.cc
+    mirrors.cc
+    pull.cc
+    push.cc
+    push_follower.cc
+    push_plan.cc
+    records.cc
+    run.cc
+    runner.cc
+    schedule.cc
+    ssh_keys.cc
+    status.cc
+  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc push_plan_test.cc schedule_test.cc status_test.cc
+  TEST_DEPS env_testing
+  DEPS base env http_client net git objects query txn access cluster changefeed hooks service
+  PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

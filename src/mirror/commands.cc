@@ -1,0 +1,209 @@
+#include "mirror/commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "cluster/common/versions.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "env/wait.h"
+#include "mirror/calls.h"
+#include "mirror/host_rule.h"
+#include "mirror/leases.h"
+#include "mirror/records.h"
+#include "service/commands/change_access.h"
+#include "txn/blocking.h"
+
+namespace quorate::mirror {
+namespace {
+
+using service::Action;
+
+Description DescriptionOf(std::string repository, access::Mirror mirror, RunStatus status = {}) {
+  mirror.credential.clear();
+  return {.repository = std::move(repository),
+          .mirror = std::move(mirror),
+          .status = std::move(status)};
+}
+
+Status AuthorizeSubject(const Subject& subject, Action action) {
+  return service::Authorize(subject.services.deps.node.access(), subject.context, action,
+                            subject.repository.name());
+}
+
+Status ChangeMirrors(const Subject& subject, Action action, const std::string& what,
+                     const std::function<Status(access::AccessChanges&)>& make) {
+  const std::string& repository = subject.repository.name();
+  const service::AccessChange change{
+      .action = action, .scope = repository, .what = what + " of " + repository};
+  QUORATE_TRY(service::ChangeAccess(subject.services, subject.context, change, make));
+  return Ok();
+}
+
+Result<access::Mirror> FindNamed(const Subject& subject, const std::string& name) {
+  cluster::Node& node = subject.services.deps.node;
+  QUORATE_TRY(AuthorizeSubject(subject, Action::kManageMirrors));
+  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  const auto mirrors = node.access().MirrorsOf(subject.repository.name());
+  const auto found =
+      std::ranges::find(*mirrors, QUORATE_TRY(access::ParseName(name)), &access::Mirror::name);
+  if (found == mirrors->end()) {
+    return Error(Code::kNotFound,
+                 fmt::format("{} has no mirror {}", subject.repository.name(), name));
+  }
+  return *found;
+}
+
+Status CheckMayHaveMirror(const access::AccessTable& table, const std::string& repository) {
+  constexpr std::size_t kMirrorsMax = 10'000;
+  if (table.IsInStorage(repository)) {
+    return Error(Code::kInvalidArgument,
+                 repository + " belongs to GitLab; set up its mirrors there");
+  }
+  std::size_t count = 0;
+  for (const auto& [name, mirrors] : table.Mirrors()) {
+    count += mirrors->size();
+  }
+  if (count >= kMirrorsMax) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("a server has at most {} mirrors", kMirrorsMax));
+  }
+  return Ok();
+}
+
+// Repeats the order until it has run. It stays with one node while the mirror runs there.
+Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
+                           const std::stop_token& cancelled) {
+  using namespace std::chrono_literals;
+  cluster::Node& node = subject.services.deps.node;
+  env::Retry retry({.pause = 20ms, .pause_max = 200ms, .cancelled = env::OnStop(cancelled)});
+  NodeId runs;
+  do {
+    if (runs == NodeId{}) {
+      const access::Mirror mirror = QUORATE_TRY(FindMirror(node, order.repository, order.mirror));
+      if (!mirror.stopped.empty() && !order.force) {
+        return Error(
+            Code::kConflict,
+            fmt::format(
+                "the mirror is stopped, because {}; `quorate mirror sync --force` continues it",
+                mirror.stopped));
+      }
+      QUORATE_TRY(txn::AwaitSnapshot(subject.repository.transactions(), cancelled));
+      runs = cluster::AwaitLeader(subject.repository.transactions(), node.id());
+    }
+    if (runs != NodeId{}) {
+      Answer answer = Ask(node, {runs}, {.orders = {order}, .mirrors = {order.mirror}})[runs];
+      if (answer.statuses[order.mirror].ticket == order.ticket) {
+        return answer.statuses[order.mirror];
+      }
+      runs = answer.running.contains(order.mirror) ? runs : NodeId{};
+    }
+  } while (retry.Pause());
+  return Error(Code::kCancelled, "the wait for the mirror was cancelled");
+}
+
+}  // namespace
+
+Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
+  cluster::Node& node = subject.services.deps.node;
+  const hooks::AllowedHosts& allowed = subject.services.options.webhook_hosts;
+  QUORATE_TRY(AuthorizeSubject(subject, Action::kManageMirrors));
+  QUORATE_TRY(CheckMayHaveMirror(node.access(), subject.repository.name()));
+  access::Mirror mirror = QUORATE_TRY(Define(wanted));
+  mirror.added_by = subject.context.caller.user;
+  mirror.created_unix = subject.services.deps.clock.WallUnix() / std::chrono::seconds(1);
+  mirror.calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
+  const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
+  if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
+    return Error(Code::kPermissionDenied, endpoint.host +
+                                              " is not in [webhooks] allow, so only an "
+                                              "administrator of the server may add this mirror");
+  }
+  const auto add = [&mirror](std::vector<access::Mirror>& mirrors) -> Status {
+    QUORATE_TRY(CheckFitsWith(mirrors, mirror));
+    mirrors.push_back(mirror);
+    return Ok();
+  };
+  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMirrors));
+  QUORATE_TRY(
+      ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
+                    fmt::format("add mirror {} ({})", mirror.name, mirror.url),
+                    [&](access::AccessChanges& changes) {
+                      return EditMirrors(node, changes, subject.repository.partition(), add);
+                    }));
+  Description added = DescriptionOf(subject.repository.name(), mirror);
+  if (hooks::WarningFor(UrlOfEndpoint(endpoint), allowed)) {
+    added.status.outcome.warning =
+        "the mirror will fail: " + hooks::NotAllowedMessage(endpoint.host);
+  }
+  return added;
+}
+
+Status RemoveMirror(const Subject& subject, const std::string& name) {
+  const access::Mirror mirror = QUORATE_TRY(FindNamed(subject, name));
+  const auto remove = [&mirror](std::vector<access::Mirror>& mirrors) {
+    std::erase_if(mirrors, [&mirror](const access::Mirror& one) { return one.id == mirror.id; });
+    return Ok();
+  };
+  QUORATE_TRY(ChangeMirrors(subject, Action::kManageMirrors, "remove mirror " + mirror.name,
+                            [&](access::AccessChanges& changes) {
+                              return EditMirrors(subject.services.deps.node, changes,
+                                                 subject.repository.partition(), remove);
+                            }));
+  if (mirror.pushes) {
+    static_cast<void>(
+        RemoveLeases(subject.repository, mirror.id));  // Nothing reads those that stay.
+  }
+  return Ok();
+}
+
+Result<Description> SyncMirror(const Subject& subject, const std::string& name, bool force,
+                               const std::stop_token& cancelled) {
+  cluster::Node& node = subject.services.deps.node;
+  const access::Mirror mirror = QUORATE_TRY(FindNamed(subject, name));
+  const Order order{.repository = subject.repository.partition(),
+                    .mirror = mirror.id,
+                    .ticket = NewRandomId(),
+                    .force = force};
+  if (mirror.paused || force) {  // The log names the caller of both.
+    QUORATE_TRY(ChangeMirrors(
+        subject, Action::kManageMirrors, (force ? "force mirror " : "resume mirror ") + mirror.name,
+        [&](access::AccessChanges& changes) {
+          return EditMirror(node, changes, order.repository, mirror.id,
+                            [](access::Mirror& stored) { stored.paused = false; });
+        }));
+  }
+  RunStatus status = QUORATE_TRY(AwaitRun(subject, order, cancelled));
+  access::Mirror now = QUORATE_TRY(FindMirror(node, order.repository, mirror.id));
+  return DescriptionOf(subject.repository.name(), std::move(now), std::move(status));
+}
+
+std::vector<Description> ListMirrors(const service::Services& services,
+                                     const service::RequestContext& context,
+                                     std::string_view scope) {
+  cluster::Node& node = services.deps.node;
+  const std::string present = node.access().PresentName(scope);
+  std::vector<Description> list;
+  Question question;
+  for (const auto& [repository, mirrors] : node.access().Mirrors()) {
+    if (access::Covers(present, repository) &&
+        service::Authorize(node.access(), context, Action::kShowSettings, repository)) {
+      for (const access::Mirror& mirror : *mirrors) {
+        list.push_back(DescriptionOf(repository, mirror));
+        question.mirrors.insert(mirror.id);
+      }
+    }
+  }
+  StatusBoard board;
+  const std::set<std::uint64_t> running =
+      Collect(list.empty() ? Answers() : AskAll(node, question), board);
+  for (Description& one : list) {
+    one.status = board.Find(one.mirror.id);
+    one.is_running = running.contains(one.mirror.id);
+  }
+  return list;
+}
+
+}  // namespace quorate::mirror

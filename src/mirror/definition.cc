@@ -1,0 +1,163 @@
+#include "mirror/definition.h"
+
+#include <fmt/format.h>
+#include <openssl/rand.h>
+
+#include <algorithm>
+#include <cctype>
+#include <string_view>
+
+#include "base/check.h"
+#include "base/percent.h"
+#include "git/ref_name.h"
+#include "http_client/local_addresses.h"
+#include "mirror/ssh_keys.h"
+#include "service/remote/remote.h"
+
+namespace quorate::mirror {
+namespace {
+
+Error BadMirror(std::string why) {
+  return {Code::kInvalidArgument, std::move(why)};
+}
+
+Status CheckRefPatterns(const std::vector<std::string>& patterns) {
+  constexpr std::size_t kPatternsMax = 32;
+  if (patterns.size() > kPatternsMax) {
+    return BadMirror(fmt::format("a mirror has at most {} patterns of references", kPatternsMax));
+  }
+  for (const std::string& pattern : patterns) {
+    std::string example = pattern;
+    if (const std::size_t star = example.find('*'); star != std::string::npos) {
+      example[star] = 'x';
+    }
+    if (!git::IsValidRefName(example) || example.starts_with("refs/quorate/")) {
+      return BadMirror(
+          fmt::format("'{}' is not a pattern of references: give a full name with at most one *, "
+                      "such as refs/tags/v*",
+                      pattern));
+    }
+  }
+  return Ok();
+}
+
+Result<service::RemoteAccess> ParseMirrorUrl(const std::string& url) {
+  constexpr std::size_t kBytesMax = 2048;
+  Result<service::RemoteAccess> access = service::AccessOf({.url = url});
+  if (!access || access->scheme == "git" || url.size() > kBytesMax ||
+      http_client::IsMulticast(access->endpoint.host)) {
+    return BadMirror(
+        "a mirror needs a URL of the form http://HOST/PATH, https://HOST/PATH, "
+        "ssh://USER@HOST/PATH or USER@HOST:PATH");
+  }
+  if (access->path.find_first_of("?#") != std::string::npos) {
+    return BadMirror(
+        "the URL of a mirror is shown to its users, so it cannot have a query; give a token with "
+        "--credential-file");
+  }
+  return access;
+}
+
+Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
+                  access::Mirror& mirror) {
+  constexpr std::size_t kBytesMax = 8192;
+  if (!wanted.host_key.empty()) {
+    return BadMirror("--host-key is only for SSH");
+  }
+  const std::string in_url = PercentDecodeLeniently(access.user_info);
+  const std::string given =
+      wanted.credential.substr(0, wanted.credential.find_last_not_of(" \r\n") + 1);
+  const auto has_password = [](const std::string& text) {
+    return text.find(':') != std::string::npos;
+  };
+  if (given.empty()) {
+    mirror.credential = in_url.empty() || has_password(in_url) ? in_url : in_url + ":";
+  } else if (has_password(in_url)) {
+    return BadMirror("give the password either in the URL or with --credential-file");
+  } else {
+    mirror.credential =
+        has_password(given) ? given : fmt::format("{}:{}", in_url.empty() ? "git" : in_url, given);
+  }
+  const auto is_control = [](unsigned char c) { return std::iscntrl(c) != 0; };
+  if (mirror.credential.size() > kBytesMax || std::ranges::any_of(mirror.credential, is_control)) {
+    return BadMirror("a credential is one line with USER:PASSWORD or a token");
+  }
+  return Ok();
+}
+
+Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
+                 access::Mirror& mirror) {
+  if (!wanted.credential.empty() || access.user_info.find(':') != std::string::npos) {
+    return BadMirror("SSH takes no password: the server makes a key for the mirror");
+  }
+  // git-lfs-authenticate gets the path without quotes.
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("._-/~+@").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (access.path.empty() || access.path.starts_with('-') ||
+      !std::ranges::all_of(access.path, is_plain)) {
+    return BadMirror("the path of an SSH URL consists of letters, digits and ._-/~+@");
+  }
+  mirror.known_hosts = QUORATE_TRY(KnownHostsOf(wanted.host_key));
+  const KeyPair key = QUORATE_TRY(MakeKeyPair());
+  mirror.credential = key.private_file;
+  mirror.public_key = fmt::format("{} quorate-mirror-{}", key.public_line, mirror.name);
+  return Ok();
+}
+
+}  // namespace
+
+Result<access::Mirror> Define(const NewMirror& wanted) {
+  constexpr std::int64_t kEveryUsual = 300;
+  constexpr std::int64_t kEveryMax = std::int64_t{30} * 86'400;
+  const service::RemoteAccess access = QUORATE_TRY(ParseMirrorUrl(wanted.url));
+  QUORATE_TRY(CheckRefPatterns(wanted.refs));
+  const std::string name = QUORATE_TRY(access::ParseName(wanted.name));
+  access::Mirror mirror{.id = NewRandomId(),
+                        .name = name,
+                        .pushes = wanted.pushes,
+                        .url = access.url,
+                        .refs = wanted.refs,
+                        .every_seconds = wanted.every_seconds.value_or(kEveryUsual)};
+  if (mirror.every_seconds < 1 || mirror.every_seconds > kEveryMax) {
+    return BadMirror("the interval of a mirror is between 1 second and 30 days");
+  }
+  if (mirror.refs.empty()) {
+    mirror.refs = {"refs/heads/*", "refs/tags/*"};
+  }
+  QUORATE_TRY(access.scheme == "ssh" ? DefineSsh(wanted, access, mirror)
+                                     : DefineHttp(wanted, access, mirror));
+  return mirror;
+}
+
+Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {
+  constexpr std::size_t kMirrorsMax = 10;
+  if (std::ranges::count(others, mirror.name, &access::Mirror::name) > 0) {
+    return Error(Code::kAlreadyExists, fmt::format("there is a mirror {} already", mirror.name));
+  }
+  for (const access::Mirror& other : others) {
+    if (!other.pushes && !mirror.pushes) {
+      return BadMirror(
+          fmt::format("a repository has one source, and the mirror {} pulls already", other.name));
+    }
+    if (other.pushes != mirror.pushes && other.url == mirror.url) {
+      return BadMirror(fmt::format(
+          "the mirror {} uses this URL in the other direction; remove it first", other.name));
+    }
+  }
+  if (others.size() >= kMirrorsMax) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("a repository has at most {} mirrors", kMirrorsMax));
+  }
+  return Ok();
+}
+
+std::uint64_t NewRandomId() {
+  std::uint64_t id = 0;
+  const int filled = RAND_bytes(reinterpret_cast<unsigned char*>(&id), sizeof id);
+  QUORATE_CHECK(filled == 1);
+  return id | 1U;
+}
+
+}  // namespace quorate::mirror

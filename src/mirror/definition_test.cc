@@ -1,0 +1,77 @@
+#include "mirror/definition.h"
+
+#include <gtest/gtest.h>
+
+#include "access/ssh_keys.h"
+#include "mirror/ssh_keys.h"
+
+namespace quorate::mirror {
+namespace {
+
+TEST(DefinitionTest, MovesTheCredentialOutOfTheUrl) {
+  const auto credential = [](const std::string& user_info, const std::string& file) {
+    const auto mirror = Define(
+        {.name = "old", .url = "https://" + user_info + "old.example/a.git", .credential = file});
+    EXPECT_TRUE(!mirror || mirror->url == "https://old.example/a.git");
+    return mirror ? mirror->credential : "refused";
+  };
+  EXPECT_EQ(credential("", ""), "");
+  EXPECT_EQ(credential("ann:a%2Fb@", ""), "ann:a/b");
+  EXPECT_EQ(credential("token@", ""), "token:");
+  EXPECT_EQ(credential("", "token\n"), "git:token");
+  EXPECT_EQ(credential("ann@", "token\r\n"), "ann:token");
+  EXPECT_EQ(credential("", "ann:word\n"), "ann:word");
+  EXPECT_EQ(credential("ann:one@", "two"), "refused");
+  EXPECT_EQ(credential("", "two\nlines"), "refused");
+}
+
+TEST(DefinitionTest, RefusesOtherUrlsWithoutQuotingThem) {
+  const std::string host_key = MakeKeyPair()->public_line;
+  for (const char* url : {"/srv/s3cret", "file:///s3cret", "git://old.example/s3cret",
+                          "ext::s3cret", "https://old.example/a?token=s3cret",
+                          "ssh://ann:s3cret@old.example/a", "git@old.example:a s3cret"}) {
+    for (const std::string& key : {std::string(), host_key}) {
+      const auto mirror = Define({.name = "old", .url = url, .host_key = key});
+      ASSERT_FALSE(mirror) << url;
+      EXPECT_EQ(mirror.error().message().find("s3cret"), std::string::npos);
+    }
+  }
+}
+
+TEST(DefinitionTest, SshNeedsTheKeyOfTheHostAndGetsItsOwn) {
+  const std::string key = MakeKeyPair()->public_line;
+  EXPECT_FALSE(Define({.name = "old", .url = "git@old.example:a.git"}));
+  EXPECT_FALSE(Define({.name = "old", .url = "git@old.example:a.git", .host_key = "SHA256:abc"}));
+  for (const std::string& text : {key + " root@old\n", "# a comment\n[old.example]:2222 " + key}) {
+    const auto mirror = Define({.name = "old", .url = "git@old.example:a.git", .host_key = text});
+    ASSERT_TRUE(mirror);
+    EXPECT_EQ(mirror->known_hosts, "* " + key + "\n");
+    EXPECT_TRUE(access::ParsePublicKey(mirror->public_key));
+  }
+}
+
+TEST(DefinitionTest, PatternsAreThoseOfRefspecs) {
+  const auto with = [](const std::string& pattern) {
+    return Define({.name = "old", .url = "https://old.example/a", .refs = {pattern}});
+  };
+  for (const char* wrong : {"", "main", "*", "refs/*/*", "refs/heads/a:b", "refs/quorate/*"}) {
+    EXPECT_FALSE(with(wrong)) << wrong;
+  }
+  EXPECT_TRUE(with("refs/*")->Covers("refs/pull/1/head"));
+  EXPECT_FALSE(with("refs/*")->Covers("refs/quorate/held"));
+  EXPECT_FALSE(with("refs/heads/main")->Covers("refs/heads/main2"));
+  EXPECT_TRUE(with("refs/tags/v*v")->Covers("refs/tags/vv"));
+  EXPECT_FALSE(with("refs/tags/v*v")->Covers("refs/tags/v"));
+}
+
+TEST(DefinitionTest, ARepositoryHasOneSourceAndDoesNotPushToIt) {
+  const std::vector<access::Mirror> others = {{.name = "old", .url = "a"}};
+  EXPECT_TRUE(CheckFitsWith(others, {.name = "public", .pushes = true, .url = "b"}));
+  EXPECT_FALSE(CheckFitsWith(others, {.name = "old", .pushes = true, .url = "b"}));
+  EXPECT_FALSE(CheckFitsWith(others, {.name = "back", .pushes = true, .url = "a"}));
+  EXPECT_FALSE(CheckFitsWith(others, {.name = "second", .url = "b"}));
+}
+
+}  // namespace
+
+}  // namespace quorate::mirror

@@ -1,0 +1,136 @@
+#include "mirror/lfs_client.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "http_client/url.h"
+
+namespace quorate::mirror {
+namespace {
+
+std::string OriginOf(const std::string& url) {
+  const Result<HostPort> endpoint = http_client::EndpointOf(url);
+  return endpoint ? url.substr(0, url.find('/')) + JoinHostPort(endpoint->host, endpoint->port)
+                  : "";
+}
+
+// Adds those whose names `headers` lacks. All names are in lower case.
+void AddMissingHeaders(const std::vector<std::string>& more, std::vector<std::string>& headers) {
+  for (const std::string& header : more) {
+    const std::string name = header.substr(0, header.find(':') + 1);
+    if (std::ranges::none_of(headers,
+                             [&name](const std::string& one) { return one.starts_with(name); })) {
+      headers.push_back(header);
+    }
+  }
+}
+
+Error RefusalOf(const http_client::Response& response, const HostPort& endpoint) {
+  const bool is_absent = response.status == 404 || response.status == 410 || response.status == 501;
+  const std::string message =
+      response.status / 100 == 3 ? "a mirror follows no redirect" : LfsMessageOf(response.body);
+  return {is_absent ? Code::kNotFound : Code::kUnavailable,
+          fmt::format("the LFS server {} answers {}{}{}", endpoint.host, response.status,
+                      message.empty() ? "" : ": ", message)};
+}
+
+}  // namespace
+
+// It asks for the server each time, because the credential of `git-lfs-authenticate` expires.
+Result<std::map<Sha256Digest, LfsActions>> LfsClient::Batch(std::string_view operation,
+                                                            const LfsSizes& files) {
+  server_ = QUORATE_TRY(FindServer(operation));
+  const LfsLink batch{.url =
+                          server_.url + (server_.url.ends_with('/') ? "" : "/") + "objects/batch"};
+  return ParseBatchAnswer(QUORATE_TRY(Post(batch, BatchRequest(operation, files))), operation,
+                          files);
+}
+
+Result<LfsLink> LfsClient::FindServer(std::string_view operation) {
+  if (scratch_.access().scheme == "ssh") {
+    return AskOverSsh(operation);
+  }
+  LfsLink server{.url = scratch_.url().substr(0, scratch_.url().find_last_not_of('/') + 1)};
+  server.url += server.url.ends_with(".git") ? "/info/lfs" : ".git/info/lfs";
+  if (!run_.remote().authorization.empty()) {
+    server.headers.push_back("authorization: " + run_.remote().authorization);
+  }
+  return server;
+}
+
+// As an alias of Git, `ssh` gets the folder, the limits and the deadline of the other processes.
+Result<LfsLink> LfsClient::AskOverSsh(std::string_view operation) {
+  constexpr std::size_t kBytesMax = 64 << 10;
+  const service::RemoteAccess& access = scratch_.access();
+  const service::ScratchRepository::Job job{
+      .arguments = {"ask-for-lfs", "-p", std::to_string(access.endpoint.port),
+                    access.user_info + (access.user_info.empty() ? "" : "@") + access.endpoint.host,
+                    fmt::format("git-lfs-authenticate {} {}", access.path, operation)},
+      .config = {{"alias.ask-for-lfs", "!" + access.ssh_command}}};
+  std::string output;
+  const query::GitOutcome outcome =
+      QUORATE_TRY(scratch_.Try(job, [&output](std::string_view bytes) -> Status {
+        output += bytes;
+        return output.size() > kBytesMax
+                   ? Error(Code::kUnavailable, "git-lfs-authenticate writes too much")
+                   : Ok();
+      }));
+  if (outcome.status != 0) {
+    // A shell ends with 127 for an unknown command, and git-shell with 128.
+    return Error(
+        outcome.status == 127 || outcome.status == 128 ? Code::kNotFound : Code::kUnavailable,
+        "git-lfs-authenticate has failed: " + outcome.errors.substr(0, outcome.errors.find('\n')));
+  }
+  return ParseLfsLink(output);
+}
+
+Status LfsClient::Connect(const HostPort& endpoint) {
+  if (const std::string wanted = JoinHostPort(endpoint.host, endpoint.port); wanted != connected_) {
+    http_client::ClientOptions options = QUORATE_TRY(run_.hosts().ForRequests(endpoint));
+    options.timeout = std::chrono::hours(6);
+    options.connect_timeout = std::chrono::seconds(30);
+    options.idle_timeout = std::chrono::minutes(2);
+    client_ = std::make_unique<http_client::HttpClient>(std::move(options));
+    connected_ = wanted;
+  }
+  return Ok();
+}
+
+Result<std::string> LfsClient::Send(const LfsLink& link, http_client::Request request) {
+  const Result<HostPort> endpoint = http_client::EndpointOf(link.url);
+  if (!endpoint) {
+    return Error(Code::kUnavailable, "a link of the LFS server is not an http:// or https:// URL");
+  }
+  QUORATE_TRY(Connect(*endpoint));
+  request.url = link.url;
+  const std::vector<std::string> defaults = std::exchange(request.headers, link.headers);
+  if (OriginOf(link.url) == OriginOf(server_.url)) {  // No other host gets the credential.
+    AddMissingHeaders(server_.headers, request.headers);
+  }
+  AddMissingHeaders(defaults, request.headers);
+  request.headers.emplace_back("Expect:");
+  request.cancelled = [this] { return run_.worker().cancelled().stop_requested(); };
+  Result<http_client::Response> response = client_->Send(request);
+  if (!response) {
+    return Error(Code::kUnavailable, response.error().code() == Code::kPermissionDenied
+                                         ? hooks::NotAllowedMessage(endpoint->host)
+                                         : response.error().message());
+  }
+  if (!response->ok()) {
+    return RefusalOf(*response, *endpoint);
+  }
+  return std::move(response->body);
+}
+
+Result<std::string> LfsClient::Post(const LfsLink& link, std::string_view json) {
+  return Send(link, {.method = "POST",
+                     .headers = {"accept: application/vnd.git-lfs+json",
+                                 "content-type: application/vnd.git-lfs+json"},
+                     .body = json});
+}
+
+}  // namespace quorate::mirror

@@ -1,0 +1,108 @@
+#include "mirror/mirrors.h"
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::mirror {
+
+Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::StrandPool& pool)
+    : deps_(services.deps),
+      runner_(std::move(hosts), services, pool, board_),
+      schedule_(deps_.node, deps_.clock, board_),
+      follower_(deps_.node, deps_.clock, board_, runner_),
+      tasks_({pool, deps_.timers, deps_.clock, deps_.logger, deps_.metrics}),
+      loop_(follower_, {deps_.node, pool, deps_.timers, deps_.clock, deps_.logger},
+            {.total = 4, .per_receiver = 2}) {
+}
+
+void Mirrors::Start() {
+  using namespace std::chrono_literals;
+  AnswerWith(deps_.node, [this](const Question& question) { return AnswerTo(question); });
+  tasks_.Add("schedule_mirrors", {1s}, [this] {
+    runner_.CancelRemoved();
+    schedule_.Poll();
+  });
+  tasks_.Add("survey_mirrors", {.period = 5s, .first = 1s}, [this] {
+    Survey();
+    UpdateMetrics();
+  });
+  tasks_.Start();
+  loop_.Start();
+}
+
+void Mirrors::Stop() {
+  tasks_.Stop();
+  loop_.Stop();
+  runner_.Stop();
+}
+
+Answer Mirrors::AnswerTo(const Question& question) {
+  for (const Order& order : question.orders) {
+    runner_.Start(order);
+  }
+  // In this order, a run that is just ending is either running or has its status.
+  Answer answer{.running = runner_.Running()};
+  for (const std::uint64_t mirror : question.mirrors) {
+    answer.statuses.emplace(mirror, board_.Find(mirror));
+  }
+  if (!question.repositories.empty() && deps_.node.CheckContact()) {
+    answer.replicas = FindReplicas(question.repositories);
+  }
+  return answer;
+}
+
+std::map<std::string, Replica> Mirrors::FindReplicas(
+    const std::set<std::string>& repositories) const {
+  std::set<PartitionId> led;
+  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+    led.insert(repository.partition);
+  }
+  std::map<std::string, Replica> replicas;
+  for (const std::string& name : repositories) {
+    const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(name);
+    if (stored && stored->snapshot.lsn() != Lsn{}) {
+      replicas[name] = {.partition = stored->partition,
+                        .leads = led.contains(stored->partition),
+                        .applied = stored->snapshot.lsn()};
+    }
+  }
+  return replicas;
+}
+
+// Every node learns all statuses, so they outlive the node that ran a mirror.
+void Mirrors::Survey() {
+  Question question;
+  for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
+    for (const access::Mirror& mirror : *mirrors) {
+      question.mirrors.insert(mirror.id);
+    }
+  }
+  board_.KeepOnly(question.mirrors);
+  if (!question.mirrors.empty()) {
+    Collect(AskAll(deps_.node, question), board_);
+  }
+}
+
+void Mirrors::UpdateMetrics() {
+  constexpr const char* kAge = "quorate_mirror_success_age_seconds";
+  constexpr const char* kInterval = "quorate_mirror_interval_seconds";
+  const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
+  std::set<env::Labels> outdated = std::exchange(exported_, {});
+  for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
+    for (const access::Mirror& mirror : *mirrors) {
+      const env::Labels labels = {{"repository", repository}, {"mirror", mirror.name}};
+      deps_.metrics.GetGauge(kAge, "Time since the last successful run of a mirror.", labels)
+          .Set(static_cast<double>(SecondsWithoutSuccess(mirror, board_.Find(mirror.id), now)));
+      deps_.metrics.GetGauge(kInterval, "How often a mirror should run.", labels)
+          .Set(static_cast<double>(mirror.every_seconds));
+      outdated.erase(labels);
+      exported_.insert(labels);
+    }
+  }
+  for (const env::Labels& labels : outdated) {
+    deps_.metrics.RemoveGauge(kAge, labels);
+    deps_.metrics.RemoveGauge(kInterval, labels);
+  }
+}
+
+}  // namespace quorate::mirror

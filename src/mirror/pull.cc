@@ -1,0 +1,222 @@
+#include "mirror/pull.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "mirror/lfs_files.h"
+#include "service/import/import_pack.h"
+#include "service/read/repository_reader.h"
+#include "service/remote/fetch_remote.h"
+#include "service/repository_settings.h"
+
+namespace quorate::mirror {
+namespace {
+
+using service::RefMove;
+using service::ScratchResults;
+
+std::optional<std::string> NewHeadOf(const Listing& theirs, const service::RepositoryView& view) {
+  return theirs.head.empty() || theirs.head == view.info.head.symref ? std::nullopt
+                                                                     : std::optional(theirs.head);
+}
+
+// Git refuses a full name that the source lacks, but prunes it if a pattern matches it.
+service::RemoteFetchOptions FetchOptionsOf(const access::Mirror& mirror, const Listing& theirs) {
+  service::RemoteFetchOptions options{.force = true, .prune = true};
+  for (const std::string& pattern : mirror.refs) {
+    const bool is_missing =
+        pattern.find('*') == std::string::npos && !theirs.refs.contains(pattern);
+    options.refspecs.push_back(fmt::format("+{0}{1}:{0}{1}", pattern, is_missing ? "*" : ""));
+  }
+  return options;
+}
+
+// The flaws that the repository admits in a push.
+service::RemoteAccess::Config FsckConfigOf(const git::RepositorySettings& settings) {
+  const bool checks =
+      settings.receive_fsck_objects.value_or(settings.transfer_fsck_objects.value_or(true));
+  service::RemoteAccess::Config config = {{"fetch.fsckObjects", checks ? "true" : "false"}};
+  for (const auto& [id, severity] : settings.fsck) {
+    if (id != "skiplist") {  // It names a file.
+      config.emplace_back("fetch.fsck." + id, severity);
+    }
+  }
+  return config;
+}
+
+// The part of a pull that needs the open repository.
+class Puller {
+ public:
+  Puller(Run& run, const Listing& theirs, service::RepositoryHandle repository,
+         service::RepositoryView view)
+      : run_(run),
+        theirs_(theirs),
+        repository_(std::move(repository)),
+        view_(std::move(view)),
+        outcome_(run.Unchanged(view_)) {}
+
+  Result<Outcome> Finish();
+
+ private:
+  Status CheckDelivered(const ScratchResults& results) const;
+  Status Guard(ScratchResults& results);
+  Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
+  Result<bool> DropsCommits(const RefMove& move);
+  Status FeedRevisions(const ScratchResults& results, const query::Sink& input) const;
+  Status Commit(const ScratchResults& results);
+
+  Run& run_;
+  const Listing& theirs_;
+  const service::RepositoryHandle repository_;
+  const service::RepositoryView view_;
+  Outcome outcome_;
+  RefValues ours_;
+  std::unique_ptr<service::ScratchRepository> scratch_;
+};
+
+Result<Outcome> Puller::Finish() {
+  ours_ = QUORATE_TRY(run_.ListOwn(view_));
+  if (theirs_.refs.empty() && !ours_.empty() && !run_.is_forced()) {
+    outcome_.stop = "the source is empty";
+    return outcome_;
+  }
+  if (!theirs_.refs.empty() &&
+      !git::ObjectId::FromHex(view_.info.format, theirs_.refs.begin()->second)) {
+    return Error(
+        Code::kInvalidArgument,
+        "the source has another object format; create the repository with --object-format");
+  }
+  const git::SharedSettings settings = QUORATE_TRY(service::ReadSettings(view_));
+  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, FsckConfigOf(*settings)));
+  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
+      run_.worker(), run_.context(), repository_, {.snapshot = &view_.snapshot}));
+  ScratchResults results = QUORATE_TRY(service::FetchIntoScratch(
+      *scratch_, *repository_, reader->repo(), FetchOptionsOf(run_.mirror(), theirs_)));
+  results.DropMoves([this](const RefMove& move) { return !run_.mirror().Covers(move.name); });
+  QUORATE_TRY(CheckDelivered(results));
+  QUORATE_TRY(Guard(results));
+  if (outcome_.stop.empty()) {
+    const auto feed = [&](const query::Sink& input) { return FeedRevisions(results, input); };
+    QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, service::kFetched, feed}, outcome_));
+    QUORATE_TRY(Commit(results));
+  }
+  return outcome_;
+}
+
+// Git only warns of a reference whose history is cut off.
+Status Puller::CheckDelivered(const ScratchResults& results) const {
+  std::set<std::string_view> moved;
+  for (const RefMove& move : results.moves()) {
+    moved.insert(move.name);
+  }
+  for (const auto& [name, id] : theirs_.refs) {
+    if (ValueIn(ours_, name) != id && !moved.contains(name)) {
+      return Error(
+          Code::kUnavailable,
+          fmt::format("the source lists {}, but has not sent it. Is it a shallow clone?", name));
+    }
+  }
+  return Ok();
+}
+
+// It judges what was fetched, because the source may have changed since it was listed.
+Status Puller::Guard(ScratchResults& results) {
+  const service::RepositoryView now = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  git::RepositorySettings settings = *QUORATE_TRY(service::ReadSettings(now));
+  for (git::RefProtection& rule : settings.protections) {
+    rule.push = git::RefProtection().push;  // Only the mirror can advance these references.
+  }
+  const auto deletes = [](const RefMove& move) { return move.value.IsZero(); };
+  const auto missing = static_cast<std::size_t>(std::ranges::count_if(results.moves(), deletes));
+  std::set<std::string> held;
+  for (const RefMove& move : results.moves()) {
+    if (QUORATE_TRY(IsProtected(settings, move))) {
+      held.insert(move.name);
+    }
+  }
+  results.DropMoves([&held](const RefMove& move) { return held.contains(move.name); });
+  if (2 * missing > ours_.size() && std::ranges::any_of(results.moves(), deletes) &&
+      !run_.is_forced()) {
+    outcome_.stop = fmt::format("the source lacks {} of {} references", missing, ours_.size());
+  } else if (!held.empty()) {
+    outcome_.left_out = "protected here, but rewritten or deleted at the source: " +
+                        NameSome({held.begin(), held.end()});
+    outcome_.basis = Run::BasisOf(theirs_, view_);
+  }
+  return Ok();
+}
+
+Result<bool> Puller::IsProtected(const git::RepositorySettings& settings, const RefMove& move) {
+  const git::RefAct act{.ref = move.name, .deletes = move.value.IsZero(), .forces = [&] {
+                          return DropsCommits(move);
+                        }};
+  const auto is_among = [](const git::RefProtection::Holders& /*holders*/) { return false; };
+  if (!QUORATE_TRY(git::ValidateProtection(settings.protections, act, is_among)).empty()) {
+    return true;
+  }
+  if (!move.name.starts_with("refs/heads/")) {
+    return false;
+  }
+  return act.deletes ? settings.deny_deletes
+                     : settings.deny_non_fast_forwards && QUORATE_TRY(act.forces());
+}
+
+Result<bool> Puller::DropsCommits(const RefMove& move) {
+  const std::string before = ValueIn(ours_, move.name);
+  if (before.empty() || move.name.starts_with("refs/tags/")) {
+    return !before.empty();
+  }
+  const service::ScratchRepository::Job job{
+      .repository = service::kFetched,
+      .arguments = {"merge-base", "--is-ancestor", before, move.value.ToHex()}};
+  return QUORATE_TRY(scratch_->Try(job)).status != 0;
+}
+
+// A manual run also gets the files that the source lacked earlier.
+Status Puller::FeedRevisions(const ScratchResults& results, const query::Sink& input) const {
+  QUORATE_TRY(results.FeedTips(/*excludes_old=*/false, input));
+  for (const auto& [name, id] : ours_) {
+    QUORATE_TRY(input(fmt::format("{}{}\n", run_.is_manual() ? "" : "^", id)));
+  }
+  return Ok();
+}
+
+// Each move expects its old value, so it overwrites no push that follows the removal of the mirror.
+Status Puller::Commit(const ScratchResults& results) {
+  const std::optional<std::string> head = NewHeadOf(theirs_, view_);
+  outcome_.refs = results.moves().size();
+  if (results.moves().empty() && !head) {
+    return Ok();
+  }
+  const auto send = [&results](const query::Sink& pack) { return results.SendPack(pack); };
+  const auto plan = [&](query::Repo& /*repo*/) -> Result<service::RefPlan> {
+    QUORATE_TRY(run_.CheckStillWanted());
+    return service::RefPlan{.moves = results.moves(), .head = head};
+  };
+  return service::ImportPack(run_.worker(), run_.context(), repository_, send, plan);
+}
+
+}  // namespace
+
+Result<Outcome> Pull(Run& run) {
+  const Listing theirs = QUORATE_TRY(run.ListRemote());
+  if (const Result<service::RepositoryView> stored = run.ReadStored(); stored && !run.is_manual()) {
+    Outcome known = run.Repeat(theirs, *stored);
+    if (!known.left_out.empty() ||
+        (!NewHeadOf(theirs, *stored) && QUORATE_TRY(run.ListOwn(*stored)) == theirs.refs)) {
+      return known;
+    }
+  }
+  service::RepositoryHandle repository = QUORATE_TRY(run.OpenRepository());
+  service::RepositoryView view = QUORATE_TRY(run.ReadCurrent(*repository));
+  return Puller(run, theirs, std::move(repository), std::move(view)).Finish();
+}
+
+}  // namespace quorate::mirror

@@ -1,0 +1,182 @@
+#include "mirror/push.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "mirror/leases.h"
+#include "mirror/lfs_files.h"
+#include "query/ancestry.h"
+#include "service/read/repository_reader.h"
+
+namespace quorate::mirror {
+namespace {
+
+constexpr std::string_view kPushed = "source.git";
+
+service::ScratchRepository::Job PushJobOf(std::span<const RefPush> pushes) {
+  service::ScratchRepository::Job job{.repository = kPushed,
+                                      .arguments = {"push", "--quiet", "origin"},
+                                      .config = {{"advice.pushUpdateRejected", "false"}}};
+  for (const RefPush& push : pushes) {
+    job.arguments.push_back(fmt::format("--force-with-lease={}:{}", push.name, push.theirs));
+    job.arguments.push_back(fmt::format("{}:{}", push.ours, push.name));
+  }
+  return job;
+}
+
+Result<bool> IsTargetCurrent(Run& run, const Listing& theirs, const service::RepositoryView& view) {
+  const RefValues ours = QUORATE_TRY(run.ListOwn(view));
+  return std::ranges::includes(theirs.refs, ours) &&
+         QUORATE_TRY(ReadLeases(view.snapshot, run.mirror().id)) == ours;
+}
+
+// The part of a push that needs the open repository.
+class Pusher {
+ public:
+  Pusher(Run& run, const Listing& theirs, cluster::Repository& repository,
+         const service::RepositoryView& view, query::Repo& repo)
+      : run_(run),
+        theirs_(theirs),
+        repository_(repository),
+        view_(view),
+        repo_(repo),
+        outcome_(run.Unchanged(view)) {}
+
+  Result<Outcome> Finish();
+
+ private:
+  Result<std::optional<git::ObjectId>> FindCommit(const std::string& hex);
+  Result<bool> IsForward(const std::string& from, const std::string& to);
+  Status FeedRevisions(const PushPlan& plan, const query::Sink& input);
+  Status Send(std::vector<RefPush> pushes);
+  Status Record(std::span<const RefPush> pushes, std::string RefPush::*lease);
+
+  Run& run_;
+  const Listing& theirs_;
+  cluster::Repository& repository_;
+  const service::RepositoryView& view_;
+  query::Repo& repo_;
+  Outcome outcome_;
+  RefValues ours_;
+  RefValues leases_;
+  std::unique_ptr<service::ScratchRepository> scratch_;
+};
+
+Result<Outcome> Pusher::Finish() {
+  ours_ = QUORATE_TRY(run_.ListOwn(view_));
+  leases_ = QUORATE_TRY(ReadLeases(view_.snapshot, run_.mirror().id));
+  PushPlan plan = QUORATE_TRY(PlanPush({ours_, theirs_.refs, leases_}, run_.is_forced(),
+                                       std::bind_front(&Pusher::IsForward, this)));
+  QUORATE_TRY(run_.CheckStillWanted());
+  QUORATE_TRY(WriteLeases(repository_, run_.mirror().id, plan.settled, leases_));
+  scratch_ = QUORATE_TRY(run_.OpenScratch(repository_));
+  QUORATE_TRY(
+      scratch_->AddRepository(kPushed, repo_, service::ScratchRepository::Contents::kObjects));
+  if (QUORATE_TRY(view_.snapshot.HasHadLfsFiles())) {
+    const auto feed = [&](const query::Sink& input) { return FeedRevisions(plan, input); };
+    QUORATE_TRY(CopyLfsFiles(run_, repository_, {*scratch_, kPushed, feed}, outcome_));
+  }
+  outcome_.refs = plan.pushes.size();
+  QUORATE_TRY(Send(std::move(plan.pushes)));
+  if (!plan.diverged.empty()) {
+    outcome_.left_out = fmt::format(
+        "others have changed {} at the target; `quorate mirror sync --force` overwrites that",
+        NameSome(plan.diverged));
+    outcome_.basis = outcome_.refs == 0 ? Run::BasisOf(theirs_, view_) : "";
+  }
+  return outcome_;
+}
+
+Result<std::optional<git::ObjectId>> Pusher::FindCommit(const std::string& hex) {
+  const std::optional<git::ObjectId> id = git::ObjectId::FromHex(repo_.format(), hex);
+  if (!id || !QUORATE_TRY(repo_.FindInfo(*id))) {
+    return std::optional<git::ObjectId>();
+  }
+  return repo_.Peel(*id, git::ObjectType::kCommit);
+}
+
+Result<bool> Pusher::IsForward(const std::string& from, const std::string& to) {
+  const std::optional<git::ObjectId> before = QUORATE_TRY(FindCommit(from));
+  const std::optional<git::ObjectId> after = QUORATE_TRY(FindCommit(to));
+  if (!before || !after) {
+    return false;
+  }
+  return query::IsAncestor(repo_, *before, *after);
+}
+
+// A manual run also offers the files of the history that the target has.
+Status Pusher::FeedRevisions(const PushPlan& plan, const query::Sink& input) {
+  for (const RefPush& push : plan.pushes) {
+    QUORATE_TRY(push.ours.empty() ? Ok() : input(push.ours + "\n"));
+  }
+  for (const auto& [name, id] : theirs_.refs) {
+    if (run_.is_manual()) {
+      QUORATE_TRY(ValueIn(ours_, name) == id ? input(id + "\n") : Ok());
+    } else if (QUORATE_TRY(FindCommit(id))) {
+      QUORATE_TRY(input("^" + id + "\n"));
+    }
+  }
+  return Ok();
+}
+
+Status Pusher::Send(std::vector<RefPush> pushes) {
+  constexpr std::size_t kRefsAtOnce = 200;
+  // Many servers make the first branch that they get their default branch.
+  std::stable_partition(pushes.begin(), pushes.end(), [this](const RefPush& push) {
+    return push.ours.empty() || push.name == view_.info.head.symref;
+  });
+  Status all = Ok();
+  for (std::span<const RefPush> rest = pushes; !rest.empty();) {
+    const bool goes_alone = theirs_.refs.empty() && rest.front().name == view_.info.head.symref;
+    const std::span<const RefPush> some =
+        rest.first(goes_alone ? 1 : std::min(kRefsAtOnce, rest.size()));
+    rest = rest.subspan(some.size());
+    QUORATE_TRY(Record(some, &RefPush::lease));
+    const service::ScratchRepository::Job job = PushJobOf(some);
+    const query::GitOutcome sent = QUORATE_TRY(scratch_->Try(job));
+    if (sent.status == 0) {
+      QUORATE_TRY(Record(some, &RefPush::ours));
+      continue;
+    }
+    all = service::ScratchRepository::FailureOf(job, sent);
+    if (sent.errors.find("rejected]") == std::string::npos) {
+      break;  // Otherwise the target works, and may take the other references.
+    }
+  }
+  return all;
+}
+
+Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lease) {
+  RefValues changes;
+  for (const RefPush& push : pushes) {
+    changes.emplace(push.name, push.*lease);
+  }
+  return WriteLeases(repository_, run_.mirror().id, changes, leases_);
+}
+
+}  // namespace
+
+// The snapshot is taken after the listing. So it is at least as new as any value that another node has sent by then, and
+// the target refuses the push if it has got a newer one since.
+Result<Outcome> Push(Run& run) {
+  const Listing theirs = QUORATE_TRY(run.ListRemote());
+  if (const Result<service::RepositoryView> stored = run.ReadStored(); stored && !run.is_manual()) {
+    Outcome known = run.Repeat(theirs, *stored);
+    if (!known.left_out.empty() || QUORATE_TRY(IsTargetCurrent(run, theirs, *stored))) {
+      return known;
+    }
+  }
+  const service::RepositoryHandle repository = QUORATE_TRY(run.OpenRepository());
+  const service::RepositoryView view = QUORATE_TRY(run.ReadCurrent(*repository));
+  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
+      run.worker(), run.context(), repository, {.snapshot = &view.snapshot}));
+  return Pusher(run, theirs, *repository, view, reader->repo()).Finish();
+}
+
+}  // namespace quorate::mirror

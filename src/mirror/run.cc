@@ -1,0 +1,148 @@
+#include "mirror/run.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <span>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/digest.h"
+#include "env/wait.h"
+#include "mirror/records.h"
+#include "service/remote/remote_refs.h"
+#include "service/repository_settings.h"
+#include "txn/blocking.h"
+#include "txn/git_view.h"
+
+namespace quorate::mirror {
+
+std::string NameSome(const std::vector<std::string>& names) {
+  const std::size_t shown = std::min<std::size_t>(names.size(), 3);
+  const std::string first = fmt::format("{}", fmt::join(std::span(names).first(shown), ", "));
+  return shown == names.size() ? first : fmt::format("{} and {} more", first, names.size() - shown);
+}
+
+Run::Run(service::Worker& worker, const HostOptions& hosts, const access::Mirror& mirror,
+         const Order& order, const RunStatus& before)
+    : worker_(worker),
+      mirror_(mirror),
+      order_(order),
+      before_(before),
+      hosts_(hosts, worker.services().deps.node.access(), mirror),
+      context_{.caller = {.unrestricted = true}, .actor = "mirror/" + mirror.name} {
+}
+
+Result<std::unique_ptr<service::ScratchRepository>> Run::Connect(service::ScratchOptions options,
+                                                                 int silent_seconds) {
+  options.remote = &route_.remote;
+  options.config.emplace_back("http.proxy", route_.proxy);
+  options.config.emplace_back("http.lowSpeedLimit", "1");
+  options.config.emplace_back("http.lowSpeedTime", std::to_string(silent_seconds));
+  return service::ScratchRepository::Open(worker_, options);
+}
+
+Result<Listing> Run::ListRemote() {
+  route_ = QUORATE_TRY(hosts_.ForGit(before_.failures));
+  const auto scratch =
+      QUORATE_TRY(Connect({.time_max = std::chrono::minutes(2)}, /*silent_seconds=*/30));
+  std::vector<std::string> patterns = mirror_.refs;
+  patterns.emplace_back("HEAD");
+  Listing listing;
+  for (const auto& [name, ref] : QUORATE_TRY(service::ListRemoteRefs(*scratch, patterns))) {
+    if (name == "HEAD") {
+      listing.head = ref.target;
+    } else if (mirror_.Covers(name) && (ref.target.empty() || !mirror_.pushes)) {
+      listing.refs.emplace(name, ref.id);
+    }
+  }
+  if (!listing.refs.contains(listing.head)) {
+    listing.head.clear();
+  }
+  return listing;
+}
+
+Result<service::RepositoryView> Run::ReadStored() {
+  cluster::StoredRepository stored = QUORATE_TRY(node().ReadStored(order_.repository));
+  std::optional<txn::RepositoryInfo> info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
+  if (!info || stored.has_unapplied) {
+    return Error(Code::kUnavailable, "the replica is not current");
+  }
+  return service::RepositoryView{.snapshot = std::move(stored.snapshot), .info = *std::move(info)};
+}
+
+Result<RefValues> Run::ListOwn(const service::RepositoryView& view) const {
+  const git::SharedSettings settings = QUORATE_TRY(service::ReadSettings(view));
+  RefValues refs;
+  const auto add = [&](const git::AdvertisedRef& ref) {
+    if (!ref.id.IsZero() && mirror_.Covers(ref.name)) {
+      refs.emplace(ref.name, ref.id.ToHex());
+    }
+    return Ok();
+  };
+  QUORATE_TRY(txn::ShowRefs(view.snapshot, view.info, {.prefix = "refs/"},
+                            mirror_.pushes ? settings->hidden_from_fetches : git::HiddenRefs(),
+                            add));
+  return refs;
+}
+
+// Only a manual run looks at all LFS pointers again, so only it ends a warning.
+Outcome Run::Unchanged(const service::RepositoryView& view) const {
+  return {.warning = is_manual() ? "" : before_.outcome.warning,
+          .ref_version = view.info.ref_version};
+}
+
+Outcome Run::Repeat(const Listing& theirs, const service::RepositoryView& view) const {
+  Outcome outcome = Unchanged(view);
+  if (!before_.outcome.basis.empty() && before_.outcome.basis == BasisOf(theirs, view)) {
+    outcome.left_out = before_.outcome.left_out;
+    outcome.basis = before_.outcome.basis;
+  }
+  return outcome;
+}
+
+std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& view) {
+  Sha256Hasher hasher;
+  hasher.Update(fmt::format("{} {}\n", view.info.ref_version.value, theirs.head));
+  for (const auto& [name, id] : theirs.refs) {
+    hasher.Update(fmt::format("{} {}\n", id, name));
+  }
+  return std::string(hasher.Finish().view());
+}
+
+Result<service::RepositoryHandle> Run::OpenRepository() {
+  const std::string name = node().FindName(order_.repository).value_or("");
+  const auto find = [&](cluster::FindDone done) { node().FindRepository(name, std::move(done)); };
+  service::RepositoryHandle repository =
+      QUORATE_TRY(env::Await<Result<service::RepositoryHandle>>(
+                      {.cancelled = env::OnStop(worker_.cancelled())}, find)
+                      .value_or(Error(Code::kCancelled, "the run was cancelled")));
+  if (repository->partition() != order_.repository) {
+    return Error(Code::kUnavailable, "the name has gone to another repository");
+  }
+  return repository;
+}
+
+Result<service::RepositoryView> Run::ReadCurrent(cluster::Repository& repository) {
+  return service::ViewOf(
+      repository, QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), worker_.cancelled())));
+}
+
+Result<std::unique_ptr<service::ScratchRepository>> Run::OpenScratch(
+    cluster::Repository& repository, service::RemoteAccess::Config config) {
+  return Connect({.closing = repository.closing(),
+                  .time_max = std::chrono::hours(6),
+                  .makes_objects = !mirror_.pushes,
+                  .config = std::move(config)},
+                 /*silent_seconds=*/300);
+}
+
+Status Run::CheckStillWanted() {
+  QUORATE_TRY(txn::AwaitSnapshot(node().meta(), worker_.cancelled()));
+  QUORATE_TRY(FindMirror(node(), order_.repository, mirror_.id));
+  return Ok();
+}
+
+}  // namespace quorate::mirror

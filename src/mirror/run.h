@@ -1,0 +1,80 @@
+// Run has the steps that a pull and a push share. It belongs to one thread, and its calls block.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "access/mirrors.h"
+#include "base/result.h"
+#include "mirror/calls.h"
+#include "mirror/host_rule.h"
+#include "mirror/push_plan.h"
+#include "mirror/status.h"
+#include "service/read/worker.h"
+#include "service/read_repository.h"
+#include "service/remote/scratch_repository.h"
+#include "service/request_context.h"
+
+namespace quorate::mirror {
+
+// The mirrored references of the other server.
+struct Listing {
+  RefValues refs{};
+  std::string head{};  // Empty unless HEAD names one of them.
+};
+
+// "refs/heads/a, refs/heads/b, refs/heads/c and 5 more"
+std::string NameSome(const std::vector<std::string>& names);
+
+class Run {
+ public:
+  // All references outlive it.
+  Run(service::Worker& worker, const HostOptions& hosts, const access::Mirror& mirror,
+      const Order& order, const RunStatus& before);
+
+  service::Worker& worker() { return worker_; }
+  cluster::Node& node() { return worker_.services().deps.node; }
+  const access::Mirror& mirror() const { return mirror_; }
+  const service::RequestContext& context() const { return context_; }
+  const HostRule& hosts() const { return hosts_; }
+  const service::Remote& remote() const { return route_.remote; }
+  bool is_manual() const { return order_.ticket != 0; }
+  bool is_forced() const { return order_.force; }
+
+  // The first step.
+  Result<Listing> ListRemote();
+  // What this node has applied. It wakes no group. Fails if only the open repository can tell.
+  Result<service::RepositoryView> ReadStored();
+  // The mirrored references of the repository. A push leaves out the hidden ones.
+  Result<RefValues> ListOwn(const service::RepositoryView& view) const;
+
+  // The outcome of a run that has nothing to do.
+  Outcome Unchanged(const service::RepositoryView& view) const;
+  // If neither side has changed since a run that left references out, returns its outcome. Otherwise `left_out` is empty.
+  Outcome Repeat(const Listing& theirs, const service::RepositoryView& view) const;
+  static std::string BasisOf(const Listing& theirs, const service::RepositoryView& view);
+
+  Result<service::RepositoryHandle> OpenRepository();
+  Result<service::RepositoryView> ReadCurrent(cluster::Repository& repository);
+  Result<std::unique_ptr<service::ScratchRepository>> OpenScratch(
+      cluster::Repository& repository, service::RemoteAccess::Config config = {});
+  // Before references move. kNotFound: a `mirror remove` has returned by now.
+  Status CheckStillWanted();
+
+ private:
+  Result<std::unique_ptr<service::ScratchRepository>> Connect(service::ScratchOptions options,
+                                                              int silent_seconds);
+
+  service::Worker& worker_;
+  const access::Mirror& mirror_;
+  const Order& order_;
+  const RunStatus& before_;
+  const HostRule hosts_;
+  const service::RequestContext context_;
+  HostRule::GitRoute route_{};
+};
+
+}  // namespace quorate::mirror

@@ -1,0 +1,145 @@
+#include "mirror/runner.h"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "base/catch_exceptions.h"
+#include "env/wait.h"
+#include "mirror/pull.h"
+#include "mirror/push.h"
+#include "mirror/records.h"
+#include "mirror/thread_fiber.h"
+
+namespace quorate::mirror {
+
+void Runner::Start(const Order& order) {
+  Result<access::Mirror> found = FindMirror(node_, order.repository, order.mirror);
+  if (!found || found->paused || (!found->stopped.empty() && !order.force)) {
+    return;
+  }
+  const Result<service::RemoteAccess> access = service::AccessOf({.url = found->url});
+  const std::string host = access ? UrlOfEndpoint(access->endpoint) : "";
+  const MutexLock lock(mutex_);
+  if (stopping_ || active_.contains(order.mirror) ||
+      (order.ticket != 0 && board_.Find(order.mirror).ticket == order.ticket)) {
+    return;
+  }
+  const Active& active =
+      active_.emplace(order.mirror, Active{.repository = order.repository}).first->second;
+  queues_.Add(
+      host, [this, order, host, mirror = *std::move(found), cancelled = active.cancel.get_token()] {
+        if (!cancelled.stop_requested()) {
+          Execute(order, mirror, cancelled);
+        }
+        const MutexLock ending(mutex_);
+        active_.erase(order.mirror);
+        // The failure of one repository says little about the others of its host.
+        queues_.Finish(host, changefeed::Contact::kNone);
+        StartWaiting();
+      });
+  StartWaiting();
+}
+
+void Runner::StartWaiting() {
+  while (changefeed::ReceiverQueues::Task task = queues_.Next()) {
+    pool_.Post(std::move(task));
+  }
+}
+
+void Runner::Execute(const Order& order, const access::Mirror& mirror,
+                     const std::stop_token& cancelled) {
+  const env::Clock& clock = services_.deps.clock;
+  const std::int64_t began = clock.WallUnix() / std::chrono::seconds(1);
+  const RunStatus before = board_.Find(mirror.id);
+  const Result<Outcome> result = CatchExceptions([&]() -> Result<Outcome> {
+    ThreadFiber fiber;
+    net::Client client([] {});
+    client.set_origin(
+        {.caller = "(mirrors)", .repository = node_.FindName(order.repository).value_or("")});
+    service::Worker worker(services_, fiber, client, cancelled);
+    Run run(worker, hosts_, mirror, order, before);
+    Outcome outcome = QUORATE_TRY(mirror.pushes ? Push(run) : Pull(run));
+    QUORATE_TRY(StoreStop(order, mirror, outcome));
+    return outcome;
+  });
+  if (cancelled.stop_requested()) {
+    return;
+  }
+  RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began,
+                                clock.WallUnix() / std::chrono::microseconds(1));
+  after.node = node_.id();
+  after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
+  board_.Merge({{mirror.id, after}});
+  Report(order, mirror, before, after);
+}
+
+Status Runner::StoreStop(const Order& order, const access::Mirror& mirror, const Outcome& outcome) {
+  if (outcome.stop == mirror.stopped) {
+    return Ok();
+  }
+  access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
+  QUORATE_TRY(EditMirror(node_, changes, order.repository, mirror.id,
+                         [&outcome](access::Mirror& stored) { stored.stopped = outcome.stop; }));
+  node_.ShareAccess();
+  return Ok();
+}
+
+void Runner::Report(const Order& order, const access::Mirror& mirror, const RunStatus& before,
+                    const RunStatus& after) {
+  env::Logger& logger = services_.deps.logger;
+  const std::string repository = node_.FindName(order.repository).value_or("");
+  if (after.outcome.warning != before.outcome.warning && !after.outcome.warning.empty()) {
+    logger.Warn(
+        "mirror lacks LFS files",
+        {{"repository", repository}, {"mirror", mirror.name}, {"reason", after.outcome.warning}});
+  }
+  if (after.problem.empty()) {
+    if (!before.problem.empty()) {
+      logger.Info("mirror works again", {{"repository", repository}, {"mirror", mirror.name}});
+    }
+    return;
+  }
+  if (after.failures == 1 || (after.failures == 0 && after.problem != before.problem)) {
+    logger.Warn("mirror failed",
+                {{"repository", repository}, {"mirror", mirror.name}, {"reason", after.problem}});
+  }
+  // So the age of a lasting failure survives a restart of all nodes. The next failure tries again.
+  if (after.success_unix > mirror.success_unix && node_.CheckContact()) {
+    access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
+    static_cast<void>(
+        EditMirror(node_, changes, order.repository, mirror.id,
+                   [&after](access::Mirror& stored) { stored.success_unix = after.success_unix; }));
+  }
+}
+
+std::set<std::uint64_t> Runner::Running() const {
+  std::set<std::uint64_t> running;
+  const MutexLock lock(mutex_);
+  for (const auto& [mirror, active] : active_) {
+    running.insert(mirror);
+  }
+  return running;
+}
+
+void Runner::CancelRemoved() {
+  const MutexLock lock(mutex_);
+  for (auto& [mirror, active] : active_) {
+    if (!FindMirror(node_, active.repository, mirror)) {
+      active.cancel.request_stop();
+    }
+  }
+}
+
+void Runner::Stop() {
+  env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] {
+    const MutexLock lock(mutex_);
+    stopping_ = true;
+    for (auto& [mirror, active] : active_) {
+      active.cancel.request_stop();
+    }
+    return active_.empty();
+  });
+}
+
+}  // namespace quorate::mirror

@@ -1,0 +1,92 @@
+#include "mirror/status.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/utf8.h"
+#include "hooks/delivery.h"
+#include "service/remote/remote.h"
+
+namespace quorate::mirror {
+namespace {
+
+// The other server may repeat the credential in its message.
+std::string WithoutCredential(std::string text, std::string_view credential) {
+  constexpr std::size_t kBytesMax = 600;
+  const std::size_t colon = credential.find(':');
+  service::Conceal(text, Base64Encode(credential), "[hidden]");
+  service::Conceal(
+      text,
+      colon + 1 == credential.size() ? credential.substr(0, colon) : credential.substr(colon + 1),
+      "[hidden]");
+  return VisibleText(text, kBytesMax);
+}
+
+}  // namespace
+
+RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,
+                      std::int64_t began_unix, std::int64_t now_unix_micros) {
+  std::int64_t pause = mirror.every_seconds;
+  if (result) {
+    status.outcome = *result;
+    status.failures = 0;
+    status.problem = result->stop.empty() ? result->left_out : result->stop;
+    status.success_unix = status.problem.empty() ? began_unix : status.success_unix;
+  } else {
+    const std::int64_t usual = hooks::PauseAfter(status.failures++, 0, mirror.id / 2);
+    pause = mirror.pushes ? usual : std::min(pause, usual);
+    status.problem = WithoutCredential(result.error().message(), mirror.credential);
+  }
+  // It must replace the former status, whatever the clock of that node showed.
+  status.ended_unix_micros = std::max(now_unix_micros, status.ended_unix_micros + 1);
+  status.next_unix = now_unix_micros / 1'000'000 + pause;
+  return status;
+}
+
+std::string_view StateOf(const access::Mirror& mirror, const RunStatus& status,
+                         std::int64_t now_unix) {
+  constexpr std::int64_t kGraceSeconds = 120;
+  if (!mirror.is_active()) {
+    return mirror.stopped.empty() ? "paused" : "stopped";
+  }
+  if (status.ended_unix_micros == 0) {
+    return "unchecked";
+  }
+  if (!status.problem.empty()) {
+    return status.failures > 0 ? "failing" : "partial";
+  }
+  return now_unix > status.next_unix + kGraceSeconds ? "late" : "ok";
+}
+
+std::int64_t SecondsWithoutSuccess(const access::Mirror& mirror, const RunStatus& status,
+                                   std::int64_t now_unix) {
+  return std::max<std::int64_t>(
+      0, now_unix - std::max({status.success_unix, mirror.success_unix, mirror.created_unix}));
+}
+
+void StatusBoard::Merge(const RunStatuses& statuses) {
+  const MutexLock lock(mutex_);
+  for (const auto& [mirror, status] : statuses) {
+    RunStatus& known = statuses_[mirror];
+    const std::int64_t success = std::max(known.success_unix, status.success_unix);
+    if (status.ended_unix_micros > known.ended_unix_micros) {
+      known = status;
+    }
+    known.success_unix = success;
+  }
+}
+
+RunStatus StatusBoard::Find(std::uint64_t mirror) const {
+  const MutexLock lock(mutex_);
+  const auto found = statuses_.find(mirror);
+  return found == statuses_.end() ? RunStatus() : found->second;
+}
+
+void StatusBoard::KeepOnly(const std::set<std::uint64_t>& mirrors) {
+  const MutexLock lock(mutex_);
+  std::erase_if(statuses_,
+                [&mirrors](const auto& entry) { return !mirrors.contains(entry.first); });
+}
+
+}  // namespace quorate::mirror

@@ -209,6 +209,13 @@ groups:
         annotations:
           summary: "Requests of {{ $labels.instance }} to a webhook fail or are refused. `quorate webhook list '*'` shows which."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratewebhooksfail
+      - alert: QuorateMirrorBehind
+        expr: min by (job, repository, mirror) (quorate_mirror_success_age_seconds - 2 * quorate_mirror_interval_seconds) > 900
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} of {{ $labels.repository }} has not succeeded for a long time. `quorate mirror list` shows why."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratemirrorbehind
       - alert: QuorateCertificateExpiresSoon
         expr: quorate_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400
         for: 10m

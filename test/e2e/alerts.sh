@@ -172,6 +172,11 @@ test_expect_success 'a webhook refuses events' '
   eventually shows often "$failed_requests" $(($(value once "$failed_requests") + 4)) single && end receiver &&
   check calm once often --after 36 --fire QuorateWebhooksFail && check calm once often --after 45 --silent QuorateWebhooksFail'
 
+test_expect_success 'derived: a mirror has had no success for an hour' '
+  on single mirror add r0 old --from "${url_of[single]}/r1.git" && eventually shows mirrored quorate_mirror_interval_seconds 300 single &&
+  on single mirror remove r0 old && derive mirrored unmirrored single "s/^(quorate_mirror_success_age_seconds.*) .*/\1 3600/" &&
+  check mirrored --after 20 --silent QuorateMirrorBehind && check mirrored unmirrored --after 20 --fire QuorateMirrorBehind'
+
 is_short_of_files() {
   local open=("/proc/${pid[single]}/fd"/*)
   prlimit --pid "${pid[single]}" --nofile=$((${#open[@]} * 9 / 8 + 2)): && scrape crowded single &&

@@ -21,6 +21,8 @@ foreach(name push_and_clone fetch shared_clones indexed_clones fairness protocol
 endforeach()
 quorate_e2e(alerts SCRIPT alerts.sh LABEL ${slow_unless_sanitized} TIMEOUT 600)
 quorate_e2e(cluster SCRIPT cluster.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(mirrors SCRIPT mirrors.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(mirrors_in_a_cluster SCRIPT mirrors_in_a_cluster.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(quotas SCRIPT quotas.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(rename SCRIPT rename.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(rename_in_a_cluster SCRIPT rename_in_a_cluster.sh LABEL e2e TIMEOUT 600)

@@ -1,7 +1,8 @@
 """The server that a company leaves: `git http-backend`, and downloads of Git LFS from each repository's lfs/objects.
 
 usage: old_server.py ROOT      prints its URL. Paths below /private/ need the password "s3cret/!".
-While the file ROOT/down exists, the LFS API fails.
+While the file ROOT/down exists, the LFS API fails. The file ROOT/links names another host for its links.
+Paths below /moved/ are redirected. Those below /hangs/ make the file ROOT/hanging, and get no answer.
 """
 
 import base64
@@ -48,8 +49,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if request != "batch":
             return self.answer(200, file(request).read_bytes(), {})
         objects = json.loads(body)["objects"]
+        host = (ROOT / "links").read_text().strip() if (ROOT / "links").exists() else self.headers["Host"]
         for one in objects:
-            link = {"href": f"http://{self.headers['Host']}{repository}/info/lfs/objects/{one['oid']}"}
+            link = {"href": f"http://{host}{repository}/info/lfs/objects/{one['oid']}"}
             one.update({"actions": {"download": link}} if file(one["oid"]).exists() else {"error": {"code": 404, "message": "no such file"}})
         return self.answer(200, json.dumps({"objects": objects}).encode(), {"Content-Type": "application/vnd.git-lfs+json"})
 
@@ -58,6 +60,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         repository, is_lfs, request = self.path.partition("/info/lfs/objects/")
         if self.path.startswith("/private/") and self.headers.get("Authorization") != "Basic " + base64.b64encode(b"ann:s3cret/!").decode():
             self.answer(401, b"", {"WWW-Authenticate": 'Basic realm="old"'})
+        elif self.path.startswith("/moved/"):
+            self.answer(302, b"", {"Location": self.path.removeprefix("/moved")})
+        elif self.path.startswith("/hangs/"):
+            (ROOT / "hanging").touch()
+            self.rfile.read()
         elif is_lfs:
             self.serve_lfs(repository, request, body)
         else:

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# A repository on three of four nodes pulls from one server and pushes to another, while the node that pushes is lost.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/mirror_lib.sh
+source "$(dirname "$0")/mirror_lib.sh"
+
+for node in 1 2 3 4; do start_member "$node" --config "$work/config" || exit 1; done
+arrived() { equal tool old/source.git && equal tool old/target.git; }
+rewrite() { git -C w commit --quiet --amend --message "$1"; }
+
+test_expect_success 'every node takes the commands' '
+  git init --quiet w && test_commit w one && ln -s "$PWD/w/.git" old/source.git && git init --quiet --bare old/target.git &&
+  q cluster health --wait 60 && q repo create tool && q mirror add tool public --to "$old/target.git" --every 1d &&
+  q mirror add tool old --from "$old/source.git" --every 1s && eventually arrived &&
+  for node in 1 2 3 4; do url=${url_of[$node]} q mirror sync tool old && url=${url_of[$node]} eventually is tool ok || return; done'
+
+# The hook holds back the answer to one push, so its node cannot record that the target has the value.
+test_expect_success 'the next leader knows a value that the lost one has sent' '
+  mkdir -p old/target.git/hooks && hook=old/target.git/hooks/post-receive &&
+  printf "#!/bin/sh\nmkdir held 2>/dev/null || exit 0\ntimeout 100 sh -c \"until test -e released; do sleep 0.1; done\"\n" >$hook && chmod +x $hook &&
+  rewrite second && eventually test -d old/target.git/held &&
+  lost=$(compgen -G "$work/data-*/views/workshop-*/source.git" | sed -n "1s#.*/data-\(.\)/.*#\1#p") &&
+  kill -KILL "${pid[$lost]}" && { wait "${pid[$lost]}" || :; } && unset "pid[$lost]" && touch old/target.git/released &&
+  url=${url_of[$((lost % 4 + 1))]} && rewrite third && eventually arrived && eventually is tool ok'
+
+test_expect_success 'each node exports the age of the last success' '
+  eventually metric quorate_mirror_success_age_seconds'
+
+test_done

@@ -141,8 +141,14 @@ quorate_module(cluster
     rpc/proto_calls.h
     rpc/refer_call.h
     rpc/rpc_server.h
+    rpc/transfer_calls.h
     rpc/wait_for_call.h
     rpc/wait_until_current.h
+    transfer/pack_orders.h
+    transfer/pack_parts.h
+    transfer/state_file.h
+    transfer/transfer.h
+    transfer/transfer_windows.h
   SOURCES
     cluster_admin.cc
     cluster_services.cc
@@ -270,6 +276,11 @@ quorate_module(cluster
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
+    transfer/pack_orders.cc
+    transfer/pack_parts.cc
+    transfer/state_file.cc
+    transfer/transfer.cc
+    transfer/transfer_windows.cc
   TESTS
     cluster_damage_test.cc
     cluster_disk_test.cc
@@ -314,6 +325,7 @@ quorate_module(cluster
     node_crash_test.cc
     node_faults_test.cc
     node_test.cc
+    partition/group_link_test.cc
     partition/group_survey_test.cc
     partition/heartbeat_repeater_test.cc
     partition/pack_copies_test.cc
@@ -331,6 +343,8 @@ quorate_module(cluster
     replication/replica_checks_test.cc
     replication/replica_switch_test.cc
     rpc/calls_test.cc
+    transfer/state_file_test.cc
+    transfer/transfer_test.cc
   TEST_DEPS env_testing git_testing kv_testing log_testing peer_testing proto
   DEPS base env peer git objects kv consensus log txn access raft
   PRIVATE_EXTERNAL fmt::fmt quorate::proto nlohmann_json::nlohmann_json)

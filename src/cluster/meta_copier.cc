@@ -33,12 +33,11 @@ Status MetaCopier::CopyMeta(const std::function<bool()>& cancelled) {
       return Error(Code::kCancelled, "the node is stopping");
     }
     const PartitionId number = deps_.records.StoredAs(kMetaPartition);
-    const Result<CopiedState> copied =
-        CopyState({.partition = kMetaPartition,
-                   .number = number,
-                   .from = NodeOf(offer->from),
-                   .cancelled = cancelled},
-                  deps_.env, *deps_.stores.store, deps_.data, deps_.links);
+    const Result<CopiedState> copied = CopyState({.partition = kMetaPartition,
+                                                  .number = number,
+                                                  .from = NodeOf(offer->from),
+                                                  .cancelled = cancelled},
+                                                 deps_.env, deps_.stores, deps_.data, deps_.links);
     if (!copied) {
       deps_.env.logger.Warn("directory not copied", {{"reason", copied.error().ToString()}});
       continue;
@@ -96,7 +95,7 @@ Status MetaCopier::TryReplaceMeta(ReplicaId leader) {
   static_cast<void>(deps_.stores.logs->Destroy(number));
   CopiedState copied =
       QUORATE_TRY(CopyState({.partition = kMetaPartition, .number = number, .from = NodeOf(leader)},
-                            deps_.env, *deps_.stores.store, deps_.data, deps_.links));
+                            deps_.env, deps_.stores, deps_.data, deps_.links));
   deps_.env.logger.Info("directory copied",
                         {{"from", NodeOf(leader).value}, {"lsn", copied.position.lsn.value}});
   return SwitchReplica({.partition = kMetaPartition,

@@ -7,6 +7,7 @@
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/recovery/disk_repair.h"
+#include "cluster/transfer/transfer_windows.h"
 #include "kv/rocksdb_store.h"
 
 namespace quorate::cluster {
@@ -41,6 +42,7 @@ Status Node::Impl::OpenStore() {
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
                                                  log::LogStoreOptions{}, env_.logger, env_.metrics);
+  stores->windows = std::make_shared<TransferWindows>(env_.clock, env_.metrics);
   stores_ = std::move(stores);
   return Ok();
 }

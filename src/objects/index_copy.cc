@@ -66,13 +66,9 @@ Result<bool> FitsCopiedPacks(const IndexCopy& copy, const std::string& checksum,
 
 // Returns whether the files are a complete set for the packs.
 Result<bool> CopyOfferedIndexes(const IndexCopy& copy, env::FileSystem& files) {
-  if (!copy.offer.starts_with(kOfferHeading)) {
-    return false;
-  }
   std::string index_checksum;
   std::string chain;
-  std::istringstream lines(copy.offer.substr(kOfferHeading.size()));
-  for (std::string name; std::getline(lines, name);) {
+  for (const std::string& name : ListOfferedIndexes(copy.offer)) {
     if (!IsOfferableIndex(name)) {
       return false;
     }
@@ -111,6 +107,16 @@ std::string OfferIndexes(ObjectStore& store, env::FileSystem& files) {
     }
   }
   return offer;
+}
+
+std::vector<std::string> ListOfferedIndexes(const std::string& offer) {
+  std::vector<std::string> names;
+  std::istringstream lines(offer.starts_with(kOfferHeading) ? offer.substr(kOfferHeading.size())
+                                                            : "");
+  for (std::string name; std::getline(lines, name);) {
+    names.push_back(name);
+  }
+  return names;
 }
 
 bool IsOfferableIndex(std::string_view name) {

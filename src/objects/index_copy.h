@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "env/file_system.h"
@@ -21,6 +22,8 @@ inline constexpr std::string_view kIndexOffer = "index-offer";
 // Returns a heading and the paths of the indexes below the object directory, one on each line. Call
 // it after PrepareForGit() and before the packs are listed, so that those have all that the indexes name.
 std::string OfferIndexes(ObjectStore& store, env::FileSystem& files);
+// The paths in an offer. None if it does not fit this machine.
+std::vector<std::string> ListOfferedIndexes(const std::string& offer);
 // Whether an offer may have this path.
 bool IsOfferableIndex(std::string_view name);
 

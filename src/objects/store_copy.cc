@@ -1,7 +1,9 @@
 #include "objects/store_copy.h"
 
 #include <algorithm>
+#include <deque>
 #include <filesystem>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -49,6 +51,67 @@ bool IsRefusal(const Error& error) {
          error.code() == Code::kCorruption || error.code() == Code::kResourceExhausted;
 }
 
+// Compares the ranges in their order, and asks the source about many at once.
+class RangeComparer {
+ public:
+  struct Range {
+    std::string own;
+    ObjectSource::Comparison other;
+  };
+  using Group = std::function<GroupedNames(std::string_view own)>;
+
+  RangeComparer(const ObjectNames& names, ObjectSource& source, Group group)
+      : names_(names), source_(source), group_(std::move(group)) {}
+
+  // At most 256 times.
+  Result<Range> Next() {
+    if (answers_.empty()) {
+      QUORATE_TRY(Ask());
+    }
+    Range range{.own = std::move(own_.front()), .other = std::move(answers_.front())};
+    own_.pop_front();
+    answers_.pop_front();
+    grouped_.erase(grouped_.begin());
+    ++next_;
+    return range;
+  }
+
+ private:
+  // The names of so many digests take up to 16 MiB.
+  static constexpr std::size_t kDigestBytesInCall = 512 << 10;
+
+  Status Ask() {
+    while (next_ + own_.size() < 256 &&
+           (own_.empty() || own_.size() * grouped_.front().digests.size() < kDigestBytesInCall)) {
+      own_.push_back(QUORATE_TRY(names_.Read(static_cast<std::uint8_t>(next_ + own_.size()))));
+      grouped_.push_back(group_(own_.back()));
+    }
+    auto answers = QUORATE_TRY(source_.Compare(static_cast<std::uint8_t>(next_), grouped_));
+    if (answers.empty() || answers.size() > own_.size()) {
+      return Error(Code::kInvalidArgument,
+                   "the other store has compared other ranges than asked for");
+    }
+    std::ranges::move(answers, std::back_inserter(answers_));
+    return Ok();
+  }
+
+  const ObjectNames& names_;
+  ObjectSource& source_;
+  const Group group_;
+  std::size_t next_ = 0;  // The three lists begin with this range.
+  std::deque<std::string> own_;
+  std::vector<GroupedNames> grouped_;
+  std::deque<ObjectSource::Comparison> answers_;
+};
+
+std::vector<StoredFile> FilesOfOffer(const std::string& offer) {
+  std::vector<StoredFile> files;
+  for (std::string& name : ListOfferedIndexes(offer)) {
+    files.push_back({.name = std::move(name), .size = ObjectSource::kUnknownSize});
+  }
+  return files;
+}
+
 }  // namespace
 
 StoreCopy::StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random)
@@ -88,6 +151,7 @@ Status StoreCopy::TakeIndexes(ObjectSource& source) {
   Result<std::string> offer = extends_old_ ? old_index_offer_ : std::string();
   if (!extends_old_ && !source.files().empty()) {
     offer = read(std::string(kIndexOffer), 0);  // Fails with a source of an earlier release.
+    source.Expect(FilesOfOffer(offer ? *offer : ""));
   }
   return CopyIndexes(
       {.offer = offer ? *offer : "", .read = read, .to = options_.to, .format = options_.format},
@@ -102,6 +166,7 @@ Status StoreCopy::CopyRecords(ObjectSource& source) {
     have_.erase(name);
     const auto found = std::ranges::find(source.files(), name, &StoredFile::name);
     if (found != source.files().end()) {
+      source.Expect({*found});
       QUORATE_TRY(CopyFile(source, *found, name));
     }
   }
@@ -141,11 +206,12 @@ Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) 
   const std::size_t size = git::RawSize(options_.format);
   std::string missing;
   std::uint64_t objects = 0;
+  RangeComparer ranges(names, source, [&](std::string_view own) {
+    return GroupNames(options_.format, own, bits, salt);
+  });
   for (int first = 0; first < 256; ++first) {
     const auto range = static_cast<std::uint8_t>(first);
-    const std::string own = QUORATE_TRY(names.Read(range));
-    const ObjectSource::Comparison other =
-        QUORATE_TRY(source.Compare(range, GroupNames(options_.format, own, bits, salt)));
+    const auto [own, other] = QUORATE_TRY(ranges.Next());
     const std::string lacking = NamesNotIn(options_.format, other.names, own);
     // An object that only this store has would let it accept what the others cannot complete.
     if ((own.size() + lacking.size()) / size != other.objects) {
@@ -200,7 +266,8 @@ Status StoreCopy::CheckPack(const std::vector<StoredFile>& pack, std::string_vie
 }
 
 Status StoreCopy::CopyFiles(ObjectSource& source, const std::vector<StoredFile>& files) {
-  std::vector<std::pair<const StoredFile*, std::string>> wanted;
+  std::vector<StoredFile> wanted;
+  std::vector<std::string> names;
   done_ = 0;
   all_ = 0;
   for (const StoredFile& file : files) {
@@ -210,11 +277,13 @@ Status StoreCopy::CopyFiles(ObjectSource& source, const std::vector<StoredFile>&
     }
     if (!have_.contains(*name)) {
       all_ += file.size;
-      wanted.emplace_back(&file, *std::move(name));
+      wanted.push_back(file);
+      names.push_back(*std::move(name));
     }
   }
-  for (const auto& [file, name] : wanted) {
-    QUORATE_TRY(CopyFile(source, *file, name));
+  source.Expect(wanted);
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    QUORATE_TRY(CopyFile(source, wanted[i], names[i]));
   }
   return Ok();
 }

@@ -3,8 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,17 +22,25 @@ namespace {
 // Loses the connection at one call, and counts bytes.
 class Link final : public ObjectSource {
  public:
-  explicit Link(ObjectSource& source) : source_(source) {}
+  // It answers so many `ranges` of a comparison.
+  explicit Link(ObjectSource& source, std::size_t ranges = 256)
+      : source_(source), ranges_(ranges) {}
 
   void BreakAt(int call) { left_ = call; }
   std::uint64_t bytes() const { return bytes_; }
+  int comparisons() const { return comparisons_; }
 
   const std::vector<StoredFile>& files() const override { return source_.files(); }
-  Result<Comparison> Compare(std::uint8_t first, const GroupedNames& other) override {
+  Result<std::vector<Comparison>> Compare(std::uint8_t first,
+                                          std::span<const GroupedNames> others) override {
     QUORATE_TRY(Count());
-    Comparison answer = QUORATE_TRY(source_.Compare(first, other));
-    bytes_ += other.digests.size() + answer.names.size();
-    return answer;
+    ++comparisons_;
+    auto answers =
+        QUORATE_TRY(source_.Compare(first, others.first(std::min(others.size(), ranges_))));
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      bytes_ += others[i].digests.size() + answers[i].names.size();
+    }
+    return answers;
   }
   Result<std::vector<StoredFile>> Pack(std::string_view names) override {
     QUORATE_TRY(Count());
@@ -50,6 +60,8 @@ class Link final : public ObjectSource {
   }
 
   ObjectSource& source_;
+  const std::size_t ranges_;
+  int comparisons_ = 0;
   int left_ = 0;  // Calls until it breaks; 0: it does not.
   std::uint64_t bytes_ = 0;
 };
@@ -199,6 +211,7 @@ TEST_P(StoreCopyTest, AnOlderStoreGetsOnlyWhatItLacks) {
   ASSERT_TRUE(copied) << copied.error().ToString();
   ExpectComplete();
   EXPECT_LT(link.bytes(), 50'000U);  // Of four million.
+  EXPECT_EQ(link.comparisons(), 1);
 }
 
 TEST_P(StoreCopyTest, NoDamagedFileIsTaken) {
@@ -285,7 +298,7 @@ TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
     }
 
     const auto source = Source(*store_);
-    Link link(*source);
+    Link link(*source, story % 2 == 0 ? 1 : 3);
     StoreCopy copy = Copy(old.get());
     if (below(2) == 0) {
       link.BreakAt(static_cast<int>(below(300)) + 1);

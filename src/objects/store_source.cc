@@ -76,11 +76,16 @@ StoreSource::~StoreSource() {
   static_cast<void>(deps_.files.RemoveAll(scratch_));
 }
 
-Result<ObjectSource::Comparison> StoreSource::Compare(std::uint8_t first,
-                                                      const GroupedNames& other) {
-  const std::string own = QUORATE_TRY(names_.Read(first));
-  return Comparison{.objects = own.size() / git::RawSize(format_),
-                    .names = QUORATE_TRY(NamesInOtherGroups(format_, own, other))};
+Result<std::vector<ObjectSource::Comparison>> StoreSource::Compare(
+    std::uint8_t first, std::span<const GroupedNames> others) {
+  std::vector<Comparison> compared;
+  for (std::size_t bytes = 0; compared.size() < others.size() && bytes < kPieceBytes; ++first) {
+    const std::string own = QUORATE_TRY(names_.Read(first));
+    std::string names = QUORATE_TRY(NamesInOtherGroups(format_, own, others[compared.size()]));
+    bytes += names.size();
+    compared.push_back({.objects = own.size() / git::RawSize(format_), .names = std::move(names)});
+  }
+  return compared;
 }
 
 // A call that is repeated after a lost connection gets the same pack.
@@ -113,9 +118,13 @@ Result<std::vector<StoredFile>> StoreSource::Pack(std::string_view names) {
 }
 
 Result<std::string> StoreSource::Read(const std::string& name, std::uint64_t offset) {
+  return ReadRange(name, offset, kPieceBytes);
+}
+
+Result<std::string> StoreSource::ReadRange(const std::string& name, std::uint64_t offset,
+                                           std::size_t length) {
   if (const auto record = records_.find(name); record != records_.end()) {
-    return record->second.substr(std::min<std::uint64_t>(offset, record->second.size()),
-                                 kPieceBytes);
+    return record->second.substr(std::min<std::uint64_t>(offset, record->second.size()), length);
   }
   std::string path = objects_ + "/" + name;
   {
@@ -126,7 +135,7 @@ Result<std::string> StoreSource::Read(const std::string& name, std::uint64_t off
       return Error(Code::kNotFound, "the store has no such file");
     }
   }
-  return deps_.files.ReadRange(path, offset, kPieceBytes);
+  return deps_.files.ReadRange(path, offset, length);
 }
 
 }  // namespace quorate::objects

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -30,15 +31,21 @@ class ObjectSource {
   // All files of the store with objects.
   virtual const std::vector<StoredFile>& files() const = 0;
 
-  // Compares the objects in packs whose names begin with `first`.
+  // Compares the objects in packs whose names begin with `first`, `first` + 1 and so on. It may answer
+  // only the first of these ranges, but at least one.
   struct Comparison {
     std::uint64_t objects = 0;  // So many there are here.
     std::string names{};        // Those in groups that differ; raw, in order.
   };
-  virtual Result<Comparison> Compare(std::uint8_t first, const GroupedNames& other) = 0;
+  virtual Result<std::vector<Comparison>> Compare(std::uint8_t first,
+                                                  std::span<const GroupedNames> others) = 0;
 
   // Puts these objects into a pack of their own. Returns its two files.
   virtual Result<std::vector<StoredFile>> Pack(std::string_view names) = 0;
+
+  // The caller reads these files next, in this order. A source on another node reads them ahead.
+  static constexpr std::uint64_t kUnknownSize = UINT64_MAX;
+  virtual void Expect(const std::vector<StoredFile>& /*files*/) {}
 
   // Returns the next bytes of a file, and none at its end.
   virtual Result<std::string> Read(const std::string& name, std::uint64_t offset) = 0;
@@ -59,9 +66,13 @@ class StoreSource final : public ObjectSource {
   ~StoreSource() override;
 
   const std::vector<StoredFile>& files() const override { return files_; }
-  Result<Comparison> Compare(std::uint8_t first, const GroupedNames& other) override;
+  Result<std::vector<Comparison>> Compare(std::uint8_t first,
+                                          std::span<const GroupedNames> others) override;
   Result<std::vector<StoredFile>> Pack(std::string_view names) override;
   Result<std::string> Read(const std::string& name, std::uint64_t offset) override;
+
+  // Returns fewer than `length` bytes only at the end of the file.
+  Result<std::string> ReadRange(const std::string& name, std::uint64_t offset, std::size_t length);
 
  private:
   // Small files that may change or go at any time, by name.

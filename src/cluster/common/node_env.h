@@ -99,12 +99,15 @@ class PartitionCount {
   int present_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 
+class TransferWindows;
+
 // What all partitions of a node share. Each holds it, so that it goes with the last of them.
 struct NodeStores {
   std::shared_ptr<env::FileSystem> files;  // Keeps NodeEnv::files of the partitions alive.
   std::unique_ptr<kv::Store> store;
   std::unique_ptr<kv::GroupWriter> states;  // What partitions apply.
   std::unique_ptr<log::LogStore> logs;
+  std::shared_ptr<TransferWindows> windows;  // May be null without links to other nodes.
   std::shared_ptr<PartitionCount> partition_count = std::make_shared<PartitionCount>();
 };
 

@@ -10,13 +10,24 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/pack_copies.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/transfer/pack_orders.h"
+#include "cluster/transfer/pack_parts.h"
 #include "consensus/message.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kCommitTimeout(10);
-constexpr std::chrono::minutes kPackTimeout(30);
+constexpr std::size_t kOrdersRemembered = 16;
+
+Callback<Result<std::string>> CountCopyOf(ReplicaId voter, std::shared_ptr<PackCopies> copies) {
+  return [copies = std::move(copies), voter](const Result<std::string>& taken) {
+    copies->Answered(voter, taken ? Ok() : Status(taken.error()));
+  };
+}
+
+void IgnoreCopy(const Result<std::string>& /*taken*/) {
+}
 
 }  // namespace
 
@@ -60,50 +71,79 @@ void GroupLink::Commit(ReplicaId leader, std::string transaction,
 
 // A voter that is too slow fetches what it lacks when the entry arrives.
 void GroupLink::Share(std::vector<objects::PackRecord> packs, Callback<Status> done) {
-  // A transaction has packs of one kind.
-  const objects::PackKind kind = packs.empty() ? objects::PackKind::kObjects : packs.front().kind;
-  std::vector<std::string> digests;
-  digests.reserve(packs.size());
-  for (const objects::PackRecord& pack : packs) {
-    digests.emplace_back(pack.digest.view());
+  const auto orders = std::make_shared<const PackOrders>(links_, partition_, packs);
+  const Copying copying =
+      AwaitMajority([orders](NodeId node) { orders->Send(node, IgnoreCopy); }, std::move(done));
+  if (copying.voters.empty() || packs.empty() || !IsFirstOrder(packs.front().digest)) {
+    for (const ReplicaId voter : copying.voters) {
+      orders->Send(NodeOf(voter), CountCopyOf(voter, copying.copies));
+    }
+    return;
   }
-  AskMajority(kind == objects::PackKind::kLfsFile ? internal::kTakeLfsFiles : internal::kTakePacks,
-              std::move(digests), std::move(done));
+  with_objects_([this, orders, copying](const objects::ObjectStore* store) {
+    if (store == nullptr) {
+      for (const ReplicaId voter : copying.voters) {
+        copying.copies->Answered(voter, Error(Code::kUnavailable, "the partition is being closed"));
+      }
+      return;
+    }
+    internal::PackOrder filled = orders->order();
+    ReadHeads(*store, filled.files);
+    for (const ReplicaId voter : copying.voters) {
+      orders->SendFilled(NodeOf(voter), filled, windows_, CountCopyOf(voter, copying.copies));
+    }
+  });
+}
+
+// An order that fails is repeated at each tick, and must not send its heads each time.
+bool GroupLink::IsFirstOrder(const Sha256Digest& digest) {
+  const MutexLock lock(mutex_);
+  if (std::ranges::count(ordered_, digest) > 0) {
+    return false;
+  }
+  if (ordered_.size() == kOrdersRemembered) {
+    ordered_.erase(ordered_.begin());
+  }
+  ordered_.push_back(digest);
+  return true;
 }
 
 void GroupLink::ShareRepaired(const Sha256Digest& id, Callback<Status> done) {
-  AskMajority(internal::kRepairLfsFiles, {std::string(id.view())}, std::move(done));
+  const std::string request = EncodeFields(
+      internal::TakePacksRequest{.partition = partition_, .digests = {std::string(id.view())}});
+  const auto ask = [&links = links_, request](NodeId node, Callback<Result<std::string>> answered) {
+    links.Call(node, peer::Channel::kCalls, std::string(internal::kRepairLfsFiles), request,
+               PackOrders::kTimeout, std::move(answered));
+  };
+  const Copying copying =
+      AwaitMajority([ask](NodeId node) { ask(node, IgnoreCopy); }, std::move(done));
+  for (const ReplicaId voter : copying.voters) {
+    ask(NodeOf(voter), CountCopyOf(voter, copying.copies));
+  }
 }
 
-// Calls every other member. `done` waits for no learner, and for no voter beyond the majority.
-void GroupLink::AskMajority(std::string_view method, std::vector<std::string> digests,
-                            Callback<Status> done) {
+// The caller asks the voters. `done` waits for a majority of them, in which this replica counts only if it
+// votes. Learners are asked afterwards, because their copies would share this node's link with the voters'.
+GroupLink::Copying GroupLink::AwaitMajority(std::function<void(NodeId)> ask_learner,
+                                            Callback<Status> done) {
   on_send_({});
-  auto [leader, voters, learners] = members_();
-  const std::size_t majority = voters.size() / 2 + 1;
-  const bool votes = std::erase(voters, self_) > 0;
-  const std::size_t needed = majority - (votes ? 1 : 0);
-  const auto copies = std::make_shared<PackCopies>(voters, needed, std::move(done));
-  if (!copies->Tick(leader)) {
+  Members members = members_();
+  const std::size_t majority = members.voters.size() / 2 + 1;
+  const std::size_t needed = majority - (std::erase(members.voters, self_) > 0 ? 1 : 0);
+  std::erase(members.learners, self_);
+  auto decided = [learners = std::move(members.learners), ask = std::move(ask_learner),
+                  done = std::move(done)](const Status& shared) mutable {
+    if (shared) {
+      std::ranges::for_each(learners, ask, NodeOf);
+    }
+    std::move(done)(shared);
+  };
+  const auto copies = std::make_shared<PackCopies>(members.voters, needed, std::move(decided));
+  if (!copies->Tick(members.leader)) {
     const MutexLock lock(mutex_);
     copies_.push_back(copies);
   }
-  const std::string request = EncodeFields(
-      internal::TakePacksRequest{.partition = partition_, .digests = std::move(digests)});
-  const auto ask = [&](ReplicaId member, Callback<Result<std::string>> answered) {
-    links_.Call(NodeOf(member), peer::Channel::kCalls, std::string(method), request, kPackTimeout,
-                std::move(answered));
-  };
-  for (const ReplicaId voter : voters) {
-    ask(voter, [copies, voter](Result<std::string> taken) {
-      copies->Answered(voter, taken ? Ok() : Status(std::move(taken).error()));
-    });
-  }
-  for (const ReplicaId learner : learners) {
-    if (learner != self_) {
-      ask(learner, [](const Result<std::string>&) {});
-    }
-  }
+  return {.copies = copies, .voters = std::move(members.voters)};
 }
 
 void GroupLink::Tick() {
@@ -124,9 +164,9 @@ void GroupLink::ShareArriving(const Sha256Digest& id) {
   const Members members = members_();
   const std::string request = EncodeFields(
       internal::TakePacksRequest{.partition = partition_, .digests = {std::string(id.view())}});
-  for (const NodeId node : NodesBut(NodeOf(self_), members.voters, members.learners)) {
+  for (const NodeId node : NodesBut(NodeOf(self_), members.voters, {})) {
     links_.Call(node, peer::Channel::kCalls, std::string(internal::kTakeArrivingLfsFiles), request,
-                kCommitTimeout, [](const Result<std::string>&) {});
+                kCommitTimeout, IgnoreCopy);
   }
 }
 

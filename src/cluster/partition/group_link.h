@@ -19,9 +19,14 @@
 #include "raft/transport.h"
 #include "txn/peers.h"
 
+namespace quorate::objects {
+class ObjectStore;
+}  // namespace quorate::objects
+
 namespace quorate::cluster {
 
 class PackCopies;
+class TransferWindows;
 
 class GroupLink final : public raft::Transport, public txn::Peers {
  public:
@@ -31,14 +36,19 @@ class GroupLink final : public raft::Transport, public txn::Peers {
     std::vector<ReplicaId> learners;
   };
 
-  // `links` outlives it. `members` returns the group's, and `durable` is RollbackDetector::durable(). `on_send` gets
+  // Runs a task that may block with the replica's objects, while the link lives. Null: the replica stops.
+  using WithObjects = std::function<void(Callback<const objects::ObjectStore*>)>;
+
+  // `links` and `windows` outlive it. `members` returns the group's, and `durable` is RollbackDetector::durable(). `on_send` gets
   // each message of the engine, and nothing for a forwarded commit. Any thread.
-  GroupLink(PartitionId partition, ReplicaId self, peer::Links& links,
-            std::function<Members()> members, std::function<std::uint64_t()> durable,
-            std::function<void(std::string_view)> on_send)
+  GroupLink(PartitionId partition, ReplicaId self, peer::Links& links, TransferWindows& windows,
+            WithObjects with_objects, std::function<Members()> members,
+            std::function<std::uint64_t()> durable, std::function<void(std::string_view)> on_send)
       : partition_(partition),
         self_(self),
         links_(links),
+        windows_(windows),
+        with_objects_(std::move(with_objects)),
         members_(std::move(members)),
         durable_(std::move(durable)),
         on_send_(std::move(on_send)) {}
@@ -48,7 +58,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
               Callback<Result<std::string>> done) override;
   std::uint64_t CountDetours() const override { return links_.CountDetours(); }
   void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) override;
-  // Asks the other members to copy what has arrived of an LFS file, and waits for none.
+  // Asks the other voters to copy what has arrived of an LFS file, and waits for none.
   void ShareArriving(const Sha256Digest& id);
   // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.
   void ShareRepaired(const Sha256Digest& id, Callback<Status> done);
@@ -59,12 +69,18 @@ class GroupLink final : public raft::Transport, public txn::Peers {
 
  private:
   void SendOn(peer::Channel channel, raft::Message message);
-  void AskMajority(std::string_view method, std::vector<std::string> digests,
-                   Callback<Status> done);
+  struct Copying {
+    std::shared_ptr<PackCopies> copies;
+    std::vector<ReplicaId> voters;  // Without this replica.
+  };
+  Copying AwaitMajority(std::function<void(NodeId)> ask_learner, Callback<Status> done);
+  bool IsFirstOrder(const Sha256Digest& digest);
 
   const PartitionId partition_;
   const ReplicaId self_;
   peer::Links& links_;
+  TransferWindows& windows_;
+  const WithObjects with_objects_;
   const std::function<Members()> members_;
   const std::function<std::uint64_t()> durable_;
   const std::function<void(std::string_view)> on_send_;
@@ -72,7 +88,8 @@ class GroupLink final : public raft::Transport, public txn::Peers {
 
   Mutex mutex_;
   std::vector<std::weak_ptr<PackCopies>> copies_
-      QUORATE_GUARDED_BY(mutex_);  // Their calls own them.
+      QUORATE_GUARDED_BY(mutex_);                                 // Their calls own them.
+  std::vector<Sha256Digest> ordered_ QUORATE_GUARDED_BY(mutex_);  // The latest ones.
 };
 
 }  // namespace quorate::cluster

@@ -255,7 +255,8 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
       txn::TransactionManager::Members now = transactions_->members();
       return GroupLink::Members{now.leader, std::move(now.voters), std::move(now.learners)};
     };
-    link_ = std::make_unique<GroupLink>(options_.id, replica_, *options_.links, members,
+    link_ = std::make_unique<GroupLink>(options_.id, replica_, *options_.links, *stores_->windows,
+                                        std::bind_front(&Partition::PostWithObjects, this), members,
                                         options_.durable,
                                         std::bind_front(&Partition::NoteTraffic, this));
   } else {

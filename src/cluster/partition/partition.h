@@ -54,6 +54,11 @@ inline constexpr std::string_view kRestoreKey = "restore/active";
 inline constexpr std::string_view kRemovedKey = "removed";
 
 struct Retention;
+class Transfer;
+struct TransferSource;
+namespace internal {
+struct TransferFile;
+}  // namespace internal
 
 struct PartitionOptions {
   PartitionId id;
@@ -206,6 +211,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
 
   // Fetches packs that lie beside the log from `node`. Ok: all are durable here. Blocks.
   Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs);
+  // The same with the files of these packs as an order describes them.
+  Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs,
+                   std::vector<internal::TransferFile> files);
+  // It is cancelled when the partition stops. REQUIRES: the partition has links.
+  Transfer NewTransfer(TransferSource source) const;
   // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
   // Repository::RepairLfsFile()
@@ -271,8 +281,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Status TakeIntactPacks(NodeId first, const std::vector<objects::NamedPack>& packs);
   bool BeginFetch(const Sha256Digest& digest, bool waits);
   void EndFetch(const Sha256Digest& digest);
-  Result<std::string> ReadPiece(NodeId node, const objects::NamedPack& pack, objects::PackPart part,
-                                std::uint64_t offset);
+  void PostWithObjects(Callback<const objects::ObjectStore*> task);
+  Result<std::string> ReadPiece(Transfer& transfer, const objects::NamedPack& pack,
+                                objects::PackPart part, std::uint64_t offset);
   Result<PruneReport> PlanLfsPurge(const PruneOptions& options, const std::stop_token& cancelled);
   Result<PruneReport> DropObjects(const PruneOptions& options, const std::stop_token& cancelled);
   void Opened(Status status);

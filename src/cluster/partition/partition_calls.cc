@@ -10,7 +10,9 @@
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/transfer_calls.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "cluster/transfer/pack_parts.h"
 #include "objects/lfs_store.h"
 #include "proto/cluster.pb.h"
 
@@ -24,49 +26,65 @@ Error NotOpen() {
   return Error(Code::kUnavailable, "the replica is not open here");
 }
 
-Result<Sha256Digest> DigestOf(std::string_view raw) {
-  Sha256Digest digest;
-  if (raw.size() != digest.bytes.size()) {
-    return Error(Code::kInvalidArgument, "a digest has the wrong size");
-  }
-  std::ranges::copy(raw, digest.bytes.begin());
-  return digest;
-}
-
-Result<std::string> TakePacks(const PartitionRegistry& registry, NodeId from,
-                              std::string_view method, const std::string& request) {
-  const auto call = DecodeFields<internal::TakePacksRequest>(request);
-  const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
+Result<std::shared_ptr<Partition>> FindWithObjects(const PartitionRegistry& registry,
+                                                   PartitionId id) {
+  std::shared_ptr<Partition> partition = registry.Find(id);
   if (partition == nullptr || !partition->has_objects()) {
     return NotOpen();
   }
+  return partition;
+}
+
+// The calls that have only digests become orders without files.
+Result<internal::PackOrder> DecodePackOrder(const Call& call) {
+  if (call.method == internal::kOrderPacks || call.method == internal::kOrderLfsFiles) {
+    if (auto order = DecodeFields<internal::PackOrder>(call.request)) {
+      return *std::move(order);
+    }
+  } else if (auto packs = DecodeFields<internal::TakePacksRequest>(call.request)) {
+    return internal::PackOrder{.packs = *std::move(packs), .files = {}};
+  }
+  return MalformedCall(call.method);
+}
+
+Result<std::string> TakePacks(const PartitionRegistry& registry, const Call& call) {
+  internal::PackOrder order = QUORATE_TRY(DecodePackOrder(call));
+  const auto partition = QUORATE_TRY(FindWithObjects(registry, order.packs.partition));
   std::vector<objects::NamedPack> packs;
-  const auto kind =
-      method == internal::kTakePacks ? objects::PackKind::kObjects : objects::PackKind::kLfsFile;
-  for (const std::string& raw : call->digests) {
-    const Sha256Digest digest = QUORATE_TRY(DigestOf(raw));
-    if (method == internal::kTakeArrivingLfsFiles) {
-      QUORATE_TRY(partition->TakeArrivingLfsFile(from, digest));
-    } else if (method == internal::kRepairLfsFiles) {
+  const auto kind = call.method == internal::kOrderPacks || call.method == internal::kTakePacks
+                        ? objects::PackKind::kObjects
+                        : objects::PackKind::kLfsFile;
+  for (const std::string& raw : order.packs.digests) {
+    const Sha256Digest digest = QUORATE_TRY(ParseRawDigest(raw));
+    if (call.method == internal::kTakeArrivingLfsFiles) {
+      QUORATE_TRY(partition->TakeArrivingLfsFile(call.from, digest));
+    } else if (call.method == internal::kRepairLfsFiles) {
       QUORATE_TRY(partition->EnsureLfsFile(digest));
     } else {
       packs.push_back({.digest = digest, .kind = kind});
     }
   }
-  QUORATE_TRY(partition->TakePacks(from, packs));
-  return std::string();
+  return EmptyResponse(order.files.empty()
+                           ? partition->TakePacks(call.from, packs)
+                           : partition->TakePacks(call.from, packs, std::move(order.files)));
 }
 
-Result<std::string> ReadPack(const PartitionRegistry& registry, const std::string& request) {
-  constexpr std::size_t kPieceBytes = 1 << 20;
-  const auto call = DecodeFields<internal::ReadPackRequest>(request);
-  const auto partition = call ? registry.Find(call->partition) : std::shared_ptr<Partition>();
-  if (partition == nullptr || !partition->has_objects()) {
-    return NotOpen();
-  }
-  return partition->objects().ReadSidePack(QUORATE_TRY(DigestOf(call->digest)),
-                                           static_cast<objects::PackPart>(call->part), call->offset,
-                                           kPieceBytes);
+void RegisterPackReads(RpcServer& rpc, const PartitionRegistry& registry) {
+  const auto read = [&registry](const internal::ReadPieceRequest& call,
+                                NodeId) -> Result<std::string> {
+    const auto partition = QUORATE_TRY(FindWithObjects(registry, PartitionId{call.holder}));
+    return ReadPart(partition->objects(), call.name, call.offset, call.length);
+  };
+  rpc.HandleFields<internal::ReadPieceRequest>(internal::kReadPackPiece, Pool::kStorage, read);
+  rpc.HandleFields<internal::ReadPackRequest>(
+      internal::kReadPack, Pool::kStorage,
+      [read](const internal::ReadPackRequest& call, NodeId from) {
+        return read({.holder = call.partition.value,
+                     .name = call.digest + static_cast<char>(call.part),
+                     .offset = call.offset,
+                     .length = internal::kPieceBytesMax},
+                    from);
+      });
 }
 
 Result<std::string> PassLeadership(const PartitionRegistry& registry, const std::string& request) {
@@ -142,15 +160,12 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
                   [&registry](const Call& call, Respond respond) {
                     AnswerQuiesce(registry, call, std::move(respond));
                   });
-  const auto take = [&registry](const Call& call) {
-    return TakePacks(registry, call.from, call.method, call.request);
-  };
-  rpc.Handle({internal::kTakePacks}, Pool::kRemote, take);
-  rpc.HandleLimited(
-      {internal::kTakeLfsFiles, internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
-      "remote/lfs", kLfsCopiesMax, take);
-  rpc.Handle({internal::kReadPack}, Pool::kStorage,
-             [&registry](const Call& call) { return ReadPack(registry, call.request); });
+  const auto take = [&registry](const Call& call) { return TakePacks(registry, call); };
+  rpc.Handle({internal::kOrderPacks, internal::kTakePacks}, Pool::kRemote, take);
+  rpc.HandleLimited({internal::kOrderLfsFiles, internal::kTakeLfsFiles,
+                     internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
+                    "remote/lfs", kLfsCopiesMax, take);
+  RegisterPackReads(rpc, registry);
   rpc.Handle({internal::kTransferLeadership}, Pool::kWatch,
              [&registry](const Call& call) { return PassLeadership(registry, call.request); });
 }

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -10,8 +11,8 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
-#include "cluster/rpc/calls.h"
-#include "cluster/rpc/wait_for_call.h"
+#include "cluster/transfer/pack_parts.h"
+#include "cluster/transfer/transfer.h"
 #include "consensus/message.h"
 #include "env/wait.h"
 #include "txn/entry_packs.h"
@@ -19,7 +20,6 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kPieceTimeout(30);
 constexpr int kTicksPerCandidate = 3;
 constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
 constexpr std::chrono::hours kPushTakesAtMost(1);
@@ -399,11 +399,30 @@ Status Partition::ChangeMembers(const consensus::ConfChange& change) {
 }
 
 Status Partition::TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs) {
+  std::vector<internal::TransferFile> files;
+  for (const objects::NamedPack& pack : packs) {
+    AppendParts(pack, internal::kUnknownSize, files);
+  }
+  return TakePacks(node, packs, std::move(files));
+}
+
+Status Partition::TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs,
+                            std::vector<internal::TransferFile> files) {
+  // The transfer must not read ahead in later packs that are here already.
+  std::set<std::string_view> here;
+  for (std::size_t i = 1; i < packs.size(); ++i) {
+    if (objects_->KeepSidePack(packs[i])) {
+      here.insert(packs[i].digest.view());
+    }
+  }
+  std::erase_if(files, [&](const auto& file) { return here.contains(RawDigestOfPart(file.name)); });
+  Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
+  transfer.Expect(std::move(files));
   for (const objects::NamedPack& pack : packs) {
     BeginFetch(pack.digest, /*waits=*/true);
     const Status fetched =
         objects_->CopySidePack(pack, [&](objects::PackPart part, std::uint64_t offset) {
-          return ReadPiece(node, pack, part, offset);
+          return ReadPiece(transfer, pack, part, offset);
         });
     if (!fetched && fetched.error().code() == Code::kCorruption) {
       env_.logger.Warn("damaged pack refused", {{"partition", options_.id.value},
@@ -432,7 +451,19 @@ void Partition::EndFetch(const Sha256Digest& digest) {
   fetched_.NotifyAll();
 }
 
-Result<std::string> Partition::ReadPiece(NodeId node, const objects::NamedPack& pack,
+Transfer Partition::NewTransfer(TransferSource source) const {
+  return Transfer(std::move(source), *options_.links, *stores_->windows, env::OnStop(stopping()));
+}
+
+void Partition::PostWithObjects(Callback<const objects::ObjectStore*> task) {
+  env_.storage.Post([weak = weak_from_this(), task = std::move(task)]() mutable {
+    const std::shared_ptr<Partition> self = weak.lock();
+    const bool runs = self != nullptr && !self->end_repack_.stop_requested();
+    std::move(task)(runs ? self->objects_.get() : nullptr);
+  });
+}
+
+Result<std::string> Partition::ReadPiece(Transfer& transfer, const objects::NamedPack& pack,
                                          objects::PackPart part, std::uint64_t offset) {
   if (end_repack_.stop_requested()) {
     return Error(Code::kCancelled, "the partition is being closed");
@@ -442,13 +473,7 @@ Result<std::string> Partition::ReadPiece(NodeId node, const objects::NamedPack& 
       (pack.entry == Lsn{} || !options_.may_use_reserve(options_.id))) {
     return Error(Code::kResourceExhausted, "disk is almost full");
   }
-  return internal::WaitForCall(
-      *options_.links, node, peer::Channel::kBulk, internal::kReadPack,
-      EncodeFields(internal::ReadPackRequest{.partition = options_.id,
-                                             .digest = std::string(pack.digest.view()),
-                                             .part = static_cast<std::uint8_t>(part),
-                                             .offset = offset}),
-      kPieceTimeout);
+  return transfer.Read(NameOfPart(pack.digest, part), offset);
 }
 
 }  // namespace quorate::cluster

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -14,6 +13,8 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
+#include "cluster/transfer/pack_parts.h"
+#include "cluster/transfer/transfer.h"
 #include "env/wait.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
@@ -37,13 +38,19 @@ Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
     return Ok();
   }
   const objects::NamedPack file{.digest = id, .entry = {}, .kind = objects::PackKind::kLfsFile};
-  std::optional<std::uint64_t> begin;
+  Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
+  bool has_begun = false;
   const auto read = [&](std::uint64_t offset) -> Result<std::string> {
-    begin = std::min(begin.value_or(offset), offset);
-    if (offset - *begin >= kTurnBytes) {
+    constexpr objects::PackPart kPart = objects::PackPart::kLfsFile;
+    if (!std::exchange(has_begun, true)) {
+      transfer.Expect({{.name = NameOfPart(id, kPart), .size = offset + kTurnBytes}});
+    }
+    std::string piece = QUORATE_TRY(ReadPiece(transfer, file, kPart, offset));
+    // More may arrive, so only the order after the upload finishes the copy.
+    if (piece.empty()) {
       return Error(Code::kUnavailable, "the copy continues later");
     }
-    return ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
+    return piece;
   };
   objects::LfsStore& lfs = objects_->lfs();
   Status copied = env_.files.Exists(lfs.PathOf(id)) ? Ok() : lfs.Copy(file, read);
@@ -68,9 +75,10 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
+    Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
     bool delivers = false;
     const auto read = [&](std::uint64_t offset) {
-      Result<std::string> piece = ReadPiece(node, file, objects::PackPart::kLfsFile, offset);
+      Result<std::string> piece = ReadPiece(transfer, file, objects::PackPart::kLfsFile, offset);
       delivers = piece.has_value();
       return piece;
     };

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/transfer/state_file.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -13,7 +15,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr seconds kTimeout(30);
-constexpr seconds kPackTimeout(600);  // Other objects than those of small pushes take a while.
+constexpr seconds kPackTimeout(600);  // Comparing or packing many objects takes a while.
 constexpr milliseconds kPause(300);
 
 template <class Answer>
@@ -37,6 +39,18 @@ std::vector<objects::StoredFile> FilesOf(const std::vector<internal::CheckpointF
   return stored;
 }
 
+TransferSource SourceOfCheckpoint(NodeId node, std::uint64_t checkpoint) {
+  const auto former = [](const internal::ReadPieceRequest& call) {
+    return EncodeFields(internal::ReadFileRequest{
+        .checkpoint = call.holder, .name = call.name, .offset = call.offset});
+  };
+  return {.node = node,
+          .method = internal::kReadFilePiece,
+          .holder = checkpoint,
+          .former_method = internal::kReadFile,
+          .former_request = former};
+}
+
 }  // namespace
 
 Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds lost_max) {
@@ -47,6 +61,8 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
         Ask(internal::kOpenCheckpoint, call, kTimeout, lost_max)));
     if (opened_.checkpoint != 0) {
       files_ = FilesOf(opened_.files);
+      transfer_ = std::make_unique<Transfer>(SourceOfCheckpoint(from_, opened_.checkpoint), links_,
+                                             windows_, cancelled_);
       return Ok();
     }
     env::Sleep(kPause);
@@ -60,21 +76,70 @@ void CheckpointClient::Close() {
       EncodeFields(internal::CloseCheckpointRequest{.checkpoint = opened_.checkpoint}), kTimeout));
 }
 
-Result<internal::ReadStateResponse> CheckpointClient::ReadState(const std::string& after) {
-  const internal::ReadStateRequest call{.checkpoint = opened_.checkpoint, .after = after};
-  return Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kTimeout));
+Result<internal::ReadStateResponse> CheckpointClient::ReadRecords() {
+  const bool was_former = transfer_->is_former();
+  Result<internal::ReadStateResponse> page = was_former ? ReadStatePage() : ReadStateFile();
+  if (!was_former && transfer_->is_former()) {
+    page = ReadStatePage();
+  }
+  if (page && !page->records.empty()) {
+    last_key_ = page->records.back().first;
+  }
+  return page;
 }
 
-Result<objects::ObjectSource::Comparison> CheckpointClient::Compare(
-    std::uint8_t first, const objects::GroupedNames& other) {
-  const internal::CompareObjectsRequest call{.checkpoint = opened_.checkpoint,
-                                             .first = first,
-                                             .bits = other.bits,
-                                             .salt = other.salt,
-                                             .digests = other.digests};
-  auto answer = QUORATE_TRY(
-      Decode<internal::CompareObjectsResponse>(Ask(internal::kCompareObjects, call, kTimeout)));
-  return Comparison{.objects = answer.objects, .names = std::move(answer.names)};
+Result<internal::ReadStateResponse> CheckpointClient::ReadStateFile() {
+  const std::string piece = QUORATE_TRY(ReadPiece(std::string(kStateFile), state_offset_));
+  if (piece.empty() && !partial_record_.empty()) {
+    return Error(Code::kUnavailable, "the state of the checkpoint ends within a record");
+  }
+  state_offset_ += piece.size();
+  partial_record_ += piece;
+  return internal::ReadStateResponse{.records = TakeStateRecords(partial_record_),
+                                     .last = piece.empty()};
+}
+
+// An earlier release has no kStateFile.
+Result<internal::ReadStateResponse> CheckpointClient::ReadStatePage() {
+  const internal::ReadStateRequest call{.checkpoint = opened_.checkpoint, .after = last_key_};
+  auto page = Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kTimeout));
+  if (page && page->records.empty() && !page->last) {
+    return Error(Code::kUnavailable, "a page of the checkpoint is empty");
+  }
+  return page;
+}
+
+Result<std::vector<objects::ObjectSource::Comparison>> CheckpointClient::Compare(
+    std::uint8_t first, std::span<const objects::GroupedNames> others) {
+  const internal::CompareRangesRequest call{
+      .checkpoint = opened_.checkpoint, .first = first, .ranges = {others.begin(), others.end()}};
+  internal::CompareRangesResponse answers = QUORATE_TRY(CompareRanges(call));
+  std::vector<Comparison> compared;
+  compared.reserve(answers.size());
+  for (internal::CompareObjectsResponse& answer : answers) {
+    compared.push_back({.objects = answer.objects, .names = std::move(answer.names)});
+  }
+  return compared;
+}
+
+Result<internal::CompareRangesResponse> CheckpointClient::CompareRanges(
+    const internal::CompareRangesRequest& call) {
+  if (compares_ranges_) {
+    const Result<std::string> answer = Ask(internal::kCompareRanges, call, kPackTimeout);
+    if (!internal::IsUnknownCall(answer)) {
+      return Decode<internal::CompareRangesResponse>(answer);
+    }
+    compares_ranges_ = false;
+  }
+  const objects::GroupedNames& range = call.ranges.front();
+  const internal::CompareObjectsRequest single{.checkpoint = call.checkpoint,
+                                               .first = call.first,
+                                               .bits = range.bits,
+                                               .salt = range.salt,
+                                               .digests = range.digests};
+  auto one = QUORATE_TRY(
+      Decode<internal::CompareObjectsResponse>(Ask(internal::kCompareObjects, single, kTimeout)));
+  return internal::CompareRangesResponse{std::move(one)};
 }
 
 Result<std::vector<objects::StoredFile>> CheckpointClient::Pack(std::string_view names) {
@@ -85,11 +150,22 @@ Result<std::vector<objects::StoredFile>> CheckpointClient::Pack(std::string_view
   return FilesOf(answer.files);
 }
 
+void CheckpointClient::Expect(const std::vector<objects::StoredFile>& files) {
+  static_assert(kUnknownSize == internal::kUnknownSize);
+  std::vector<internal::TransferFile> expected;
+  expected.reserve(files.size());
+  for (const objects::StoredFile& file : files) {
+    expected.push_back({.name = file.name, .size = file.size});
+  }
+  transfer_->Expect(std::move(expected));
+}
+
+Result<std::string> CheckpointClient::ReadPiece(const std::string& name, std::uint64_t offset) {
+  return RepeatWhileLost([&] { return transfer_->Read(name, offset); }, kLostMax);
+}
+
 Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_t offset) {
-  Result<std::string> piece = Ask(
-      internal::kReadFile,
-      internal::ReadFileRequest{.checkpoint = opened_.checkpoint, .name = name, .offset = offset},
-      kTimeout);
+  Result<std::string> piece = ReadPiece(name, offset);
   if (piece && on_piece_) {
     QUORATE_TRY(on_piece_(piece->size()));
   }
@@ -113,14 +189,17 @@ template <class Call>
 Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& call,
                                           milliseconds timeout, milliseconds lost_max) {
   const std::string request = EncodeFields(call);
+  return RepeatWhileLost([&] { return AskOnce(method, request, timeout); }, lost_max);
+}
+
+Result<std::string> CheckpointClient::RepeatWhileLost(
+    const std::function<Result<std::string>()>& attempt, milliseconds lost_max) {
   std::optional<std::chrono::nanoseconds> lost_since;
   while (true) {
     QUORATE_TRY(CheckCancelled());
-    Result<std::string> answer = AskOnce(method, request, timeout);
-    const bool lost = !answer && (answer.error().code() == Code::kUnavailable ||
-                                  answer.error().code() == Code::kOutcomeUnknown);
+    Result<std::string> answer = attempt();
     const std::chrono::nanoseconds now = clock_.Monotonic();
-    if (!lost || now - lost_since.value_or(now) >= lost_max) {
+    if (!IsLostCall(answer) || now - lost_since.value_or(now) >= lost_max) {
       return answer;
     }
     lost_since = lost_since.value_or(now);

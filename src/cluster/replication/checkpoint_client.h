@@ -7,6 +7,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/transfer/transfer.h"
 #include "env/clock.h"
 #include "env/random.h"
 #include "objects/store_source.h"
@@ -25,9 +28,11 @@ namespace quorate::cluster {
 class CheckpointClient final : public objects::ObjectSource {
  public:
   // All outlive it. The functions are those of CopyRequest, and may be null.
-  CheckpointClient(peer::Links& links, const env::Clock& clock, env::Random& random, NodeId from,
-                   std::function<bool()> cancelled, std::function<Status(std::size_t)> on_piece)
+  CheckpointClient(peer::Links& links, TransferWindows& windows, const env::Clock& clock,
+                   env::Random& random, NodeId from, std::function<bool()> cancelled,
+                   std::function<Status(std::size_t)> on_piece)
       : links_(links),
+        windows_(windows),
         clock_(clock),
         random_(random),
         from_(from),
@@ -44,15 +49,24 @@ class CheckpointClient final : public objects::ObjectSource {
   void Close();
 
   const internal::OpenCheckpointResponse& opened() const { return opened_; }
-  Result<internal::ReadStateResponse> ReadState(const std::string& after);
+  // The next records of the state, which may be none. This and what follows REQUIRE that it is open.
+  Result<internal::ReadStateResponse> ReadRecords();
 
   // objects::ObjectSource
   const std::vector<objects::StoredFile>& files() const override { return files_; }
-  Result<Comparison> Compare(std::uint8_t first, const objects::GroupedNames& other) override;
+  Result<std::vector<Comparison>> Compare(std::uint8_t first,
+                                          std::span<const objects::GroupedNames> others) override;
   Result<std::vector<objects::StoredFile>> Pack(std::string_view names) override;
+  void Expect(const std::vector<objects::StoredFile>& files) override;
   Result<std::string> Read(const std::string& name, std::uint64_t offset) override;
 
  private:
+  Result<internal::ReadStateResponse> ReadStateFile();
+  Result<internal::ReadStateResponse> ReadStatePage();
+  Result<internal::CompareRangesResponse> CompareRanges(const internal::CompareRangesRequest& call);
+  Result<std::string> ReadPiece(const std::string& name, std::uint64_t offset);
+  Result<std::string> RepeatWhileLost(const std::function<Result<std::string>()>& attempt,
+                                      std::chrono::milliseconds lost_max);
   Result<std::string> AskOnce(std::string_view method, const std::string& request,
                               std::chrono::milliseconds timeout);
   template <class Call>
@@ -62,6 +76,7 @@ class CheckpointClient final : public objects::ObjectSource {
   Status CheckCancelled() const;
 
   peer::Links& links_;
+  TransferWindows& windows_;
   const env::Clock& clock_;
   env::Random& random_;
   const NodeId from_;
@@ -69,6 +84,11 @@ class CheckpointClient final : public objects::ObjectSource {
   const std::function<Status(std::size_t)> on_piece_;
   internal::OpenCheckpointResponse opened_;
   std::vector<objects::StoredFile> files_;
+  std::unique_ptr<Transfer> transfer_;  // Null until it is open.
+  bool compares_ranges_ = true;         // False with an earlier release.
+  std::uint64_t state_offset_ = 0;
+  std::string partial_record_;
+  std::string last_key_;
 };
 
 }  // namespace quorate::cluster

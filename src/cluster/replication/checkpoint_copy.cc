@@ -26,15 +26,9 @@ Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& stor
   kv::WriteBatch empty;
   txn::EraseState(number, empty);  // Of a copy that was cut off.
   QUORATE_TRY(store.Write(std::move(empty), {}));
-  std::string after;
   for (bool last = false; !last;) {
-    auto page = QUORATE_TRY(source.ReadState(after));
+    auto page = QUORATE_TRY(source.ReadRecords());
     last = page.last;
-    if (!page.records.empty()) {
-      after = page.records.back().first;
-    } else if (!last) {
-      return Error(Code::kUnavailable, "a page of the checkpoint is empty");
-    }
     kv::WriteBatch batch;
     for (auto& [key, value] : page.records) {
       batch.Put(kv::Family::kState, prefix + key, std::move(value));
@@ -86,8 +80,10 @@ Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& en
 
 }  // namespace
 
-Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
-                              const DataDirectory& data, peer::Links& links) {
+Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
+                              const NodeStores& stores, const DataDirectory& data,
+                              peer::Links& links) {
+  kv::Store& store = *stores.store;
   const bool has_old = request.old != nullptr && request.old->has_objects();
   objects::StoreCopy objects({.to = data.partition(request.number) + "/objects",
                               .format = request.format,
@@ -97,13 +93,14 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
                              env.files, env.random);
   objects::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
   for (int checkpoint = 1;; ++checkpoint) {
-    CheckpointClient source(links, env.clock, env.random, request.from, request.cancelled,
-                            request.on_piece);
+    CheckpointClient source(links, *stores.windows, env.clock, env.random, request.from,
+                            request.cancelled, request.on_piece);
     QUORATE_TRY(
         source.Open(request.partition, request.complete,
                     checkpoint == 1 ? std::chrono::seconds(0) : CheckpointClient::kLostMax));
     const Result<std::uint64_t> copied = CopyAll(
-        request, source, objects, {.env = env, .data = data, .links = links, .to = lfs}, store);
+        request, source, objects,
+        {.env = env, .data = data, .links = links, .windows = *stores.windows, .to = lfs}, store);
     if (copied) {
       source.Close();
       const std::string root = data.partition(request.number);
@@ -115,7 +112,7 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv
         CopyRequest without_old = request;
         without_old.old = nullptr;
         QUORATE_TRY(env.files.RemoveAll(root + "/objects"));
-        return CopyState(without_old, env, store, data, links);
+        return CopyState(without_old, env, stores, data, links);
       }
       QUORATE_TRY(checked);
       return CopiedState{.position = {.lsn = source.opened().lsn, .term = source.opened().term},

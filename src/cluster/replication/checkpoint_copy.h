@@ -44,7 +44,8 @@ struct CopiedState {
 // Everything is durable when it returns, but for the replica's log (LogStore::Install()). Blocks.
 //   kUnavailable, kOutcomeUnknown, kNotFound   the other node cannot serve it now
 //   kCorruption                                its files are damaged, or lack an object that its references reach
-Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env, kv::Store& store,
-                              const DataDirectory& data, peer::Links& links);
+Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
+                              const NodeStores& stores, const DataDirectory& data,
+                              peer::Links& links);
 
 }  // namespace quorate::cluster

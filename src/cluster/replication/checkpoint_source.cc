@@ -68,6 +68,13 @@ Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view metho
   if (method == internal::kCompareObjects) {
     return CompareObjects(request);
   }
+  if (method == internal::kCompareRanges) {
+    return CompareRanges(request);
+  }
+  if (method == internal::kReadFilePiece) {
+    const auto call = DecodeFields<internal::ReadPieceRequest>(request);
+    return call ? ReadPiece(*call) : Malformed();
+  }
   if (method == internal::kPackObjects) {
     return PackObjects(request);
   }
@@ -120,6 +127,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
         partition->stopping()));
     answer.files = Described(objects->files());
   }
+  auto records = std::make_unique<StateFile>(state.snapshot.view(), state.snapshot.partition());
   answer.checkpoint = env_.random.Next() | 1;
   const MutexLock lock(mutex_);
   checkpoints_.emplace(answer.checkpoint, std::make_shared<Checkpoint>(
@@ -127,6 +135,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
                                                          .turn = std::move(turn),
                                                          .partition = partition,
                                                          .snapshot = state.snapshot,
+                                                         .state = std::move(records),
                                                          .objects = std::move(objects),
                                                          .lfs_files = std::move(lfs_files),
                                                          .last_used = env_.clock.Monotonic()}));
@@ -181,6 +190,7 @@ Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::UseObjec
   return checkpoint;
 }
 
+// This, ReadFile() and CompareObjects() answer earlier releases.
 Result<std::string> CheckpointSource::ReadState(std::string_view request) {
   const auto call = DecodeFields<internal::ReadStateRequest>(request);
   if (!call) {
@@ -211,13 +221,24 @@ Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
   if (!call) {
     return Malformed();
   }
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  const auto file = git::ParseLfsId(std::string_view(call->name).substr(call->name.rfind('/') + 1));
-  if (!file || call->name != objects::NameOfLfsFile(*file)) {
-    return checkpoint->objects->Read(call->name, call->offset);
+  return ReadPiece({.holder = call->checkpoint,
+                    .name = call->name,
+                    .offset = call->offset,
+                    .length = internal::kPieceBytesMax});
+}
+
+Result<std::string> CheckpointSource::ReadPiece(const internal::ReadPieceRequest& call) {
+  if (call.name == kStateFile) {
+    const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(Use(call.holder));
+    return checkpoint->state->Read(call.offset, call.length);
+  }
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call.holder));
+  const auto file = git::ParseLfsId(std::string_view(call.name).substr(call.name.rfind('/') + 1));
+  if (!file || call.name != objects::NameOfLfsFile(*file)) {
+    return checkpoint->objects->ReadRange(call.name, call.offset, call.length);
   }
   Result<std::string> piece =
-      checkpoint->partition->objects().lfs().Read(*file, call->offset, kPageBytes);
+      checkpoint->partition->objects().lfs().Read(*file, call.offset, call.length);
   // For the caller, kNotFound means that the checkpoint is gone.
   return piece ? std::move(piece)
                : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
@@ -228,11 +249,31 @@ Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {
   if (!call) {
     return Malformed();
   }
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  auto compared = QUORATE_TRY(checkpoint->objects->Compare(
-      call->first, {.bits = call->bits, .salt = call->salt, .digests = call->digests}));
-  return EncodeFields(internal::CompareObjectsResponse{.objects = compared.objects,
-                                                       .names = std::move(compared.names)});
+  const internal::CompareRangesRequest one{
+      .checkpoint = call->checkpoint,
+      .first = call->first,
+      .ranges = {{.bits = call->bits, .salt = call->salt, .digests = call->digests}}};
+  return EncodeFields(QUORATE_TRY(Compare(one)).front());
+}
+
+Result<std::string> CheckpointSource::CompareRanges(std::string_view request) {
+  const auto call = DecodeFields<internal::CompareRangesRequest>(request);
+  if (!call) {
+    return Malformed();
+  }
+  return EncodeFields(QUORATE_TRY(Compare(*call)));
+}
+
+Result<internal::CompareRangesResponse> CheckpointSource::Compare(
+    const internal::CompareRangesRequest& call) {
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call.checkpoint));
+  auto compared = QUORATE_TRY(checkpoint->objects->Compare(call.first, call.ranges));
+  internal::CompareRangesResponse answer;
+  answer.reserve(compared.size());
+  for (objects::ObjectSource::Comparison& range : compared) {
+    answer.push_back({.objects = range.objects, .names = std::move(range.names)});
+  }
+  return answer;
 }
 
 Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
@@ -296,9 +337,10 @@ void CheckpointSource::Register(RpcServer& rpc) {
     }
     return answered;
   };
-  rpc.Handle({internal::kReadState, internal::kReadFile}, Pool::kStorage, answer);
-  rpc.Handle({internal::kOpenCheckpoint, internal::kCompareObjects, internal::kPackObjects,
-              internal::kCloseCheckpoint},
+  rpc.Handle({internal::kReadFilePiece, internal::kReadState, internal::kReadFile}, Pool::kStorage,
+             answer);
+  rpc.Handle({internal::kOpenCheckpoint, internal::kCompareRanges, internal::kCompareObjects,
+              internal::kPackObjects, internal::kCloseCheckpoint},
              Pool::kRemote, answer);
 }
 

@@ -1,7 +1,7 @@
 // CheckpointSource serves the state of partitions to other nodes whose replicas lack entries of the
 // log.
 //
-// The other node asks for one piece after the other, so a slow link holds up nothing here, and a
+// The other node asks for each piece (transfer/transfer.h), so a slow link holds up nothing here, and a
 // transfer continues after a lost connection. A checkpoint is a snapshot of the records and the objects of
 // the store (objects/store_source.h); it is released when the other node closes it, or has not asked for
 // a while. Two at most have objects to send. Other callers wait in line, but not for a node that is lost.
@@ -24,6 +24,8 @@
 #include "cluster/common/node_env.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/rpc_server.h"
+#include "cluster/rpc/transfer_calls.h"
+#include "cluster/transfer/state_file.h"
 #include "objects/lfs_store.h"
 #include "objects/store_source.h"
 
@@ -67,6 +69,7 @@ class CheckpointSource {
     Turn turn;    // Null without objects.
     std::shared_ptr<Partition> partition;
     txn::Snapshot snapshot;
+    std::unique_ptr<StateFile> state;               // Of the snapshot.
     std::unique_ptr<objects::StoreSource> objects;  // May be null.
     objects::LfsStore::Hold lfs_files;              // Null without objects.
     std::chrono::nanoseconds last_used{0};
@@ -82,9 +85,12 @@ class CheckpointSource {
   void ReleaseTurnsOfLostNodes();
   Turn TakeTurn(std::uint64_t ticket);
   Result<std::string> CompareObjects(std::string_view request);
+  Result<std::string> CompareRanges(std::string_view request);
   Result<std::string> PackObjects(std::string_view request);
   Result<std::string> ReadState(std::string_view request);
   Result<std::string> ReadFile(std::string_view request);
+  Result<std::string> ReadPiece(const internal::ReadPieceRequest& call);
+  Result<internal::CompareRangesResponse> Compare(const internal::CompareRangesRequest& call);
   Result<std::string> Close(std::string_view request);
   Result<std::shared_ptr<Checkpoint>> Use(std::uint64_t id);
   Result<std::shared_ptr<Checkpoint>> UseObjects(std::uint64_t id);

@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 
+#include "base/bytes.h"
 #include "cluster/partition/partition.h"
 #include "cluster/replication/checkpoint_client.h"
 #include "cluster/rpc/calls.h"
@@ -91,26 +93,63 @@ TEST_F(CheckpointSourceTest, ALostNodeKeepsItsTurnOnlyUntilAnotherNeedsIt) {
   EXPECT_TRUE(AskAgain(replacement));
 }
 
-TEST_F(CheckpointSourceTest, ACancelledCopyGivesItsTurnBack) {
-  env::ThreadPool pool({.name = "network", .threads = 2});
-  peer::MemoryNetwork network(pool, env_.timers, env_.clock);
-  const peer::Handlers handlers{
-      .on_message = [](auto...) {},
-      .on_call =
-          [this](const peer::Identity& from, auto method, const auto& request, auto answer) {
-            std::move(answer)(source_.Answer(from.node, method, request));
-          },
-      .on_change = [](auto...) {}};
-  const auto start = [&](NodeId node, const std::string& address) {
-    return network.NewLinks(
-        {.cluster = "c", .node = node, .peer_address = address, .http_address = ""}, handlers);
-  };
-  const auto server = start(kOne, "server");
-  const auto copier = start(kOther, "copier");
-  copier->SetAddress(kOne, "server");
+class CheckpointClientTest : public CheckpointSourceTest {
+ protected:
+  CheckpointClientTest() { copier_->SetAddress(kOne, "server"); }
+
+  std::unique_ptr<peer::Links> StartLinks(NodeId node, const std::string& address) {
+    const auto on_call = [this](const peer::Identity& from, std::string_view method,
+                                const auto& request, auto answer) {
+      const bool is_new = method == internal::kReadFilePiece || method == internal::kCompareRanges;
+      std::move(answer)(
+          source_.Answer(from.node, is_former_ && is_new ? "unknown" : method, request));
+    };
+    return network_.NewLinks(
+        {.cluster = "c", .node = node, .peer_address = address, .http_address = ""},
+        {.on_message = [](const auto&...) {}, .on_call = on_call, .on_change = [](auto...) {}});
+  }
+  CheckpointClient NewClient(const std::function<bool()>& cancelled) {
+    return CheckpointClient(*copier_, *windows_, env_.clock, env_.random, kOne, cancelled, nullptr);
+  }
+
+  std::atomic<bool> is_former_ = false;
+  const std::shared_ptr<TransferWindows> windows_ =
+      std::make_shared<TransferWindows>(env_.clock, env_.metrics);
+  env::ThreadPool pool_{{.name = "network", .threads = 2}};
+  peer::MemoryNetwork network_{pool_, env_.timers, env_.clock};
+  const std::unique_ptr<peer::Links> server_ = StartLinks(kOne, "server");
+  const std::unique_ptr<peer::Links> copier_ = StartLinks(kOther, "copier");
+};
+
+TEST_F(CheckpointClientTest, ReadsRecordsAndComparesAlsoWithAnEarlierRelease) {
+  const std::string large(700'000, 'v');
+  std::string prefix;
+  AppendBigEndian64(prefix, kPartition.value);
+  kv::WriteBatch batch;
+  for (const char* const key : {"~a", "~b", "~c"}) {
+    batch.Put(kv::Family::kState, prefix + key, large);
+  }
+  ASSERT_TRUE(stores_->store->Write(std::move(batch), {}));
+  const std::vector ranges(256, objects::GroupNames(git::ObjectFormat::kSha1, "", 0, 1));
+  for (const bool is_former : {false, true}) {
+    is_former_ = is_former;
+    CheckpointClient client = NewClient(nullptr);
+    ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
+    std::string keys;
+    for (internal::ReadStateResponse page; !page.last;) {
+      page = client.ReadRecords().value();
+      for (const auto& [key, value] : page.records) {
+        keys += value == large ? key : "";
+      }
+    }
+    EXPECT_EQ(keys, "~a~b~c");
+    EXPECT_EQ(client.Compare(0, ranges).value().size(), is_former ? 1 : ranges.size());
+  }
+}
+
+TEST_F(CheckpointClientTest, ACancelledCopyGivesItsTurnBack) {
   bool cancelled = false;
-  CheckpointClient client(
-      *copier, env_.clock, env_.random, kOne, [&] { return cancelled; }, nullptr);
+  CheckpointClient client = NewClient([&] { return cancelled; });
   ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
   ASSERT_EQ(source_.open(), 1U);
 

@@ -1,14 +1,15 @@
 #include "cluster/replication/lfs_copy.h"
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/partition/partition_calls.h"
-#include "cluster/rpc/wait_for_call.h"
+#include "cluster/transfer/pack_parts.h"
+#include "cluster/transfer/transfer.h"
 #include "consensus/conf_state.h"
 #include "txn/lfs_records.h"
 
@@ -17,7 +18,9 @@ namespace {
 
 // For LfsStore::Copy(), whose other errors are those of this node.
 Result<std::string> PieceOrCorruption(Result<std::string> piece) {
-  return piece ? std::move(piece) : Error(Code::kCorruption, piece.error().message());
+  return piece || piece.error().code() == Code::kCancelled
+             ? std::move(piece)
+             : Error(Code::kCorruption, piece.error().message());
 }
 
 class LfsCopier {
@@ -37,20 +40,38 @@ class LfsCopier {
       return Ok();
     }));
     QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) -> Status {
-      if (!deps_.to.Adopt(file.id, file.size) && !QUORATE_TRY(CopyFromAnywhere(file))) {
-        deps_.to.NoteLost(file.id);
-        deps_.env.logger.Fail("LFS file not copied: no replica that answers has it intact",
-                              {{"partition", request_.partition.value}, {"file", file.id.ToHex()}});
+      if (deps_.to.Adopt(file.id, file.size)) {
+        done_ += file.size;
+      } else {
+        missing_.push_back(file);
       }
-      done_ += file.size;
-      return Ok();
+      return missing_.size() < kExpectedFilesMax ? Ok() : CopyMissing();
     }));
+    QUORATE_TRY(CopyMissing());
     return sent_;
   }
 
  private:
   static constexpr std::size_t kLocalPieceBytes = 1 << 20;
-  static constexpr std::chrono::seconds kMemberTimeout{30};
+  static constexpr std::size_t kExpectedFilesMax = 4096;
+
+  Status CopyMissing() {
+    std::vector<objects::StoredFile> expected;
+    expected.reserve(missing_.size());
+    for (const txn::LfsFile& file : missing_) {
+      expected.push_back({.name = objects::NameOfLfsFile(file.id), .size = file.size});
+    }
+    source_.Expect(expected);
+    for (const txn::LfsFile& file : std::exchange(missing_, {})) {
+      if (!QUORATE_TRY(CopyFromAnywhere(file))) {
+        deps_.to.NoteLost(file.id);
+        deps_.env.logger.Fail("LFS file not copied: no replica that answers has it intact",
+                              {{"partition", request_.partition.value}, {"file", file.id.ToHex()}});
+      }
+      done_ += file.size;
+    }
+    return Ok();
+  }
 
   // These return whether they have found the file intact.
   Result<bool> CopyFromAnywhere(const txn::LfsFile& file) {
@@ -82,8 +103,7 @@ class LfsCopier {
   Result<bool> CopyFromMembers(const txn::LfsFile& file) {
     const auto members = QUORATE_TRY(consensus::ConfState::Decode(source_.opened().conf_state));
     for (const NodeId node : NodesBut(request_.from, members.voters, members.learners)) {
-      const auto read = [&](std::uint64_t offset) { return ReadFromMember(node, file.id, offset); };
-      if (deps_.links.Reaches(node) && QUORATE_TRY(CopyWith(file, read))) {
+      if (deps_.links.Reaches(node) && QUORATE_TRY(CopyFromMember(node, file))) {
         return true;
       }
     }
@@ -110,22 +130,22 @@ class LfsCopier {
     return copied.has_value();
   }
 
-  Result<std::string> ReadFromMember(NodeId node, const Sha256Digest& id, std::uint64_t offset) {
-    const internal::ReadPackRequest call{
-        .partition = request_.partition,
-        .digest = std::string(id.view()),
-        .part = static_cast<std::uint8_t>(objects::PackPart::kLfsFile),
-        .offset = offset};
-    std::string piece = QUORATE_TRY(PieceOrCorruption(
-        internal::WaitForCall(deps_.links, node, peer::Channel::kBulk, internal::kReadPack,
-                              EncodeFields(call), kMemberTimeout)));
-    QUORATE_TRY(request_.on_piece ? request_.on_piece(piece.size()) : Ok());
-    return piece;
+  Result<bool> CopyFromMember(NodeId node, const txn::LfsFile& file) {
+    const std::string name = NameOfPart(file.id, objects::PackPart::kLfsFile);
+    Transfer transfer(SourceOfParts(node, request_.partition), deps_.links, deps_.windows,
+                      request_.cancelled);
+    transfer.Expect({{.name = name, .size = file.size}});
+    return CopyWith(file, [&](std::uint64_t offset) -> Result<std::string> {
+      std::string piece = QUORATE_TRY(PieceOrCorruption(transfer.Read(name, offset)));
+      QUORATE_TRY(request_.on_piece ? request_.on_piece(piece.size()) : Ok());
+      return piece;
+    });
   }
 
   const CopyRequest& request_;
   CheckpointClient& source_;
   const LfsCopyDeps& deps_;
+  std::vector<txn::LfsFile> missing_;
   std::uint64_t all_ = 0;  // These three count bytes.
   std::uint64_t done_ = 0;
   std::uint64_t sent_ = 0;

@@ -15,6 +15,7 @@ struct LfsCopyDeps {
   const NodeEnv& env;
   const DataDirectory& data;
   peer::Links& links;
+  TransferWindows& windows;
   objects::LfsStore& to;
 };
 

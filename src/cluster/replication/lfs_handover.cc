@@ -5,8 +5,10 @@
 
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/transfer_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "cluster/transfer/transfer.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
 #include "proto/cluster.pb.h"
@@ -16,7 +18,6 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::size_t kOfferedAtOnce = 64;
-constexpr std::size_t kOfferedPieceBytes = 1 << 20;
 constexpr std::chrono::hours kLfsOfferTimeout(6);
 constexpr std::chrono::seconds kHandoverStepTimeout(30);
 
@@ -34,14 +35,14 @@ void LfsHandover::Register(RpcServer& rpc) {
         return Take(from, PartitionId{request.number()},
                     Ids(request.ids().begin(), request.ids().end()));
       });
-  rpc.HandleProto<proto::ReadOfferedLfsFileRequest>(
+  rpc.HandleFields<internal::ReadPieceRequest>(
       internal::kReadOfferedLfsFile, Pool::kStorage,
       [this](const auto& request, NodeId) -> Result<std::string> {
-        const auto id = git::ParseLfsId(request.id());
+        const auto id = git::ParseLfsId(request.name);
         if (!id) {
           return MalformedCall(internal::kReadOfferedLfsFile);
         }
-        return ReadOffered(self(), PartitionId{request.number()}, *id, request.offset());
+        return ReadOffered(PartitionId{request.holder}, *id, request.offset, request.length);
       });
 }
 
@@ -125,31 +126,24 @@ Status LfsHandover::TakeOne(Partition& partition, NodeId from, PartitionId numbe
       intact || intact.error().code() != Code::kCorruption) {
     return intact;
   }
+  Transfer transfer = partition.NewTransfer(
+      {.node = from, .method = internal::kReadOfferedLfsFile, .holder = number.value});
   Status taken =
       partition.ReplaceLfsFile(id, from, [&](std::uint64_t offset) -> Result<std::string> {
         if (partition.stopping().stop_requested()) {
           return Error(Code::kCancelled, "the partition is being closed");
         }
-        return ReadOffered(from, number, id, offset);
+        return from == self() ? ReadOffered(number, id, offset, internal::kPieceBytesMax)
+                              : transfer.Read(id.ToHex(), offset);
       });
   // kCorruption: the offered file was read to its end, and has other bytes, too.
   return !taken && taken.error().code() == Code::kCorruption ? Ok() : taken;
 }
 
-Result<std::string> LfsHandover::ReadOffered(NodeId from, PartitionId number,
-                                             const Sha256Digest& id, std::uint64_t offset) {
-  if (from == self()) {
-    return deps_.env.files.ReadRange(
-        deps_.data.partition(number) + "/" + objects::NameOfLfsFile(id), offset,
-        kOfferedPieceBytes);
-  }
-  proto::ReadOfferedLfsFileRequest request;
-  request.set_number(number.value);
-  request.set_id(id.ToHex());
-  request.set_offset(offset);
-  return internal::WaitForCall(deps_.links, from, peer::Channel::kBulk,
-                               internal::kReadOfferedLfsFile, request.SerializeAsString(),
-                               kHandoverStepTimeout);
+Result<std::string> LfsHandover::ReadOffered(PartitionId number, const Sha256Digest& id,
+                                             std::uint64_t offset, std::uint64_t length) const {
+  return deps_.env.files.ReadRange(deps_.data.partition(number) + "/" + objects::NameOfLfsFile(id),
+                                   offset, length);
 }
 
 }  // namespace quorate::cluster

@@ -47,8 +47,8 @@ class LfsHandover {
   Result<std::string> Offer(NodeId voter, PartitionId number, const Ids& ids);
   Result<std::string> Take(NodeId from, PartitionId number, const Ids& ids);
   Status TakeOne(Partition& partition, NodeId from, PartitionId number, const Sha256Digest& id);
-  Result<std::string> ReadOffered(NodeId from, PartitionId number, const Sha256Digest& id,
-                                  std::uint64_t offset);
+  Result<std::string> ReadOffered(PartitionId number, const Sha256Digest& id, std::uint64_t offset,
+                                  std::uint64_t length) const;
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;

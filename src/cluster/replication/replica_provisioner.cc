@@ -422,7 +422,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
                        KeepPace(bytes);
                        return CheckSpace(partition);
                      }},
-                deps_.env, *deps_.stores->store, deps_.data, deps_.links);
+                deps_.env, *deps_.stores, deps_.data, deps_.links);
   if (!copied && copied.error().code() == Code::kCorruption) {
     deps_.env.logger.Warn("damaged pack refused", {{"partition", partition.value},
                                                    {"from", from.value},

@@ -24,6 +24,7 @@
 #include "cluster/rpc/detour_call.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
+#include "cluster/rpc/transfer_calls.h"
 #include "objects/object_store.h"
 #include "proto/cluster.pb.h"
 #include "proto/refer.pb.h"
@@ -54,6 +55,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"compare-histories/1", kCompareHistories},
       {"compare-logs/1", kCompareLogs},
       {"compare-objects/1", kCompareObjects},
+      {"compare-objects/2", kCompareRanges},
       {"confirm-removal/1", kConfirmRemoval},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},
@@ -88,8 +90,10 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"report-usage/1", kReportUsage},
       {"quiesce/1", kQuiesce},
       {"read-file/1", kReadFile},
-      {"read-offered-lfs-file/1", kReadOfferedLfsFile},
+      {"read-file/2", kReadFilePiece},
+      {"read-offered-lfs-file/2", kReadOfferedLfsFile},
       {"read-pack/1", kReadPack},
+      {"read-pack/2", kReadPackPiece},
       {"read-state/1", kReadState},
       {"recover-drop/1", kRecoverDrop},
       {"recover-go-on/1", kRecoverContinue},
@@ -113,7 +117,9 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"suspect-replica/1", kSuspectReplica},
       {"take-arriving-lfs-files/1", kTakeArrivingLfsFiles},
       {"take-lfs-files/1", kTakeLfsFiles},
+      {"take-lfs-files/2", kOrderLfsFiles},
       {"take-packs/1", kTakePacks},
+      {"take-packs/2", kOrderPacks},
       {"transfer-leadership/1", kTransferLeadership},
       {"version/1", kVersion},
       {"wait-applied/1", kWaitApplied},
@@ -150,6 +156,22 @@ TEST(CallBytesTest, Joining) {
   Pin(JoinResponse{.cluster = "id", .node = NodeId{4}, .addresses = addresses},
       "02'id' 04 02 02 01'a' 03 01'b'");
   Pin(WrittenRequest{.run = UINT64_MAX, .begun_at = 2, .synced = 3}, "ff*9 01 02 03");
+}
+
+TEST(CallBytesTest, Transfers) {
+  ReadPieceRequest piece{.holder = 2, .name = "n", .offset = 3, .length = 4};
+  Pin(piece, "02 01'n' 03 04");
+  piece.length = kPieceBytesMax + 1;
+  EXPECT_FALSE(DecodeFields<ReadPieceRequest>(EncodeFields(piece)));
+  Pin(TransferFile{.name = "i"}, "01'i' ff*9 01 00");
+  Pin(PackOrder{.packs = {.partition = PartitionId{3}, .digests = {"d"}},
+                .files = {{.name = "p", .size = 5, .head = "ab"}}},
+      "03 01 01'd' 01 01'p' 05 02'ab'");
+  Pin(CompareRangesRequest{.checkpoint = 7,
+                           .first = 2,
+                           .ranges = {objects::GroupedNames{.bits = 3, .salt = 4, .digests = "d"}}},
+      "07 02 01 03 04 01'd'");
+  Pin(CompareRangesResponse{{.objects = 2, .names = "n"}}, "01 02 01'n'");
 }
 
 TEST(CallBytesTest, Pushes) {

@@ -74,9 +74,6 @@ inline constexpr std::string_view kFindChanges = "find-changes/1";
 // To a voter of a group: an OfferLfsFilesRequest. Answered with nothing, once it needs none of the files.
 inline constexpr std::string_view kOfferLfsFiles = "offer-lfs-files/1";
 
-// To the node that offers: a ReadOfferedLfsFileRequest. Answer: the next bytes; none at the end.
-inline constexpr std::string_view kReadOfferedLfsFile = "read-offered-lfs-file/1";
-
 // To a node that keeps former replicas for a person: it may delete them. Answer: DiscardResponse.
 inline constexpr std::string_view kDiscardKept = "discard-kept/1";
 

@@ -1,0 +1,93 @@
+// Transfer reads files from another node: packs beside the log, LFS files, and all parts of a replica's copy.
+//
+// The reader names the files that it expects and reads them in that order. The transfer asks for the
+// following pieces meanwhile, across files, as far as TransferWindows allows. Each piece is a call of its
+// own, so the other node keeps no state, and answers may come in any order. The reader checks the bytes.
+//
+// One thread at a time. It may be destroyed while calls are open.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/rpc/transfer_calls.h"
+#include "cluster/transfer/transfer_windows.h"
+#include "env/wait.h"
+#include "peer/links.h"
+
+namespace quorate::cluster {
+
+struct TransferSource {
+  NodeId node;
+  std::string_view method;   // Takes a ReadPieceRequest...
+  std::uint64_t holder = 0;  // ...with this holder.
+  // The call for an earlier release, if that has one.
+  std::string_view former_method{};
+  std::function<std::string(const internal::ReadPieceRequest&)> former_request{};
+};
+
+// Whether a call may succeed when the other node can be reached again.
+bool IsLostCall(const Result<std::string>& answer);
+
+class Transfer {
+ public:
+  // `links` outlives it.
+  Transfer(TransferSource source, peer::Links& links, TransferWindows& windows,
+           env::Cancelled cancelled);
+
+  // Replaces the files that were expected so far. Sends nothing yet.
+  void Expect(std::vector<internal::TransferFile> files);
+
+  // Returns the next bytes of a file, and none at its end: at its expected size, or earlier if the other
+  // node has fewer. Expected files before it are skipped, and all if it is not among them. Blocks.
+  //
+  // Fails with kCancelled, or as peer::Links::Call(). The reader may then repeat the read, or skip the file.
+  Result<std::string> Read(const std::string& name, std::uint64_t offset);
+  // The same. Returns nothing if the limit came first.
+  std::optional<Result<std::string>> ReadWithin(const env::WaitLimit& limit,
+                                                const std::string& name, std::uint64_t offset);
+
+  // Whether the other node has turned out to run an earlier release.
+  bool is_former() const { return is_former_; }
+
+ private:
+  struct Piece {
+    std::uint64_t length = 0;
+    std::shared_ptr<TransferWindows::Slot> slot;
+    env::Future<Result<std::string>> answer{};
+  };
+  struct File {
+    internal::TransferFile known;
+    std::uint64_t read = 0;   // The reader has the bytes before it.
+    std::uint64_t asked = 0;  // The head and the pieces reach so far.
+    bool ended = false;       // At `read`, before the expected size.
+    std::vector<Piece> pieces{};
+
+    void Seek(std::uint64_t offset);
+    bool WantsPiece() const;
+    std::string Take(std::string bytes);
+  };
+
+  File& SkipTo(const std::string& name, std::uint64_t offset);
+  void AskAhead();
+  bool Ask(File& file, std::uint64_t before);
+  bool Recover(const Result<std::string>& failed);
+
+  const TransferSource source_;
+  peer::Links& links_;
+  TransferWindows& windows_;
+  const TransferWindows::Hold joined_;
+  const env::Cancelled cancelled_;
+  std::deque<File> files_;  // The first one is being read.
+  bool is_former_ = false;
+};
+
+}  // namespace quorate::cluster

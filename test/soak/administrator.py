@@ -28,7 +28,7 @@ class Administrator:
 
     def act(self) -> None:
         acts = (self.create, self.fork, self.rename, self.delete, self.prune, self.prune, self.renew, self.move, self.drain, self.make_token)
-        self.chance.choice(acts)()
+        self.chance.choice((*acts, self.change_quota))()
         time.sleep(self.chance.random() * 2)
 
     def new_name(self) -> str:
@@ -85,6 +85,10 @@ class Administrator:
 
     def prune(self) -> None:
         self.command("repo", "gc", self.model.choose(self.chance).name, "--prune", "now")
+
+    def change_quota(self) -> None:
+        """No push reaches it, but all are counted while it is set."""
+        self.command("quota", *self.chance.choice([("set", "team/", "--total", "100g", "--repositories", "1000"), ("remove", "team/")]))
 
     def renew(self) -> None:
         self.command("repo", "archive", self.model.choose(self.chance).name)

@@ -60,6 +60,16 @@ def check_cluster(nodes: list[Node], model: Model, receiver: Receiver, folder: p
     return tips
 
 
+def find_missing_learners(node: Node) -> str:
+    """The read replica must have a learner of every partition, and no vote."""
+    status = json.loads(output_of(node.command("cluster", "status", "--json")))
+    replicas = {one["id"] for one in status["nodes"] if one["read_replica"]}
+    for partition in status["partitions"]:
+        expect(not replicas & {partition["leader"], *partition["voters"]}, f"the read replica votes or leads: {partition}")
+    missing = [partition["id"] for partition in status["partitions"] if not replicas & set(partition["learners"])]
+    return f"the read replica lacks the partitions {missing}" if missing else ""
+
+
 def find_lag(node: Node) -> str:
     archive = json.loads(node.command("cluster", "status", "--json").stdout or "{}").get("archive")
     is_whole = archive and archive["behind_seconds"] == 0 and not archive["failing"] and not archive["unknown"]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Four nodes under random commands and kills, then the loss of all of them, and two restores. `tools/soak` starts it."""
+"""Four nodes and a read replica under random commands and kills, then the loss of all of them, and two restores. `tools/soak` starts it."""
 
 import argparse
 import concurrent.futures
@@ -15,13 +15,15 @@ import checks
 from administrator import REPOSITORIES_MIN, Administrator
 from gitaly import TOKEN
 from gitlab_writer import GitLabWriter
+from mirrors import Mirrors
 from model import Model
 from processes import BrokenPromiseError, Node, eventually, expect, free_address, output_of, run, token_in
+from quota import QuotaFiller
 from rails import Rails
 from receiver import Receiver
 from writer import Writer
 
-NODES = 4
+NODES = 5  # The last one is a read replica.
 KEEP_SECONDS = 300  # A long run writes bases, and lets files expire.
 
 
@@ -35,6 +37,8 @@ class Soak:
         self.writers = [Writer("ann", "main", folder / "ann", self.model, seed + 2), Writer("bob", "topic", folder / "bob", self.model, seed + 3)]
         self.rails = Rails()
         self.gitlab = GitLabWriter([free_address() for _ in range(NODES)], folder / "gitlab", seed + 4)
+        self.quota = QuotaFiller(folder / "quota", self.model, seed + 5)
+        self.mirrors = Mirrors(Node(binary, folder / "other-server"), folder / "cay", seed + 6)
         self.faults = 0
         self.end = 0.0
 
@@ -53,6 +57,7 @@ class Soak:
         self.archive.mkdir()
         for number in range(1, NODES + 1):
             join = ["--join", self.nodes[0].peer] if self.nodes else []
+            join += ["--read-replica"] if number == NODES else []
             self.nodes.append(Node(self.binary, self.folder / f"node-{number}", "--config", self.configure(number), *join))
             self.nodes[-1].await_ready()
         command = self.nodes[0].command
@@ -62,6 +67,8 @@ class Soak:
             output_of(command("grant", "set", writer.user, "write", "team/"))
         output_of(command("webhook", "add", "receiver", self.receiver.url, "--scope", "*"))
         self.gitlab.set_up()
+        self.quota.set_up(self.nodes[0])
+        self.mirrors.set_up(self.nodes[0])
         output_of(command("grant", "set", "ann", "read", "gitlab/default/"))
 
         def create() -> str:
@@ -102,6 +109,8 @@ class Soak:
             self.strike,
             self.administrator.act,
             self.gitlab.act,
+            self.mirrors.act,
+            lambda: self.quota.act(self.nodes),
             lambda: self.writers[0].act(self.nodes),
             lambda: self.writers[1].act(self.nodes),
         ]
@@ -115,6 +124,7 @@ class Soak:
         tell(f"LFS: {sum(writer.files for writer in self.writers)} files, {sum(writer.locks for writer in self.writers)} locks")
         expect(any(writer.files for writer in self.writers), "no LFS file could be uploaded")
         tell(f"GitLab: {self.gitlab.summary()}")
+        tell(f"mirrors: the target has commit {self.mirrors.arrived} of {len(self.mirrors.commits) - 1}")
 
     def restore(self, name: str, *options: str) -> Node:
         tell(output_of(run(self.binary, "restore", self.archive, "--data", self.folder / name / "data", *options)).splitlines()[0])
@@ -128,6 +138,10 @@ class Soak:
         self.storm(seconds)
         tips = checks.check_cluster(self.nodes, self.model, self.receiver, self.folder)
         gitlab_refs = checks.check_gitlab(self.nodes, self.model, self.gitlab, self.rails, self.folder)
+        self.mirrors.check(self.nodes[0])
+        checks.clone_and_list(self.mirrors.other, "target", self.mirrors.token, self.folder, ["lfs", "fetch", "--all"])
+        self.quota.check(self.nodes[0])
+        eventually(lambda: checks.find_missing_learners(self.nodes[0]))
         eventually(lambda: checks.find_lag(self.chance.choice(self.nodes)))
         tell("all nodes are lost")
         for node in self.nodes:
@@ -136,6 +150,8 @@ class Soak:
         lost = time.time()
         output_of(run(self.binary, "backup", "verify", self.archive, "--scratch", self.folder))
         restored = self.restore("end")
+        expect(self.mirrors.states(restored) == ["paused", "paused"], "the restored mirrors are not paused")
+        self.quota.check(restored)
         checks.check_end(restored, self.model, tips, self.writers[1], self.folder)
         expect(
             checks.check_gitlab([restored], self.model, self.gitlab, self.rails, self.folder) == gitlab_refs,
@@ -168,7 +184,7 @@ def main() -> None:
     except BrokenPromiseError as broken:
         sys.exit(f"seed {arguments.seed} FAILED: {broken}\nThe data and logs are in {folder}.")
     finally:
-        for node in soak.nodes:
+        for node in [*soak.nodes, soak.mirrors.other]:
             node.kill()
     shutil.rmtree(folder)
     tell("passed")

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "env/wait.h"
+#include "mirror/leases.h"
 #include "mirror/records.h"
 #include "service/remote/remote_refs.h"
 #include "service/repository_settings.h"
@@ -51,7 +52,11 @@ Result<Listing> Run::ListRemote() {
   std::vector<std::string> patterns = mirror_.refs;
   patterns.emplace_back("HEAD");
   Listing listing;
-  for (const auto& [name, ref] : QUORATE_TRY(service::ListRemoteRefs(*scratch, patterns))) {
+  Result<service::RemoteRefs> listed = service::ListRemoteRefs(*scratch, patterns);
+  if (!listed && service::IsRemoteMissing(listed.error()) && QUORATE_TRY(MayCreateTarget())) {
+    return listing;
+  }
+  for (const auto& [name, ref] : QUORATE_TRY(std::move(listed))) {
     if (name == "HEAD") {
       listing.head = ref.target;
     } else if (mirror_.Covers(name) && (ref.target.empty() || !mirror_.pushes)) {
@@ -62,6 +67,17 @@ Result<Listing> Run::ListRemote() {
     listing.head.clear();
   }
   return listing;
+}
+
+// Some servers create a repository for its first push. Only a person brings back a target that was deleted.
+Result<bool> Run::MayCreateTarget() {
+  if (!mirror_.pushes) {
+    return false;
+  }
+  const service::RepositoryHandle repository = QUORATE_TRY(OpenRepository());
+  const service::RepositoryView view = QUORATE_TRY(ReadCurrent(*repository));
+  return !QUORATE_TRY(ListOwn(view)).empty() &&
+         (is_manual() || QUORATE_TRY(ReadLeases(view.snapshot, mirror_.id)).empty());
 }
 
 Result<service::RepositoryView> Run::ReadStored() {

@@ -65,6 +65,7 @@ class Run {
   Status CheckStillWanted();
 
  private:
+  Result<bool> MayCreateTarget();
   Result<std::unique_ptr<service::ScratchRepository>> Connect(service::ScratchOptions options,
                                                               int silent_seconds);
 

@@ -7,7 +7,7 @@ source "$(dirname "$0")/mirror_lib.sh"
 # shellcheck source=test/e2e/sshd.sh
 source "$(dirname "$0")/sshd.sh"
 
-start_member other --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") && QUORATE_NODES=1 start_server --config "$work/config" || exit 1
+start_member other --create-on-push true --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") && QUORATE_NODES=1 start_server --config "$work/config" || exit 1
 other() { "$QUORATE" "$@" --server "unix:$work/data-other/admin.sock"; }
 # pulls NAME URL [options]: a new repository, whose mirror runs only when it is told to, or has failed.
 pulls() { q repo create "$1" && q mirror add "$1" old --every 1d --from "${@:2}"; }
@@ -94,12 +94,13 @@ test_expect_success 'references wait for their LFS files, whose links obey the r
   prints_nothing git ls-remote "$url/art.git" && rm old/links && q mirror sync art old && lfs_clones "$url/art.git" art'
 
 test_expect_success 'a file that the source lacks is a warning, until a sync finds it' '
-  lfs_commit art lost.bin 200 && mv art/.git/lfs/objects away && q mirror sync art old >said && grep "the source lacks 1 " said &&
+  git -C art switch --quiet --detach && lfs_commit art lost.bin 200 && mv art/.git/lfs/objects away && git -C art branch --force main &&
+  q mirror sync art old >said && grep "the source lacks 1 " said &&
   rm -rf art/.git/lfs/objects && mv away art/.git/lfs/objects && q mirror sync art old >said && test_must_fail grep warning said &&
   lfs_clones "$url/art.git" art'
 
-test_expect_success 'a push mirror sends LFS files over HTTP' '
-  other user create ann --admin | sed -n "s/^token: //p" >token && there=${url_of[other]/:\/\//://ann:$(<token)@} && other repo create art &&
+test_expect_success 'a push mirror creates its target, and sends LFS files over HTTP' '
+  other user create ann --admin | sed -n "s/^token: //p" >token && there=${url_of[other]/:\/\//://ann:$(<token)@} &&
   q mirror add art public --to "${url_of[other]}/art" --credential-file - <token && q mirror sync art public && lfs_clones "$there/art.git" art'
 
 test_expect_success 'both directions work over SSH with a key of their own, and only with the right host' '

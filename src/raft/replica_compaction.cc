@@ -112,7 +112,10 @@ bool Replica::Has(Position position) {
 Lsn Replica::KeptForOffers() {
   Lsn kept = machine_applied_;
   for (const auto& [member, offer] : offers_) {
-    kept = std::min(kept, offer.first);
+    // No majority needs a learner. If it returns too late, it copies the rest.
+    if (members_.conf().IsVoter(member) || Reaches(member)) {
+      kept = std::min(kept, offer.first);
+    }
   }
   return kept;
 }

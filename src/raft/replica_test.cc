@@ -381,6 +381,43 @@ TEST_F(SoleVoterTest, StateBeyondTheLogIsCorruption) {
   EXPECT_EQ(codes, (std::vector<std::string>{"corruption", "corruption"}));
 }
 
+TEST(CompactionTest, NoLogIsKeptForTheCopyOfALearnerThatIsAway) {
+  constexpr ReplicaId kLearner{3};
+  ClusterOptions options;
+  options.knows_links = options.replica.offers_checkpoints = true;
+  Notes notes;
+  Cluster cluster(options, notes);
+  ASSERT_TRUE(cluster.Start(kOne) && cluster.Start(ReplicaId{2}));
+  Replica& leader = *cluster.replica(kOne);
+  cluster.Run(kOne, [&] { EXPECT_TRUE(leader.Campaign()); });
+  cluster.Settle();
+  const auto drops_new_entry = [&] {
+    Lsn appended;
+    cluster.Run(kOne, [&] { appended = leader.Append("entry").value().lsn; });
+    for (int i = 0; i < 30; ++i) {
+      cluster.Heartbeat(kOne);
+    }
+    cluster.Run(kOne, [&] { leader.Compact(leader.status().applied); });
+    cluster.Settle();
+    return cluster.StatusOf(kOne).first > appended;
+  };
+  cluster.Run(kOne, [&] {
+    EXPECT_TRUE(leader.ProposeConfChange(
+        {.changes = {{consensus::ConfChangeKind::kAddLearner, kLearner}}, .context = {}}));
+  });
+  cluster.Settle();
+  ASSERT_TRUE(drops_new_entry());
+  cluster.network().SetGate([](const Message& message) { return !message.is_checkpoint; });
+  ASSERT_TRUE(cluster.Start(kLearner));
+  for (int i = 0; i < 5; ++i) {
+    cluster.Heartbeat(kOne);
+  }
+
+  EXPECT_FALSE(drops_new_entry());
+  cluster.Crash(kLearner, 0);
+  EXPECT_TRUE(drops_new_entry());
+}
+
 TEST(CompactionTest, NoEndlessLogIsKeptForAMemberThatAnswersAndDoesNotAdvance) {
   ClusterOptions options;
   options.replica.offers_checkpoints = true;

@@ -30,7 +30,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
       local_(std::move(local)),
       checkpoints_(
           base_.env, [this](PartitionId id) { return base_.registry.Find(id); },
-          [this](NodeId node) { return network_.links.Reaches(node); }),
+          [this](NodeId node) { return network_.links.Reaches(node); },
+          [this](NodeId node) { return network_.nodes.IsReadReplica(node); }),
       health_({.clock = base_.env.clock,
                .log = network_.disk_stalls,
                .guard = base_.guard,

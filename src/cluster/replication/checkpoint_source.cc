@@ -102,7 +102,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
   });
   Turn turn;
   if (partition->has_objects()) {
-    turn = TakeTurn(call->ticket);
+    turn = TakeTurn(from, call->ticket);
     if (turn == nullptr) {
       ReleaseTurnsOfLostNodes();  // For the caller's next question.
       return EncodeFields(internal::OpenCheckpointResponse{});
@@ -152,23 +152,24 @@ void CheckpointSource::ReleaseTurnsOfLostNodes() {
 }
 
 // Null: others are before the caller.
-CheckpointSource::Turn CheckpointSource::TakeTurn(std::uint64_t ticket) {
+CheckpointSource::Turn CheckpointSource::TakeTurn(NodeId from, std::uint64_t ticket) {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
   const MutexLock lock(mutex_);
-  std::erase_if(waiting_, [&](const Waiting& caller) {
+  Line& line = is_read_replica_(from) ? read_replicas_ : full_nodes_;
+  std::erase_if(line.waiting, [&](const Waiting& caller) {
     return caller.ticket != ticket && now - caller.last_asked > kWaitingMax;
   });
-  auto place = std::ranges::find(waiting_, ticket, &Waiting::ticket);
-  if (place == waiting_.end()) {
-    place = waiting_.insert(place, Waiting{.ticket = ticket, .last_asked = now});
+  auto place = std::ranges::find(line.waiting, ticket, &Waiting::ticket);
+  if (place == line.waiting.end()) {
+    place = line.waiting.insert(place, Waiting{.ticket = ticket, .last_asked = now});
   }
   place->last_asked = now;
-  const long taken = turns_.use_count() - 1;
-  if (place - waiting_.begin() >= kTurnsMax - taken) {
+  const long taken = line.turns.use_count() - 1;
+  if (place - line.waiting.begin() >= kTurnsMax - taken) {
     return nullptr;
   }
-  waiting_.erase(place);
-  return turns_;
+  line.waiting.erase(place);
+  return line.turns;
 }
 
 Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::Use(std::uint64_t id) {
@@ -302,7 +303,11 @@ Result<std::string> CheckpointSource::Close(std::string_view request) {
 
 void CheckpointSource::Expire(bool all) {
   const std::chrono::nanoseconds now = env_.clock.Monotonic();
-  ReleaseIf([&](const Checkpoint& one) { return all || now - one.last_used > kUnusedMax; });
+  ReleaseIf([&](const Checkpoint& one) {
+    // A purge waits for the checkpoint, and must not wait for a read replica that is away.
+    const bool is_away = is_read_replica_(one.from) && !is_alive_(one.from);
+    return all || now - one.last_used >= (is_away ? lost_after_ : kUnusedMax);
+  });
 }
 
 template <class Condition>

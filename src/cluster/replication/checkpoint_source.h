@@ -37,13 +37,15 @@ class CheckpointSource {
   using Find = std::function<std::shared_ptr<Partition>(PartitionId)>;
 
   using IsAlive = std::function<bool(NodeId)>;
+  using IsReadReplica = std::function<bool(NodeId)>;
 
   // A node is lost if it is not alive, and has not used its checkpoint for `lost_after`.
-  CheckpointSource(const NodeEnv& env, Find find, IsAlive is_alive,
+  CheckpointSource(const NodeEnv& env, Find find, IsAlive is_alive, IsReadReplica is_read_replica,
                    std::chrono::seconds lost_after = std::chrono::seconds(10))
       : env_(env),
         find_(std::move(find)),
         is_alive_(std::move(is_alive)),
+        is_read_replica_(std::move(is_read_replica)),
         lost_after_(lost_after) {}
 
   CheckpointSource(const CheckpointSource&) = delete;
@@ -78,12 +80,16 @@ class CheckpointSource {
     std::uint64_t ticket;
     std::chrono::nanoseconds last_asked;
   };
+  struct Line {
+    std::vector<Waiting> waiting;           // In the order in which they came.
+    Turn turns = std::make_shared<int>(0);  // Each turn shares it.
+  };
 
   Result<std::string> Open(NodeId from, std::string_view request);
   template <class Condition>
   void ReleaseIf(Condition condition);
   void ReleaseTurnsOfLostNodes();
-  Turn TakeTurn(std::uint64_t ticket);
+  Turn TakeTurn(NodeId from, std::uint64_t ticket);
   Result<std::string> CompareObjects(std::string_view request);
   Result<std::string> CompareRanges(std::string_view request);
   Result<std::string> PackObjects(std::string_view request);
@@ -98,12 +104,13 @@ class CheckpointSource {
   const NodeEnv env_;
   const Find find_;
   const IsAlive is_alive_;
+  const IsReadReplica is_read_replica_;
   const std::chrono::seconds lost_after_;
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<std::uint64_t, std::shared_ptr<Checkpoint>> checkpoints_ QUORATE_GUARDED_BY(mutex_);
-  std::vector<Waiting> waiting_ QUORATE_GUARDED_BY(mutex_);  // In the order in which they came.
-  const Turn turns_ = std::make_shared<int>(0);              // Each turn shares it.
+  Line full_nodes_ QUORATE_GUARDED_BY(mutex_);
+  Line read_replicas_ QUORATE_GUARDED_BY(mutex_);  // Their slow links must delay no repair.
 };
 
 }  // namespace quorate::cluster

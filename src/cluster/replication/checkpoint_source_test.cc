@@ -20,6 +20,7 @@ namespace {
 constexpr PartitionId kPartition{5};
 constexpr NodeId kOne{2};
 constexpr NodeId kOther{3};
+constexpr NodeId kFirstReader{10};
 
 class CheckpointSourceTest : public ::testing::Test {
  public:
@@ -68,7 +69,9 @@ class CheckpointSourceTest : public ::testing::Test {
   std::shared_ptr<Partition> partition_;
   NodeId lost_;
   CheckpointSource source_{env_, [this](PartitionId) { return partition_; },
-                           [this](NodeId node) { return node != lost_; }, std::chrono::seconds(0)};
+                           [this](NodeId node) { return node != lost_; },
+                           [](NodeId node) { return node >= kFirstReader; },
+                           std::chrono::seconds(0)};
   std::uint64_t ticket_ = 0;
 };
 
@@ -91,6 +94,15 @@ TEST_F(CheckpointSourceTest, ALostNodeKeepsItsTurnOnlyUntilAnotherNeedsIt) {
   EXPECT_FALSE(Open(replacement));
   EXPECT_EQ(source_.open(), 1U) << "the node that runs keeps its checkpoint";
   EXPECT_TRUE(AskAgain(replacement));
+}
+
+TEST_F(CheckpointSourceTest, ReadReplicasTakeNoTurnOfAVoterAndHoldNothingWhileAway) {
+  ASSERT_TRUE(Open(kFirstReader));
+  ASSERT_TRUE(Open(kFirstReader.Next()));
+  EXPECT_TRUE(Open(kOne));
+  lost_ = kFirstReader;
+  source_.Expire();
+  EXPECT_EQ(source_.open(), 2U);
 }
 
 class CheckpointClientTest : public CheckpointSourceTest {

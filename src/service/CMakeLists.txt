@@ -93,6 +93,7 @@ quorate_module(service
     service_child.h
     service_metrics.h
     services.h
+    one_barrier.h
     stale_read.h
     wrapped_repository.h
     write/apply_patches.h

@@ -77,7 +77,7 @@ RepositoryHandle WithOverlay(RepositoryHandle repository,
 }
 
 const ConfigOverlay* OverlayOf(const cluster::Repository& repository) {
-  const auto* const overlaid = dynamic_cast<const OverlaidRepository*>(&repository);
+  const auto* const overlaid = WrappedRepository::Find<OverlaidRepository>(repository);
   return overlaid == nullptr ? nullptr : overlaid->overlay();
 }
 

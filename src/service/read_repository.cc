@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "service/one_barrier.h"
 #include "service/stale_read.h"
 
 namespace quorate::service {
@@ -30,8 +31,13 @@ Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transacti
 
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(cluster::Repository& repository) {
   txn::TransactionManager& transactions = repository.transactions();
-  if (!ReadsStale(repository)) {
-    co_return co_await TakeSnapshot(transactions);
+  auto* const once = dynamic_cast<OneBarrierRepository*>(&repository);
+  if (!ReadsStale(repository) && (once == nullptr || !once->has_passed())) {
+    Result<txn::Snapshot> current = co_await TakeSnapshot(transactions);
+    if (current && once != nullptr) {
+      once->NotePassed();
+    }
+    co_return current;
   }
   auto start = [&transactions](Callback<Result<txn::Snapshot>> done) {
     transactions.ReadStale(std::move(done));

@@ -38,7 +38,7 @@ std::optional<std::chrono::seconds> AllowStaleRead(const Services& services,
 }
 
 bool ReadsStale(const cluster::Repository& repository) {
-  return dynamic_cast<const StaleRepository*>(&repository) != nullptr;
+  return WrappedRepository::Find<StaleRepository>(repository) != nullptr;
 }
 
 }  // namespace quorate::service

@@ -13,6 +13,14 @@ class WrappedRepository : public cluster::Repository {
  public:
   explicit WrappedRepository(RepositoryHandle inner) : inner_(std::move(inner)) {}
 
+  // Returns the layer of this type, or null.
+  template <class Layer>
+  static const Layer* Find(const cluster::Repository& repository) {
+    const auto* const wrapped = dynamic_cast<const WrappedRepository*>(&repository);
+    const auto* const layer = dynamic_cast<const Layer*>(wrapped);
+    return wrapped == nullptr || layer != nullptr ? layer : Find<Layer>(*wrapped->inner_);
+  }
+
   const std::string& name() const override { return inner_->name(); }
   PartitionId partition() const override { return inner_->partition(); }
   RepositoryId id() const override { return inner_->id(); }

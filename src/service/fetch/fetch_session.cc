@@ -19,6 +19,7 @@
 #include "service/fetch/ref_answers.h"
 #include "service/fetch/shared_fetch.h"
 #include "service/fetch/upload_pack_process.h"
+#include "service/one_barrier.h"
 #include "service/read_repository.h"
 #include "service/service_child.h"
 
@@ -84,7 +85,7 @@ class FetchSession {
   FetchSession(const Services& services, RepositoryHandle repository, git::ProtocolVersion version,
                Channel& channel, FetchNotes& notes)
       : services_(services),
-        repository_(std::move(repository)),
+        repository_(std::make_shared<OneBarrierRepository>(std::move(repository))),
         version_(version),
         channel_(channel),
         notes_(notes) {}

@@ -19,6 +19,8 @@ constexpr std::chrono::seconds kStreakPauseMax(6);
 constexpr std::chrono::minutes kNeededFor(1);
 // Most copies and elections take less time.
 constexpr std::chrono::seconds kLongStreak(2);
+// Until then readers wait, so that the pack crosses the link only once.
+constexpr std::chrono::seconds kLongWaitForPacks(10);
 // For requests that began here before the disk was full.
 constexpr std::chrono::seconds kRestsAfter(1);
 // The repository may shrink, too.
@@ -62,6 +64,10 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
   if (lag.damaged && CountOthersWithSpace(open->transactions().members().voters) > 0) {
     return true;
   }
+  if (open->fetches_for_log() && lag.packs.Continues(now) &&
+      lag.packs.last - lag.packs.first >= kLongWaitForPacks) {
+    return true;
+  }
   const bool was_told = lag.offers.IsLong(now) || lag.leaves_until > now;
   return (was_told && !open->transactions().status().leading) || Rests(*open);
 }
@@ -91,6 +97,11 @@ bool LaggingReplicas::Rests(const Partition& partition) const {
 }
 
 bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
+  if (partition.fetches_for_log() &&
+      std::ranges::count(partition.transactions().members().learners, partition.replica()) > 0) {
+    const MutexLock lock(mutex_);
+    Use(partition.id()).packs.Note(deps_.clock.Monotonic());
+  }
   if (AllKeepUp() || !LacksSpace(partition.id()) || QUORATE_INJECTED(injected_bugs, never_rest)) {
     return false;
   }
@@ -202,7 +213,7 @@ void LaggingReplicas::Expire() {
     const Lag& lag = one.second;
     const bool needed = lag.needed_until > now && deps_.health.FullHere();
     return !lag.damaged && lag.too_large == 0 && !needed && lag.leaves_until <= now &&
-           !lag.offers.Continues(now) && !lag.elections.Continues(now);
+           !lag.offers.Continues(now) && !lag.elections.Continues(now) && !lag.packs.Continues(now);
   });
   any_ = !lags_.empty();
 }

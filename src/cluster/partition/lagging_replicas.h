@@ -1,7 +1,8 @@
 // LaggingReplicas knows which replicas of this node do not keep up with their groups. Requests for their repositories go
-// to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of four reasons:
+// to other nodes (ReplicaLocator) instead of waiting here. A replica lags for one of five reasons:
 //
 //   it waits for a copy   the leader has dropped entries that it lacks
+//   it waits for a pack   it is a learner, and a slow link has held up its next entry for some time
 //   it rests              the disk has no space for it, and the other voters can continue without it
 //   it leaves             its group is about to remove it, and running requests should end before that
 //   it is damaged         it lacks objects, and another voter runs
@@ -84,6 +85,7 @@ class LaggingReplicas {
   struct Lag {
     Streak offers;
     Streak elections;
+    Streak packs;
     std::chrono::nanoseconds needed_until{0};
     std::chrono::nanoseconds leaves_since{0};
     std::chrono::nanoseconds leaves_until{0};

@@ -179,6 +179,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   // the group may sleep. A group that has a leader keeps it. kAsCreator: the same for a group that this node has just created.
   enum class Hurry { kAsCreator, kNow, kSoon };
   void FindLeader(Hurry hurry);
+  // Its next entries wait for packs that are on their way. Any thread.
+  bool fetches_for_log() const { return fetches_for_log_; }
   // Leaves out all ticks until as many calls of ResumeTicks(). Any thread.
   void SuspendTicks() { ++suspensions_; }
   void ResumeTicks() { --suspensions_; }

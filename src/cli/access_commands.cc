@@ -31,13 +31,13 @@ Result<std::int64_t> ExpiryOf(const std::string& text) {
   return (now + QUORATE_TRY(ParseTimeSpan(text))) / std::chrono::seconds(1);
 }
 
-// Nodes that were away still accept what was taken back, for five minutes at most.
+// Nodes that were away still accept what was taken back.
 void WarnOfOthers(const Json& answer) {
   for (const Json& node : answer.value("nodes_not_told", Json::array())) {
     Print(
         "Node {} does not answer. If it runs, it learns of this within five minutes, or refuses "
-        "all "
-        "tokens.\n",
+        "all tokens. With cluster.stale_reads it accepts them for reads until that time has "
+        "passed, unless you stop it.\n",
         node.dump());
   }
 }

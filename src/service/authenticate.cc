@@ -84,11 +84,13 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
     }
   }
   cluster::Node& node = services.deps.node;
-  const bool is_usable =
-      table.CheckCurrent() || (credential.may_be_stale && node.FindStaleAge(node.meta()));
-  if (!is_usable && (table.has_users() || !credential.is_for_recovery)) {
+  const auto reads_stale = [&] {
+    return credential.may_be_stale && node.FindStaleAge(node.meta());
+  };
+  if (!table.CheckCurrent() && !reads_stale() &&
+      (table.has_users() || !credential.is_for_recovery)) {
     const Status confirmed = co_await ConfirmAccess(services);
-    if (!confirmed) {
+    if (!confirmed && !reads_stale()) {
       co_return confirmed.error();
     }
   }

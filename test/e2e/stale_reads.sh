@@ -41,7 +41,7 @@ test_expect_success 'Git and the commands show a warning' '
 
 test_expect_success 'after a restart it serves clones with LFS files, and the API' '
   lose 3 && start 3 && eventually has_begun && lfs_clones "$(ops)" w &&
-  for path in repositories repositories/ops repositories/ops/log repositories/ops.git/{refs,tree,commits,archive}; do
+  for path in repositories repositories/ops repositories/ops/log repositories/ops.git/{refs,tree,commits,archive,lfs/files}; do
     is_stale $path || return 1
   done'
 

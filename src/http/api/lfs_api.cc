@@ -10,6 +10,7 @@
 #include "http/transport/uri.h"
 #include "service/lfs/list_files.h"
 #include "service/lfs/locks.h"
+#include "service/stale_read.h"
 #include "txn/blocking.h"
 #include "txn/lfs_locks.h"
 #include "txn/lfs_records.h"
@@ -41,7 +42,9 @@ Result<Json> ReadLfsFilePage(const Request& request, service::LfsFileQuery query
                              const JobHandle& job) {
   cluster::Repository& repository = *request.repository;
   txn::Snapshot snapshot =
-      QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), job.cancelled));
+      QUORATE_TRY(service::ReadsStale(repository)
+                      ? repository.transactions().LocalSnapshot()
+                      : txn::AwaitSnapshot(repository.transactions(), job.cancelled));
   const service::RepositoryView view =
       QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
   query.hidden = QUORATE_TRY(request.HiddenRefsIn(view));

@@ -110,6 +110,8 @@ class Forwarding final : public service::Forwarder {
   bool to_leader_ = false;
 
   std::vector<Header> added_;
+  const bool is_unconfirmed_ = !services_.deps.node.access().CheckCurrent() &&
+                               services_.deps.node.FindStaleAge(services_.deps.node.meta());
   std::string id_;  // Of the push, for all attempts.
 };
 
@@ -173,6 +175,9 @@ std::vector<Header> Forwarding::HeadersFor(const cluster::Referral& referral) {
   }
   if (policy().may_be_committed()) {
     headers.emplace_back(kAgainHeader, "1");
+  }
+  if (is_unconfirmed_) {
+    headers.emplace_back(kUnconfirmedHeader, "1");
   }
   if (to_leader_) {
     headers.emplace_back(kLeaderHeader, "1");

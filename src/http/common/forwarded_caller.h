@@ -14,6 +14,8 @@ inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
 
 // Beside a valid ticket: the name under which the other node has admitted an anonymous client, in hexadecimal.
 inline constexpr std::string_view kOriginHeader = "Quorate-Forwarded-Origin";
+// The other node has no majority, so the credential may have been revoked. It counts only for stale reads.
+inline constexpr std::string_view kUnconfirmedHeader = "Quorate-Forwarded-Unconfirmed";
 
 // The value is JSON in ASCII. The reader skips members that it does not know.
 std::string FormatCaller(const access::Caller& caller);

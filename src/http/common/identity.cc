@@ -117,6 +117,12 @@ Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& fro
                                                              const std::string& repository) {
   std::optional<cluster::ReferredClient> client =
       co_await RedeemTicketOf(frontend.services, exchange, repository);
+  cluster::Node& node = frontend.services.deps.node;
+  if (client && !exchange.head().Find(kUnconfirmedHeader).empty() &&
+      !node.FindStaleAge(node.meta())) {
+    co_return Error(Code::kUnavailable,
+                    "a node without a majority has checked the credential; try again");
+  }
   if (client) {
     if (Result<access::Caller> caller = ForwardedCaller(frontend, exchange, *client)) {
       service::RequestContext context{.caller = *std::move(caller),

@@ -53,8 +53,8 @@ class LfsCopier {
 Status LfsCopier::Add(const git::LfsPointer& pointer) {
   constexpr std::size_t kBatchFiles = 100;
   constexpr std::uint64_t kBatchBytes = 1 << 30;  // The links of a batch expire.
-  const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
-  const std::optional<txn::LfsFile> stored = QUORATE_TRY(txn::FindLfsFile(snapshot, pointer.id));
+  const std::optional<txn::LfsFile> stored =
+      QUORATE_TRY(FindStoredLfsFile(repository_, pointer.id));
   if (stored.has_value() == run_.mirror().pushes) {
     waiting_.emplace(pointer.id, stored ? stored->size : pointer.size);
     waiting_bytes_ += pointer.size;

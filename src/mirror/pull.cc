@@ -54,17 +54,14 @@ service::RemoteAccess::Config FsckConfigOf(const git::RepositorySettings& settin
 // The part of a pull that needs the open repository.
 class Puller {
  public:
-  Puller(Run& run, const Listing& theirs, service::RepositoryHandle repository,
-         service::RepositoryView view)
-      : run_(run),
-        theirs_(theirs),
-        repository_(std::move(repository)),
-        view_(std::move(view)),
-        outcome_(run.Unchanged(view_)) {}
+  Puller(Run& run, const Listing& theirs, service::RepositoryHandle repository)
+      : run_(run), theirs_(theirs), repository_(std::move(repository)) {}
 
   Result<Outcome> Finish();
 
  private:
+  Result<git::SharedSettings> CurrentSettings();
+  Result<service::RefWalk> Prepare();
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
   Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
@@ -75,30 +72,29 @@ class Puller {
   Run& run_;
   const Listing& theirs_;
   const service::RepositoryHandle repository_;
-  const service::RepositoryView view_;
   Outcome outcome_;
   RefValues ours_;
+  std::optional<std::string> new_head_;
+  std::string basis_;
   std::unique_ptr<service::ScratchRepository> scratch_;
 };
 
 Result<Outcome> Puller::Finish() {
-  ours_ = QUORATE_TRY(run_.ListOwn(view_));
+  const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
+  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, FsckConfigOf(*settings)));
+  service::RefWalk before = QUORATE_TRY(Prepare());
   if (theirs_.refs.empty() && !ours_.empty() && !run_.is_forced()) {
     outcome_.stop = "the source is empty";
     return outcome_;
   }
   if (!theirs_.refs.empty() &&
-      !git::ObjectId::FromHex(view_.info.format, theirs_.refs.begin()->second)) {
+      !git::ObjectId::FromHex(repository_->format(), theirs_.refs.begin()->second)) {
     return Error(
         Code::kInvalidArgument,
         "the source has another object format; create the repository with --object-format");
   }
-  const git::SharedSettings settings = QUORATE_TRY(service::ReadSettings(view_));
-  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, FsckConfigOf(*settings)));
-  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
-      run_.worker(), run_.context(), repository_, {.snapshot = &view_.snapshot}));
   ScratchResults results = QUORATE_TRY(service::FetchIntoScratch(
-      *scratch_, *repository_, reader->repo(), FetchOptionsOf(run_.mirror(), theirs_)));
+      *scratch_, *repository_, std::move(before), FetchOptionsOf(run_.mirror(), theirs_)));
   results.DropMoves([this](const RefMove& move) { return !run_.mirror().Covers(move.name); });
   QUORATE_TRY(CheckDelivered(results));
   QUORATE_TRY(Guard(results));
@@ -108,6 +104,24 @@ Result<Outcome> Puller::Finish() {
     QUORATE_TRY(Commit(results));
   }
   return outcome_;
+}
+
+Result<git::SharedSettings> Puller::CurrentSettings() {
+  const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  return service::ReadSettings(view);
+}
+
+// Copies what the run needs of a snapshot.
+Result<service::RefWalk> Puller::Prepare() {
+  const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  outcome_ = run_.Unchanged(view);
+  ours_ = QUORATE_TRY(run_.ListOwn(view));
+  new_head_ = NewHeadOf(theirs_, view);
+  basis_ = Run::BasisOf(theirs_, view);
+  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
+      run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
+  QUORATE_TRY(service::PrepareScratchFetch(*scratch_, reader->repo()));
+  return service::CopyRefsOf(reader->repo());
 }
 
 // Git only warns of a reference whose history is cut off.
@@ -128,8 +142,7 @@ Status Puller::CheckDelivered(const ScratchResults& results) const {
 
 // It judges what was fetched, because the source may have changed since it was listed.
 Status Puller::Guard(ScratchResults& results) {
-  const service::RepositoryView now = QUORATE_TRY(run_.ReadCurrent(*repository_));
-  git::RepositorySettings settings = *QUORATE_TRY(service::ReadSettings(now));
+  git::RepositorySettings settings = *QUORATE_TRY(CurrentSettings());
   for (git::RefProtection& rule : settings.protections) {
     rule.push = git::RefProtection().push;  // Only the mirror can advance these references.
   }
@@ -148,7 +161,7 @@ Status Puller::Guard(ScratchResults& results) {
   } else if (!held.empty()) {
     outcome_.left_out = "protected here, but rewritten or deleted at the source: " +
                         NameSome({held.begin(), held.end()});
-    outcome_.basis = Run::BasisOf(theirs_, view_);
+    outcome_.basis = basis_;
   }
   return Ok();
 }
@@ -190,15 +203,14 @@ Status Puller::FeedRevisions(const ScratchResults& results, const query::Sink& i
 
 // Each move expects its old value, so it overwrites no push that follows the removal of the mirror.
 Status Puller::Commit(const ScratchResults& results) {
-  const std::optional<std::string> head = NewHeadOf(theirs_, view_);
   outcome_.refs = results.moves().size();
-  if (results.moves().empty() && !head) {
+  if (results.moves().empty() && !new_head_) {
     return Ok();
   }
   const auto send = [&results](const query::Sink& pack) { return results.SendPack(pack); };
   const auto plan = [&](query::Repo& /*repo*/) -> Result<service::RefPlan> {
     QUORATE_TRY(run_.CheckStillWanted());
-    return service::RefPlan{.moves = results.moves(), .head = head};
+    return service::RefPlan{.moves = results.moves(), .head = new_head_};
   };
   return service::ImportPack(run_.worker(), run_.context(), repository_, send, plan);
 }
@@ -215,8 +227,7 @@ Result<Outcome> Pull(Run& run) {
     }
   }
   service::RepositoryHandle repository = QUORATE_TRY(run.OpenRepository());
-  service::RepositoryView view = QUORATE_TRY(run.ReadCurrent(*repository));
-  return Puller(run, theirs, std::move(repository), std::move(view)).Finish();
+  return Puller(run, theirs, std::move(repository)).Finish();
 }
 
 }  // namespace quorate::mirror

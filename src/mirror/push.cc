@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -36,51 +37,57 @@ Result<bool> IsTargetCurrent(Run& run, const Listing& theirs, const service::Rep
          QUORATE_TRY(ReadLeases(view.snapshot, run.mirror().id)) == ours;
 }
 
+Result<std::optional<git::ObjectId>> FindCommit(query::Repo& repo, const std::string& hex) {
+  const std::optional<git::ObjectId> id = git::ObjectId::FromHex(repo.format(), hex);
+  if (!id || !QUORATE_TRY(repo.FindInfo(*id))) {
+    return std::optional<git::ObjectId>();
+  }
+  return repo.Peel(*id, git::ObjectType::kCommit);
+}
+
+Result<bool> IsForward(query::Repo& repo, const std::string& from, const std::string& to) {
+  const std::optional<git::ObjectId> before = QUORATE_TRY(FindCommit(repo, from));
+  const std::optional<git::ObjectId> after = QUORATE_TRY(FindCommit(repo, to));
+  if (!before || !after) {
+    return false;
+  }
+  return query::IsAncestor(repo, *before, *after);
+}
+
 // The part of a push that needs the open repository.
 class Pusher {
  public:
-  Pusher(Run& run, const Listing& theirs, cluster::Repository& repository,
-         const service::RepositoryView& view, query::Repo& repo)
-      : run_(run),
-        theirs_(theirs),
-        repository_(repository),
-        view_(view),
-        repo_(repo),
-        outcome_(run.Unchanged(view)) {}
+  Pusher(Run& run, const Listing& theirs, service::RepositoryHandle repository)
+      : run_(run), theirs_(theirs), repository_(std::move(repository)) {}
 
   Result<Outcome> Finish();
 
  private:
-  Result<std::optional<git::ObjectId>> FindCommit(const std::string& hex);
-  Result<bool> IsForward(const std::string& from, const std::string& to);
-  Status FeedRevisions(const PushPlan& plan, const query::Sink& input);
+  Result<PushPlan> Prepare();
+  Status ListLfsRevisions(query::Repo& repo, const PushPlan& plan);
   Status Send(std::vector<RefPush> pushes);
   Status Record(std::span<const RefPush> pushes, std::string RefPush::*lease);
 
   Run& run_;
   const Listing& theirs_;
-  cluster::Repository& repository_;
-  const service::RepositoryView& view_;
-  query::Repo& repo_;
+  const service::RepositoryHandle repository_;
   Outcome outcome_;
   RefValues ours_;
   RefValues leases_;
+  std::string head_;
+  std::string basis_;
+  std::string lfs_revisions_;  // ID and ^ID, one a line.
   std::unique_ptr<service::ScratchRepository> scratch_;
 };
 
 Result<Outcome> Pusher::Finish() {
-  ours_ = QUORATE_TRY(run_.ListOwn(view_));
-  leases_ = QUORATE_TRY(ReadLeases(view_.snapshot, run_.mirror().id));
-  PushPlan plan = QUORATE_TRY(PlanPush({ours_, theirs_.refs, leases_}, run_.is_forced(),
-                                       std::bind_front(&Pusher::IsForward, this)));
+  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_));
+  PushPlan plan = QUORATE_TRY(Prepare());
   QUORATE_TRY(run_.CheckStillWanted());
-  QUORATE_TRY(WriteLeases(repository_, run_.mirror().id, plan.settled, leases_));
-  scratch_ = QUORATE_TRY(run_.OpenScratch(repository_));
-  QUORATE_TRY(
-      scratch_->AddRepository(kPushed, repo_, service::ScratchRepository::Contents::kObjects));
-  if (QUORATE_TRY(view_.snapshot.HasHadLfsFiles())) {
-    const auto feed = [&](const query::Sink& input) { return FeedRevisions(plan, input); };
-    QUORATE_TRY(CopyLfsFiles(run_, repository_, {*scratch_, kPushed, feed}, outcome_));
+  QUORATE_TRY(WriteLeases(*repository_, run_.mirror().id, plan.settled, leases_));
+  if (!lfs_revisions_.empty()) {
+    const auto feed = [this](const query::Sink& input) { return input(lfs_revisions_); };
+    QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
   }
   outcome_.refs = plan.pushes.size();
   QUORATE_TRY(Send(std::move(plan.pushes)));
@@ -88,38 +95,42 @@ Result<Outcome> Pusher::Finish() {
     outcome_.left_out = fmt::format(
         "others have changed {} at the target; `quorate mirror sync --force` overwrites that",
         NameSome(plan.diverged));
-    outcome_.basis = outcome_.refs == 0 ? Run::BasisOf(theirs_, view_) : "";
+    outcome_.basis = outcome_.refs == 0 ? basis_ : "";
   }
   return outcome_;
 }
 
-Result<std::optional<git::ObjectId>> Pusher::FindCommit(const std::string& hex) {
-  const std::optional<git::ObjectId> id = git::ObjectId::FromHex(repo_.format(), hex);
-  if (!id || !QUORATE_TRY(repo_.FindInfo(*id))) {
-    return std::optional<git::ObjectId>();
+// Copies what the run needs of a snapshot.
+Result<PushPlan> Pusher::Prepare() {
+  const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  outcome_ = run_.Unchanged(view);
+  head_ = view.info.head.symref;
+  basis_ = Run::BasisOf(theirs_, view);
+  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
+      run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
+  query::Repo& repo = reader->repo();
+  ours_ = QUORATE_TRY(run_.ListOwn(view));
+  leases_ = QUORATE_TRY(ReadLeases(view.snapshot, run_.mirror().id));
+  PushPlan plan = QUORATE_TRY(PlanPush({ours_, theirs_.refs, leases_}, run_.is_forced(),
+                                       std::bind_front(IsForward, std::ref(repo))));
+  QUORATE_TRY(
+      scratch_->AddRepository(kPushed, repo, service::ScratchRepository::Contents::kObjects));
+  if (QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {
+    QUORATE_TRY(ListLfsRevisions(repo, plan));
   }
-  return repo_.Peel(*id, git::ObjectType::kCommit);
-}
-
-Result<bool> Pusher::IsForward(const std::string& from, const std::string& to) {
-  const std::optional<git::ObjectId> before = QUORATE_TRY(FindCommit(from));
-  const std::optional<git::ObjectId> after = QUORATE_TRY(FindCommit(to));
-  if (!before || !after) {
-    return false;
-  }
-  return query::IsAncestor(repo_, *before, *after);
+  return plan;
 }
 
 // A manual run also offers the files of the history that the target has.
-Status Pusher::FeedRevisions(const PushPlan& plan, const query::Sink& input) {
+Status Pusher::ListLfsRevisions(query::Repo& repo, const PushPlan& plan) {
   for (const RefPush& push : plan.pushes) {
-    QUORATE_TRY(push.ours.empty() ? Ok() : input(push.ours + "\n"));
+    lfs_revisions_ += push.ours.empty() ? "" : push.ours + "\n";
   }
   for (const auto& [name, id] : theirs_.refs) {
     if (run_.is_manual()) {
-      QUORATE_TRY(ValueIn(ours_, name) == id ? input(id + "\n") : Ok());
-    } else if (QUORATE_TRY(FindCommit(id))) {
-      QUORATE_TRY(input("^" + id + "\n"));
+      lfs_revisions_ += ValueIn(ours_, name) == id ? id + "\n" : "";
+    } else if (QUORATE_TRY(FindCommit(repo, id))) {
+      lfs_revisions_ += fmt::format("^{}\n", id);
     }
   }
   return Ok();
@@ -129,11 +140,11 @@ Status Pusher::Send(std::vector<RefPush> pushes) {
   constexpr std::size_t kRefsAtOnce = 200;
   // Many servers make the first branch that they get their default branch.
   std::stable_partition(pushes.begin(), pushes.end(), [this](const RefPush& push) {
-    return push.ours.empty() || push.name == view_.info.head.symref;
+    return push.ours.empty() || push.name == head_;
   });
   Status all = Ok();
   for (std::span<const RefPush> rest = pushes; !rest.empty();) {
-    const bool goes_alone = theirs_.refs.empty() && rest.front().name == view_.info.head.symref;
+    const bool goes_alone = theirs_.refs.empty() && rest.front().name == head_;
     const std::span<const RefPush> some =
         rest.first(goes_alone ? 1 : std::min(kRefsAtOnce, rest.size()));
     rest = rest.subspan(some.size());
@@ -157,7 +168,7 @@ Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lea
   for (const RefPush& push : pushes) {
     changes.emplace(push.name, push.*lease);
   }
-  return WriteLeases(repository_, run_.mirror().id, changes, leases_);
+  return WriteLeases(*repository_, run_.mirror().id, changes, leases_);
 }
 
 }  // namespace
@@ -172,11 +183,8 @@ Result<Outcome> Push(Run& run) {
       return known;
     }
   }
-  const service::RepositoryHandle repository = QUORATE_TRY(run.OpenRepository());
-  const service::RepositoryView view = QUORATE_TRY(run.ReadCurrent(*repository));
-  const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
-      run.worker(), run.context(), repository, {.snapshot = &view.snapshot}));
-  return Pusher(run, theirs, *repository, view, reader->repo()).Finish();
+  service::RepositoryHandle repository = QUORATE_TRY(run.OpenRepository());
+  return Pusher(run, theirs, std::move(repository)).Finish();
 }
 
 }  // namespace quorate::mirror

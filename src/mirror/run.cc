@@ -26,6 +26,12 @@ std::string NameSome(const std::vector<std::string>& names) {
   return shown == names.size() ? first : fmt::format("{} and {} more", first, names.size() - shown);
 }
 
+Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repository,
+                                                      const Sha256Digest& id) {
+  const txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
+  return txn::FindLfsFile(snapshot, id);
+}
+
 Run::Run(service::Worker& worker, const HostOptions& hosts, const access::Mirror& mirror,
          const Order& order, const RunStatus& before)
     : worker_(worker),

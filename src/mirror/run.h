@@ -1,8 +1,10 @@
 // Run has the steps that a pull and a push share. It belongs to one thread, and its calls block.
+// A run holds no snapshot while it waits for the other server, because every purge on the node would wait too.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +19,7 @@
 #include "service/read_repository.h"
 #include "service/remote/scratch_repository.h"
 #include "service/request_context.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::mirror {
 
@@ -28,6 +31,9 @@ struct Listing {
 
 // "refs/heads/a, refs/heads/b, refs/heads/c and 5 more"
 std::string NameSome(const std::vector<std::string>& names);
+
+Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repository,
+                                                      const Sha256Digest& id);
 
 class Run {
  public:

@@ -14,6 +14,12 @@ pulls() { q repo create "$1" && q mirror add "$1" old --every 1d --from "${@:2}"
 source_git=$work/trash/old/private/tool.git
 to_source() { git -C w push --quiet --no-verify --atomic "$source_git" "$@"; }
 to_server() { git -C w push --quiet --no-verify "$url/tool.git" "$@"; }
+to() { git -C w push --quiet --no-verify "$@"; }
+# leak TEXT: sets $blob, and $leak to a commit that has it.
+leak() {
+  blob=$(git -C w hash-object -w --stdin <<<"$1") &&
+    leak=$(git -C w commit-tree -m leak "$(printf '100644 blob %s\tleak\n' "$blob" | git -C w mktree)")
+}
 
 test_expect_success 'a pull brings branches, tags and HEAD' '
   git init --quiet --initial-branch trunk w && test_commit w one && git -C w tag --message v1 v1 &&
@@ -86,6 +92,12 @@ test_expect_success 'only force overwrites what others have put at the target' '
 test_expect_success 'hidden references are not pushed' '
   q repo config set tool uploadpack.hideRefs refs/heads/embargo && to_server trunk:embargo && q mirror sync tool back &&
   prints_nothing git ls-remote "$source_git" embargo'
+
+test_expect_success 'slow transfers do not delay the purge of another repository' '
+  git clone --quiet --bare w old/slow.git && touch old/slow.git/hold "$source_git/hold" && pulls slow "$old/slow.git" &&
+  to_server trunk:waits && eventually test -e old/slow.git/held && eventually test -e "$source_git/held" &&
+  leak first && to "$url/renamed.git" "$leak:refs/heads/leak" && to "$url/renamed.git" :leak && q repo purge renamed "$blob" &&
+  rm {old/slow.git,"$source_git"}/{hold,held} && q mirror sync slow old && q mirror sync tool back'
 
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&

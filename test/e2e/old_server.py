@@ -3,6 +3,7 @@
 usage: old_server.py ROOT      prints its URL. Paths below /private/ need the password "s3cret/!".
 While the file ROOT/down exists, the LFS API fails. The file ROOT/links names another host for its links.
 Paths below /moved/ are redirected. Those below /hangs/ make the file ROOT/hanging, and get no answer.
+While the file "hold" is in a repository, a push or fetch makes the file "held" there, and waits. A listing does not.
 """
 
 import base64
@@ -12,6 +13,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 
 ROOT = pathlib.Path(sys.argv[1])
 
@@ -26,6 +28,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def serve_git(self, body: bytes) -> None:
         path, _, query = self.path.partition("?")
+        hold = ROOT / (path.lstrip("/").partition(".git/")[0] + ".git") / "hold"
+        if hold.exists() and (query == "service=git-receive-pack" or b"command=fetch" in body):
+            hold.with_name("held").touch()
+            while hold.exists():
+                time.sleep(0.05)
         variables = {
             "GIT_PROJECT_ROOT": str(ROOT),
             "GIT_HTTP_EXPORT_ALL": "1",

@@ -15,6 +15,8 @@
 namespace quorate::service {
 namespace {
 
+constexpr std::string_view kFetchedAsProof = "proof.git";
+
 Status FetchInto(ScratchRepository& scratch, std::string_view name,
                  const RemoteFetchOptions& options) {
   ScratchRepository::Job job{
@@ -73,11 +75,9 @@ Result<bool> MayUseRemovedObjects(ScratchRepository& scratch, const ScratchResul
 
 // A remote that only knows the id of a purged object must not bring it back. So it has to send everything.
 Status ProveRemoteHasAll(ScratchRepository& scratch, const ScratchResults& results,
-                         query::Repo& repo, const RemoteFetchOptions& options) {
-  constexpr std::string_view kProof = "proof.git";
-  QUORATE_TRY(scratch.AddRepository(kProof, repo, ScratchRepository::Contents::kNothing));
-  QUORATE_TRY(FetchInto(scratch, kProof, options));
-  return scratch.Run({.repository = kProof,
+                         const RemoteFetchOptions& options) {
+  QUORATE_TRY(FetchInto(scratch, kFetchedAsProof, options));
+  return scratch.Run({.repository = kFetchedAsProof,
                       .arguments = {"rev-list", "--objects", "--quiet", "--stdin"},
                       .feed = [&results](const query::Sink& input) {
                         return results.FeedTips(/*excludes_old=*/false, input);
@@ -86,14 +86,18 @@ Status ProveRemoteHasAll(ScratchRepository& scratch, const ScratchResults& resul
 
 }  // namespace
 
-Result<ScratchResults> FetchIntoScratch(ScratchRepository& scratch, cluster::Repository& repository,
-                                        query::Repo& repo, const RemoteFetchOptions& options) {
+Status PrepareScratchFetch(ScratchRepository& scratch, query::Repo& repo) {
   QUORATE_TRY(scratch.AddRepository(kFetched, repo, ScratchRepository::Contents::kObjectsAndRefs));
+  return scratch.AddRepository(kFetchedAsProof, repo, ScratchRepository::Contents::kNothing);
+}
+
+Result<ScratchResults> FetchIntoScratch(ScratchRepository& scratch, cluster::Repository& repository,
+                                        RefWalk before, const RemoteFetchOptions& options) {
   QUORATE_TRY(FetchInto(scratch, kFetched, options));
   ScratchResults results =
-      QUORATE_TRY(ScratchResults::Find(scratch, kFetched, repo.format(), &repo));
+      QUORATE_TRY(ScratchResults::Find(scratch, kFetched, repository.format(), std::move(before)));
   if (results.has_new_values() && QUORATE_TRY(MayUseRemovedObjects(scratch, results, repository))) {
-    QUORATE_TRY(ProveRemoteHasAll(scratch, results, repo, options));
+    QUORATE_TRY(ProveRemoteHasAll(scratch, results, options));
   }
   return results;
 }
@@ -110,8 +114,9 @@ Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& c
                                                    .time_max = options.time_max,
                                                    .makes_objects = true}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));
+  QUORATE_TRY(PrepareScratchFetch(*scratch, reader->repo()));
   const ScratchResults results =
-      QUORATE_TRY(FetchIntoScratch(*scratch, *repository, reader->repo(), options));
+      QUORATE_TRY(FetchIntoScratch(*scratch, *repository, WalkRefsOf(reader->repo()), options));
   if (!results.moves().empty()) {
     QUORATE_TRY(ImportPack(
         worker, context, repository,

@@ -25,10 +25,11 @@ struct RemoteFetchOptions {
 
 inline constexpr std::string_view kFetched = "fetched.git";
 
-// The first half of FetchRemote(), for a caller that checks the moves before it imports them. Fetches into the new scratch
-// repository kFetched. `repo` is a state of `repository`.
+// The first two steps of FetchRemote(), for a caller that checks the moves before it imports them. They make the scratch
+// repository kFetched, and fetch into it. `repo` is a state of `repository`, and `before` has its references.
+Status PrepareScratchFetch(ScratchRepository& scratch, query::Repo& repo);
 Result<ScratchResults> FetchIntoScratch(ScratchRepository& scratch, cluster::Repository& repository,
-                                        query::Repo& repo, const RemoteFetchOptions& options);
+                                        RefWalk before, const RemoteFetchOptions& options);
 
 // Downloads only what the repository lacks, and returns what has moved. A reference that would need force keeps its value,
 // and that is not a failure. kConflict: another write has moved one of the references meanwhile. Also fails like

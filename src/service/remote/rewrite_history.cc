@@ -97,7 +97,7 @@ Status RewriteHistory(Worker& worker, const RequestContext& context,
   QUORATE_TRY(scratch->AddRepository(kRewritten, repo, ScratchRepository::Contents::kObjects));
   QUORATE_TRY(RunFilterRepo(*scratch, options));
   const ScratchResults results =
-      QUORATE_TRY(ScratchResults::Find(*scratch, kRewritten, repo.format(), &repo));
+      QUORATE_TRY(ScratchResults::Find(*scratch, kRewritten, repo.format(), WalkRefsOf(repo)));
   QUORATE_TRY(CheckNoneIsSkipped(repo, results.moves()));
   // A reference that is new or has moved may still reach what was to be removed.
   const auto plan = [&](query::Repo& now) -> Result<RefPlan> {

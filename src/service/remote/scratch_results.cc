@@ -1,5 +1,6 @@
 #include "service/remote/scratch_results.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -9,9 +10,32 @@
 
 namespace quorate::service {
 
+RefWalk WalkRefsOf(query::Repo& repo) {
+  return [&repo](std::string_view first, const query::Visit<query::Ref>& visit) {
+    return repo.host().ForEachRef("refs/", first, visit);
+  };
+}
+
+Result<RefWalk> CopyRefsOf(query::Repo& repo) {
+  std::vector<query::Ref> all;
+  QUORATE_TRY(repo.host().ForEachRef("refs/", "", [&](const query::Ref& ref) {
+    all.push_back(ref);
+    return repo.Step();
+  }));
+  return RefWalk([refs = std::move(all)](std::string_view first,
+                                         const query::Visit<query::Ref>& visit) -> Status {
+    const auto is_earlier = [first](const query::Ref& one) { return one.name < first; };
+    for (auto ref = std::partition_point(refs.begin(), refs.end(), is_earlier); ref != refs.end();
+         ++ref) {
+      QUORATE_TRY(visit(*ref));
+    }
+    return Ok();
+  });
+}
+
 Result<ScratchResults> ScratchResults::Find(ScratchRepository& scratch, std::string_view name,
-                                            git::ObjectFormat format, query::Repo* before) {
-  ScratchResults results(scratch, name, format, before);
+                                            git::ObjectFormat format, RefWalk before) {
+  ScratchResults results(scratch, name, format, std::move(before));
   QUORATE_TRY(scratch.Run(
       {.repository = name, .arguments = {"for-each-ref", "--format=%(objectname) %(refname)"}},
       query::RecordSplitter('\n',
@@ -44,9 +68,7 @@ Result<git::ObjectId> ScratchResults::DeleteUpTo(std::optional<std::string_view>
     }
     return ref.name == compared_ ? Ok() : AddMove(ref.name, ref.id, zero_);
   };
-  QUORATE_TRY(before_ != nullptr
-                  ? query::UntilEnough(before_->host().ForEachRef("refs/", compared_, visit))
-                  : Ok());
+  QUORATE_TRY(before_ != nullptr ? query::UntilEnough(before_(compared_, visit)) : Ok());
   return old_value;
 }
 
@@ -68,8 +90,8 @@ Status ScratchResults::FeedTips(bool excludes_old, const query::Sink& input) con
   if (!excludes_old || before_ == nullptr) {
     return Ok();
   }
-  return before_->host().ForEachRef(
-      "refs/", "", [&input](const query::Ref& ref) { return input("^" + ref.id.ToHex() + "\n"); });
+  return before_("",
+                 [&input](const query::Ref& ref) { return input("^" + ref.id.ToHex() + "\n"); });
 }
 
 Status ScratchResults::SendPack(const query::Sink& pack) const {

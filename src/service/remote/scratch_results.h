@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -14,12 +15,20 @@
 
 namespace quorate::service {
 
+// Visits the references below refs/ in the order of their names, from `first` on.
+using RefWalk =
+    std::function<Status(std::string_view first, const query::Visit<query::Ref>& visit)>;
+// `repo` outlives the result.
+RefWalk WalkRefsOf(query::Repo& repo);
+// The result has them in memory, and so needs no snapshot.
+Result<RefWalk> CopyRefsOf(query::Repo& repo);
+
 // `before` is the state that the repository began with, and null if it began empty. All references outlive it.
 class ScratchResults {
  public:
   // Compares the references. Ignores those below refs/quorate/. kResourceExhausted: over a million differ.
   static Result<ScratchResults> Find(ScratchRepository& scratch, std::string_view name,
-                                     git::ObjectFormat format, query::Repo* before);
+                                     git::ObjectFormat format, RefWalk before);
 
   // Each expects the value of `before`. The deletions come first.
   const std::vector<RefMove>& moves() const { return moves_; }
@@ -34,8 +43,11 @@ class ScratchResults {
 
  private:
   ScratchResults(ScratchRepository& scratch, std::string_view name, git::ObjectFormat format,
-                 query::Repo* before)
-      : scratch_(scratch), name_(name), zero_(git::ObjectId::Zero(format)), before_(before) {}
+                 RefWalk before)
+      : scratch_(scratch),
+        name_(name),
+        zero_(git::ObjectId::Zero(format)),
+        before_(std::move(before)) {}
 
   Status OnRef(std::string_view line);
   Result<git::ObjectId> DeleteUpTo(std::optional<std::string_view> name);
@@ -44,7 +56,7 @@ class ScratchResults {
   ScratchRepository& scratch_;
   std::string name_;
   git::ObjectId zero_;
-  query::Repo* before_;
+  RefWalk before_;
   std::string compared_;  // The last name.
   std::vector<RefMove> moves_;
 };

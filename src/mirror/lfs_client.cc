@@ -113,7 +113,9 @@ Result<std::string> LfsClient::Send(const LfsLink& link, http_client::Request re
   }
   AddMissingHeaders(defaults, request.headers);
   request.headers.emplace_back("Expect:");
-  request.cancelled = [this] { return run_.worker().cancelled().stop_requested(); };
+  request.cancelled = [this] {
+    return run_.worker().cancelled().stop_requested() || !run_.CheckNothingRemoved();
+  };
   Result<http_client::Response> response = client_->Send(request);
   if (!response) {
     return Error(Code::kUnavailable, response.error().code() == Code::kPermissionDenied

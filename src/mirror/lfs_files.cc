@@ -122,6 +122,8 @@ Status LfsCopier::Upload(const git::LfsPointer& file, const LfsActions& actions)
   if (actions.transfer.url.empty()) {
     return Ok();
   }
+  run_.WatchLfsFile(file.id);
+  QUORATE_TRY(run_.CheckNothingRemoved());
   net::Fiber& fiber = run_.worker().fiber();
   service::LfsDownload stored = QUORATE_TRY(fiber.Await<Result<service::LfsDownload>>([&] {
     return service::LfsDownload::Open(services_, repository_, file.id, file.size,
@@ -142,6 +144,7 @@ Status LfsCopier::Upload(const git::LfsPointer& file, const LfsActions& actions)
   QUORATE_TRY(client_.Send(
       actions.transfer,
       {.method = "PUT", .headers = {"content-type: application/octet-stream"}, .source = &body}));
+  run_.WatchLfsFile(std::nullopt);
   if (!actions.verify.url.empty()) {
     QUORATE_TRY(client_.Post(
         actions.verify, fmt::format(R"({{"oid":"{}","size":{}}})", file.id.ToHex(), file.size)));

@@ -114,6 +114,7 @@ Result<git::SharedSettings> Puller::CurrentSettings() {
 // Copies what the run needs of a snapshot.
 Result<service::RefWalk> Puller::Prepare() {
   const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  run_.WatchObjects(repository_, view.snapshot.lsn());
   outcome_ = run_.Unchanged(view);
   ours_ = QUORATE_TRY(run_.ListOwn(view));
   new_head_ = NewHeadOf(theirs_, view);

@@ -103,6 +103,7 @@ Result<Outcome> Pusher::Finish() {
 // Copies what the run needs of a snapshot.
 Result<PushPlan> Pusher::Prepare() {
   const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
+  run_.WatchObjects(repository_, view.snapshot.lsn());
   outcome_ = run_.Unchanged(view);
   head_ = view.info.head.symref;
   basis_ = Run::BasisOf(theirs_, view);

@@ -157,7 +157,8 @@ Result<std::unique_ptr<service::ScratchRepository>> Run::OpenScratch(
   return Connect({.closing = repository.closing(),
                   .time_max = std::chrono::hours(6),
                   .makes_objects = !mirror_.pushes,
-                  .config = std::move(config)},
+                  .config = std::move(config),
+                  .check = [this] { return CheckNothingRemoved(); }},
                  /*silent_seconds=*/300);
 }
 
@@ -165,6 +166,23 @@ Status Run::CheckStillWanted() {
   QUORATE_TRY(txn::AwaitSnapshot(node().meta(), worker_.cancelled()));
   QUORATE_TRY(FindMirror(node(), order_.repository, mirror_.id));
   return Ok();
+}
+
+void Run::WatchObjects(service::RepositoryHandle repository, Lsn read) {
+  watched_ = std::move(repository);
+  watched_after_ = read;
+}
+
+Status Run::CheckNothingRemoved() const {
+  if (watched_ == nullptr) {
+    return Ok();
+  }
+  if (watched_file_ && !QUORATE_TRY(FindStoredLfsFile(*watched_, *watched_file_))) {
+    return Error(Code::kConflict, "the file was removed during the run");
+  }
+  return watched_->objects().newest_drop() > watched_after_
+             ? Error(Code::kConflict, "objects were removed during the run")
+             : Ok();
 }
 
 }  // namespace quorate::mirror

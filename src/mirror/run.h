@@ -70,6 +70,12 @@ class Run {
   // Before references move. kNotFound: a `mirror remove` has returned by now.
   Status CheckStillWanted();
 
+  // A transfer must not send or keep what a purge removes. So it ends if the repository loses objects after the entry
+  // `read`, or the LFS file that is being sent.
+  void WatchObjects(service::RepositoryHandle repository, Lsn read);
+  void WatchLfsFile(const std::optional<Sha256Digest>& id) { watched_file_ = id; }
+  Status CheckNothingRemoved() const;
+
  private:
   Result<bool> MayCreateTarget();
   Result<std::unique_ptr<service::ScratchRepository>> Connect(service::ScratchOptions options,
@@ -82,6 +88,9 @@ class Run {
   const HostRule hosts_;
   const service::RequestContext context_;
   HostRule::GitRoute route_{};
+  service::RepositoryHandle watched_{};
+  Lsn watched_after_{};
+  std::optional<Sha256Digest> watched_file_{};
 };
 
 }  // namespace quorate::mirror

@@ -12,6 +12,23 @@
 #include "mirror/thread_fiber.h"
 
 namespace quorate::mirror {
+namespace {
+
+// A run that a removal has ended begins again with the new state.
+Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
+                         const access::Mirror& mirror, const Order& order,
+                         const RunStatus& before) {
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 1;; ++attempt) {
+    Run run(worker, hosts, mirror, order, before);
+    Result<Outcome> result = mirror.pushes ? Push(run) : Pull(run);
+    if (result || attempt == kAttemptsMax || run.CheckNothingRemoved()) {
+      return result;
+    }
+  }
+}
+
+}  // namespace
 
 void Runner::Start(const Order& order) {
   Result<access::Mirror> found = FindMirror(node_, order.repository, order.mirror);
@@ -58,8 +75,7 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
     client.set_origin(
         {.caller = "(mirrors)", .repository = node_.FindName(order.repository).value_or("")});
     service::Worker worker(services_, fiber, client, cancelled);
-    Run run(worker, hosts_, mirror, order, before);
-    Outcome outcome = QUORATE_TRY(mirror.pushes ? Push(run) : Pull(run));
+    Outcome outcome = QUORATE_TRY(RunToEnd(worker, hosts_, mirror, order, before));
     QUORATE_TRY(StoreStop(order, mirror, outcome));
     return outcome;
   });

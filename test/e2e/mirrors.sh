@@ -99,6 +99,11 @@ test_expect_success 'slow transfers do not delay the purge of another repository
   leak first && to "$url/renamed.git" "$leak:refs/heads/leak" && to "$url/renamed.git" :leak && q repo purge renamed "$blob" &&
   rm {old/slow.git,"$source_git"}/{hold,held} && q mirror sync slow old && q mirror sync tool back'
 
+test_expect_success 'a purge ends a transfer, which begins again without the object' '
+  leak second && touch "$source_git/hold" && to_server --atomic "$leak:refs/heads/leak" trunk:stays && eventually rm "$source_git/held" &&
+  to_server :leak && { q repo purge tool "$blob" & } && purge=$! && eventually test -e "$source_git/held" && rm "$source_git/hold" && wait "$purge" &&
+  q mirror sync tool back && git -C "$source_git" rev-parse stays && test_must_fail git -C "$source_git" cat-file -e "$blob"'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

@@ -161,6 +161,7 @@ Status ScratchRepository::CheckMayContinue() const {
   if (options_.time_max && services.deps.clock.Monotonic() - began_ > *options_.time_max) {
     return Error(Code::kDeadlineExceeded, "the remote has not finished in time");
   }
+  QUORATE_TRY(options_.check ? options_.check() : Ok());
   return options_.makes_objects ? services.deps.node.CheckWritable() : Ok();
 }
 

@@ -26,8 +26,9 @@ struct ScratchOptions {
   const Remote* remote = nullptr;  // The processes reach it as "origin".
   std::stop_token closing{};       // Of the repository whose objects they read.
   std::optional<std::chrono::seconds> time_max{};
-  bool makes_objects = false;     // The processes are then ended when the disk is almost full.
-  RemoteAccess::Config config{};  // For all processes.
+  bool makes_objects = false;       // The processes are then ended when the disk is almost full.
+  RemoteAccess::Config config{};    // For all processes.
+  std::function<Status()> check{};  // Called before and while a process runs. An error ends it.
 };
 
 // Belongs to its worker. It has one permit for all its processes. Destroying it removes the folder, with the SSH key.

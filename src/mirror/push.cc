@@ -14,6 +14,7 @@
 #include "mirror/lfs_files.h"
 #include "query/ancestry.h"
 #include "service/read/repository_reader.h"
+#include "service/repository_settings.h"
 
 namespace quorate::mirror {
 namespace {
@@ -31,10 +32,26 @@ service::ScratchRepository::Job PushJobOf(std::span<const RefPush> pushes) {
   return job;
 }
 
-Result<bool> IsTargetCurrent(Run& run, const Listing& theirs, const service::RepositoryView& view) {
-  const RefValues ours = QUORATE_TRY(run.ListOwn(view));
-  return std::ranges::includes(theirs.refs, ours) &&
-         QUORATE_TRY(ReadLeases(view.snapshot, run.mirror().id)) == ours;
+// Without the names that the mirror leaves alone. Their leases stay stored.
+struct ComparedRefs {
+  RefValues ours{};
+  RefValues theirs{};
+  RefValues leases{};
+
+  bool is_current() const { return std::ranges::includes(theirs, ours) && leases == ours; }
+};
+
+Result<ComparedRefs> ReadCompared(Run& run, const Listing& theirs,
+                                  const service::RepositoryView& view) {
+  const git::SharedSettings settings = QUORATE_TRY(service::ReadSettings(view));
+  ComparedRefs refs{.theirs = theirs.refs};
+  refs.ours = QUORATE_TRY(run.ListOwn(view));
+  refs.leases = QUORATE_TRY(ReadLeases(view.snapshot, run.mirror().id));
+  for (RefValues* side : {&refs.theirs, &refs.leases}) {
+    std::erase_if(*side,
+                  [&](const auto& ref) { return settings->hidden_from_fetches.Hides(ref.first); });
+  }
+  return refs;
 }
 
 Result<std::optional<git::ObjectId>> FindCommit(query::Repo& repo, const std::string& hex) {
@@ -72,8 +89,7 @@ class Pusher {
   const Listing& theirs_;
   const service::RepositoryHandle repository_;
   Outcome outcome_;
-  RefValues ours_;
-  RefValues leases_;
+  ComparedRefs refs_;
   std::string head_;
   std::string basis_;
   std::string lfs_revisions_;  // ID and ^ID, one a line.
@@ -84,7 +100,7 @@ Result<Outcome> Pusher::Finish() {
   scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_));
   PushPlan plan = QUORATE_TRY(Prepare());
   QUORATE_TRY(run_.CheckStillWanted());
-  QUORATE_TRY(WriteLeases(*repository_, run_.mirror().id, plan.settled, leases_));
+  QUORATE_TRY(WriteLeases(*repository_, run_.mirror().id, plan.settled, refs_.leases));
   if (!lfs_revisions_.empty()) {
     const auto feed = [this](const query::Sink& input) { return input(lfs_revisions_); };
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
@@ -110,9 +126,8 @@ Result<PushPlan> Pusher::Prepare() {
   const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   query::Repo& repo = reader->repo();
-  ours_ = QUORATE_TRY(run_.ListOwn(view));
-  leases_ = QUORATE_TRY(ReadLeases(view.snapshot, run_.mirror().id));
-  PushPlan plan = QUORATE_TRY(PlanPush({ours_, theirs_.refs, leases_}, run_.is_forced(),
+  refs_ = QUORATE_TRY(ReadCompared(run_, theirs_, view));
+  PushPlan plan = QUORATE_TRY(PlanPush({refs_.ours, refs_.theirs, refs_.leases}, run_.is_forced(),
                                        std::bind_front(IsForward, std::ref(repo))));
   QUORATE_TRY(
       scratch_->AddRepository(kPushed, repo, service::ScratchRepository::Contents::kObjects));
@@ -129,7 +144,7 @@ Status Pusher::ListLfsRevisions(query::Repo& repo, const PushPlan& plan) {
   }
   for (const auto& [name, id] : theirs_.refs) {
     if (run_.is_manual()) {
-      lfs_revisions_ += ValueIn(ours_, name) == id ? id + "\n" : "";
+      lfs_revisions_ += ValueIn(refs_.ours, name) == id ? id + "\n" : "";
     } else if (QUORATE_TRY(FindCommit(repo, id))) {
       lfs_revisions_ += fmt::format("^{}\n", id);
     }
@@ -169,7 +184,7 @@ Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lea
   for (const RefPush& push : pushes) {
     changes.emplace(push.name, push.*lease);
   }
-  return WriteLeases(*repository_, run_.mirror().id, changes, leases_);
+  return WriteLeases(*repository_, run_.mirror().id, changes, refs_.leases);
 }
 
 }  // namespace
@@ -179,8 +194,9 @@ Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lea
 Result<Outcome> Push(Run& run) {
   const Listing theirs = QUORATE_TRY(run.ListRemote());
   if (const Result<service::RepositoryView> stored = run.ReadStored(); stored && !run.is_manual()) {
+    const ComparedRefs refs = QUORATE_TRY(ReadCompared(run, theirs, *stored));
     Outcome known = run.Repeat(theirs, *stored);
-    if (!known.left_out.empty() || QUORATE_TRY(IsTargetCurrent(run, theirs, *stored))) {
+    if (!known.left_out.empty() || refs.is_current()) {
       return known;
     }
   }

@@ -104,6 +104,10 @@ test_expect_success 'a purge ends a transfer, which begins again without the obj
   to_server :leak && { q repo purge tool "$blob" & } && purge=$! && eventually test -e "$source_git/held" && rm "$source_git/hold" && wait "$purge" &&
   q mirror sync tool back && git -C "$source_git" rev-parse stays && test_must_fail git -C "$source_git" cat-file -e "$blob"'
 
+test_expect_success 'a reference that becomes hidden stays at the target' '
+  to_server :embargo && q repo config set tool uploadpack.hideRefs refs/heads/stays && q mirror sync tool back --force &&
+  git -C "$source_git" rev-parse stays'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

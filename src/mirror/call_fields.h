@@ -22,7 +22,7 @@ template <>
 struct Fields<mirror::Outcome> {
   static void Visit(auto& archive, auto& outcome) {
     archive(outcome.refs, outcome.lfs_files, outcome.left_out, outcome.stop, outcome.warning,
-            outcome.ref_version, outcome.basis);
+            outcome.ref_version, outcome.basis, outcome.ref_warning);
   }
 };
 template <>

@@ -20,7 +20,8 @@ TEST(MirrorCallBytesTest, AnAnswer) {
                         .stop = "s",
                         .warning = "w",
                         .ref_version = Lsn{9},
-                        .basis = "b"};
+                        .basis = "b",
+                        .ref_warning = "r"};
   Answer answer{.running = {12}};
   answer.statuses[11] = RunStatus{.ended_unix_micros = 2,
                                   .node = NodeId{3},
@@ -32,7 +33,7 @@ TEST(MirrorCallBytesTest, AnAnswer) {
                                   .ticket = 10};
   answer.replicas["r"] = Replica{.partition = PartitionId{13}, .leads = true, .applied = Lsn{14}};
   EXPECT_EQ(EncodeFields(answer),
-            PinnedBytes("01 0b 02 03 04 05 06 01'p' 07 08 01'l' 01's' 01'w' 09 01'b' 0a "
+            PinnedBytes("01 0b 02 03 04 05 06 01'p' 07 08 01'l' 01's' 01'w' 09 01'b' 01'r' 0a "
                         "01 0c 01 01'r' 0d 01 0e"));
 }
 

@@ -116,6 +116,7 @@ Result<service::RefWalk> Puller::Prepare() {
   const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
   run_.WatchObjects(repository_, view.snapshot.lsn());
   outcome_ = run_.Unchanged(view);
+  outcome_.ref_warning = WarnOfUnmatched(run_.mirror(), theirs_.refs);
   ours_ = QUORATE_TRY(run_.ListOwn(view));
   new_head_ = NewHeadOf(theirs_, view);
   basis_ = Run::BasisOf(theirs_, view);
@@ -224,6 +225,7 @@ Result<Outcome> Pull(Run& run) {
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() ||
         (!NewHeadOf(theirs, *stored) && QUORATE_TRY(run.ListOwn(*stored)) == theirs.refs)) {
+      known.ref_warning = WarnOfUnmatched(run.mirror(), theirs.refs);
       return known;
     }
   }

@@ -37,6 +37,7 @@ struct ComparedRefs {
   RefValues ours{};
   RefValues theirs{};
   RefValues leases{};
+  std::string warning{};
 
   bool is_current() const { return std::ranges::includes(theirs, ours) && leases == ours; }
 };
@@ -47,6 +48,7 @@ Result<ComparedRefs> ReadCompared(Run& run, const Listing& theirs,
   ComparedRefs refs{.theirs = theirs.refs};
   refs.ours = QUORATE_TRY(run.ListOwn(view));
   refs.leases = QUORATE_TRY(ReadLeases(view.snapshot, run.mirror().id));
+  refs.warning = WarnOfUnmatched(run.mirror(), refs.ours);
   for (RefValues* side : {&refs.theirs, &refs.leases}) {
     std::erase_if(*side,
                   [&](const auto& ref) { return settings->hidden_from_fetches.Hides(ref.first); });
@@ -127,6 +129,7 @@ Result<PushPlan> Pusher::Prepare() {
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   query::Repo& repo = reader->repo();
   refs_ = QUORATE_TRY(ReadCompared(run_, theirs_, view));
+  outcome_.ref_warning = refs_.warning;
   PushPlan plan = QUORATE_TRY(PlanPush({refs_.ours, refs_.theirs, refs_.leases}, run_.is_forced(),
                                        std::bind_front(IsForward, std::ref(repo))));
   QUORATE_TRY(
@@ -197,6 +200,7 @@ Result<Outcome> Push(Run& run) {
     const ComparedRefs refs = QUORATE_TRY(ReadCompared(run, theirs, *stored));
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() || refs.is_current()) {
+      known.ref_warning = refs.warning;
       return known;
     }
   }

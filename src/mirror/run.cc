@@ -32,6 +32,19 @@ Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repos
   return txn::FindLfsFile(snapshot, id);
 }
 
+// The default patterns have no typing error, and many repositories have no tag.
+std::string WarnOfUnmatched(const access::Mirror& mirror, const RefValues& refs) {
+  std::vector<std::string> unmatched;
+  for (const std::string& pattern : mirror.refs) {
+    const access::Mirror alone{.refs = {pattern}};
+    if (pattern != "refs/heads/*" && pattern != "refs/tags/*" &&
+        std::ranges::none_of(refs, [&alone](const auto& ref) { return alone.Covers(ref.first); })) {
+      unmatched.push_back(pattern);
+    }
+  }
+  return unmatched.empty() ? "" : "no reference matches " + NameSome(unmatched);
+}
+
 Run::Run(service::Worker& worker, const HostOptions& hosts, const access::Mirror& mirror,
          const Order& order, const RunStatus& before)
     : worker_(worker),

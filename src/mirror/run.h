@@ -35,6 +35,9 @@ std::string NameSome(const std::vector<std::string>& names);
 Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repository,
                                                       const Sha256Digest& id);
 
+// Names the patterns that match none of `refs`, or returns nothing.
+std::string WarnOfUnmatched(const access::Mirror& mirror, const RefValues& refs);
+
 class Run {
  public:
   // All references outlive it.

@@ -25,6 +25,10 @@ std::string WithoutCredential(std::string text, std::string_view credential) {
 
 }  // namespace
 
+std::string JoinReasons(const std::string& first, const std::string& second) {
+  return first + (first.empty() || second.empty() ? "" : "; ") + second;
+}
+
 RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,
                       std::int64_t began_unix, std::int64_t now_unix_micros) {
   std::int64_t pause = mirror.every_seconds;

@@ -18,11 +18,12 @@ namespace quorate::mirror {
 struct Outcome {
   std::uint64_t refs = 0;  // That it has moved.
   std::uint64_t lfs_files = 0;
-  std::string left_out{};  // Why some references still differ.
-  std::string stop{};      // Why it has moved none, and the mirror must stop.
-  std::string warning{};
-  Lsn ref_version{};    // Of the repository, as the run has read it.
-  std::string basis{};  // With `left_out`: a digest of both sides.
+  std::string left_out{};     // Why some references still differ.
+  std::string stop{};         // Why it has moved none, and the mirror must stop.
+  std::string warning{};      // Stays until a manual run.
+  Lsn ref_version{};          // Of the repository, as the run has read it.
+  std::string basis{};        // With `left_out`: a digest of both sides.
+  std::string ref_warning{};  // Each run finds it anew.
 };
 
 struct RunStatus {
@@ -36,6 +37,9 @@ struct RunStatus {
   std::uint64_t ticket = 0;    // Of the last run that a person has ordered.
 };
 using RunStatuses = std::map<std::uint64_t, RunStatus>;  // By the id of the mirror.
+
+// Either may be empty.
+std::string JoinReasons(const std::string& first, const std::string& second);
 
 // The status after one more run. Removes the credential from its texts. Pure, like the next two.
 RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,

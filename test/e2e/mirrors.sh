@@ -108,6 +108,10 @@ test_expect_success 'a reference that becomes hidden stays at the target' '
   to_server :embargo && q repo config set tool uploadpack.hideRefs refs/heads/stays && q mirror sync tool back --force &&
   git -C "$source_git" rev-parse stays'
 
+test_expect_success 'a pattern that matches nothing is a warning in both directions' '
+  pulls typo "$old/slow.git" --refs "refs/head/*" && q mirror sync typo old >said && grep "no reference matches refs/head/" said &&
+  q mirror add renamed typo --to "$old/slow.git" --refs "refs/head/*" && eventually is renamed ok && shown renamed warning | grep refs/head/'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

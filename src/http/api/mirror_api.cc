@@ -34,8 +34,10 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
                {"last_success_unix", success == 0 ? Json() : Json(success)},
                {"success_age_seconds", mirror::SecondsWithoutSuccess(one, status, now)},
                {"next_unix", one.is_active() ? Json(std::max(now, status.next_unix)) : Json()}};
-  if (!status.outcome.warning.empty()) {
-    json["warning"] = status.outcome.warning;
+  const std::string warning =
+      mirror::JoinReasons(status.outcome.ref_warning, status.outcome.warning);
+  if (!warning.empty()) {
+    json["warning"] = warning;
   }
   return json;
 }

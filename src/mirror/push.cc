@@ -53,6 +53,17 @@ Result<ComparedRefs> ReadCompared(Run& run, const Listing& theirs,
     std::erase_if(*side,
                   [&](const auto& ref) { return settings->hidden_from_fetches.Hides(ref.first); });
   }
+  std::vector<std::string> skipped;
+  for (const std::string& name : theirs.symbolic) {  // A push would move the branch that it names.
+    refs.leases.erase(name);
+    if (refs.ours.erase(name) > 0) {
+      skipped.push_back(name);
+    }
+  }
+  if (!skipped.empty()) {
+    refs.warning =
+        JoinReasons(refs.warning, "symbolic at the target, and so not sent: " + NameSome(skipped));
+  }
   return refs;
 }
 

@@ -80,6 +80,8 @@ Result<Listing> Run::ListRemote() {
       listing.head = ref.target;
     } else if (mirror_.Covers(name) && (ref.target.empty() || !mirror_.pushes)) {
       listing.refs.emplace(name, ref.id);
+    } else if (mirror_.Covers(name)) {
+      listing.symbolic.insert(name);
     }
   }
   if (!listing.refs.contains(listing.head)) {

@@ -112,6 +112,11 @@ test_expect_success 'a pattern that matches nothing is a warning in both directi
   pulls typo "$old/slow.git" --refs "refs/head/*" && q mirror sync typo old >said && grep "no reference matches refs/head/" said &&
   q mirror add renamed typo --to "$old/slow.git" --refs "refs/head/*" && eventually is renamed ok && shown renamed warning | grep refs/head/'
 
+test_expect_success 'a symbolic branch of the target is left out' '
+  git -C "$source_git" symbolic-ref refs/heads/alias refs/heads/trunk && to_server trunk~:refs/heads/alias &&
+  q mirror sync tool back --force >said && grep "not sent: refs/heads/alias" said &&
+  same "$(git -C "$source_git" rev-parse alias)" "$(git -C w rev-parse trunk)"'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

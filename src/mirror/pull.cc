@@ -51,6 +51,17 @@ service::RemoteAccess::Config FsckConfigOf(const git::RepositorySettings& settin
   return config;
 }
 
+// Whether one of `names` is a directory of `name`, or the other way round.
+bool CollidesWithAny(const std::set<std::string>& names, const std::string& name) {
+  for (auto slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
+    if (names.contains(name.substr(0, slash))) {
+      return true;
+    }
+  }
+  const auto below = names.lower_bound(name + "/");
+  return below != names.end() && below->starts_with(name + "/");
+}
+
 // The part of a pull that needs the open repository.
 class Puller {
  public:
@@ -156,7 +167,9 @@ Status Puller::Guard(ScratchResults& results) {
       held.insert(move.name);
     }
   }
-  results.DropMoves([&held](const RefMove& move) { return held.contains(move.name); });
+  results.DropMoves([&held](const RefMove& move) {
+    return held.contains(move.name) || CollidesWithAny(held, move.name);
+  });
   if (2 * missing > ours_.size() && std::ranges::any_of(results.moves(), deletes) &&
       !run_.is_forced()) {
     outcome_.stop = fmt::format("the source lacks {} of {} references", missing, ours_.size());

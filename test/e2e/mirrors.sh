@@ -117,6 +117,11 @@ test_expect_success 'a symbolic branch of the target is left out' '
   q mirror sync tool back --force >said && grep "not sent: refs/heads/alias" said &&
   same "$(git -C "$source_git" rev-parse alias)" "$(git -C w rev-parse trunk)"'
 
+test_expect_success 'a new name waits for the protected branch that it collides with' '
+  to ../old/slow.git trunk:x trunk:y/1 && q mirror sync slow old && q repo protect slow x && q repo protect slow y/1 &&
+  to ../old/slow.git :x :y/1 && to ../old/slow.git trunk:x/1 trunk:y trunk:x1 &&
+  fails_with "refs/heads/x, refs/heads/y/1" q mirror sync slow old && is slow partial && test -n "$(remote_ref slow x1)"'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

@@ -6,10 +6,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "git/object/parsed_object.h"
 #include "mirror/leases.h"
 #include "mirror/lfs_files.h"
 #include "query/ancestry.h"
@@ -23,7 +26,7 @@ constexpr std::string_view kPushed = "source.git";
 
 service::ScratchRepository::Job PushJobOf(std::span<const RefPush> pushes) {
   service::ScratchRepository::Job job{.repository = kPushed,
-                                      .arguments = {"push", "--quiet", "origin"},
+                                      .arguments = {"push", "--quiet", "--porcelain", "origin"},
                                       .config = {{"advice.pushUpdateRejected", "false"}}};
   for (const RefPush& push : pushes) {
     job.arguments.push_back(fmt::format("--force-with-lease={}:{}", push.name, push.theirs));
@@ -31,6 +34,32 @@ service::ScratchRepository::Job PushJobOf(std::span<const RefPush> pushes) {
   }
   return job;
 }
+
+// What a failed `git push --porcelain` reports.
+struct PushReport {
+  std::set<std::string> taken{};
+  std::vector<std::string> refused{};  // By the target, each with its reason.
+  std::vector<std::string>
+      failed{};  // For example because the target has changed since it was listed.
+
+  // FLAG TAB FROM:TO TAB SUMMARY
+  Status Add(std::string_view line) {
+    const std::string_view flag = query::TakeLine(line, '\t');
+    if (flag.size() != 1) {
+      return Ok();
+    }
+    query::TakeLine(line, ':');
+    const std::string_view name = query::TakeLine(line, '\t');
+    if (flag != "!") {
+      taken.emplace(name);
+    } else {
+      constexpr std::size_t kReasonBytesMax = 2000;
+      auto& list = git::TakePrefix(line, "[remote rejected] ") ? refused : failed;
+      list.push_back(fmt::format("{} {}", name, line.substr(0, kReasonBytesMax)));
+    }
+    return Ok();
+  }
+};
 
 // Without the names that the mirror leaves alone. Their leases stay stored.
 struct ComparedRefs {
@@ -96,6 +125,8 @@ class Pusher {
   Result<PushPlan> Prepare();
   Status ListLfsRevisions(query::Repo& repo, const PushPlan& plan);
   Status Send(std::vector<RefPush> pushes);
+  Status SendTogether(std::span<const RefPush> pushes);
+  Result<bool> SendInParts(std::span<const RefPush> pushes);
   Status Record(std::span<const RefPush> pushes, std::string RefPush::*lease);
 
   Run& run_;
@@ -106,6 +137,11 @@ class Pusher {
   std::string head_;
   std::string basis_;
   std::string lfs_revisions_;  // ID and ^ID, one a line.
+  std::vector<std::string> refused_;
+  std::string refusal_;    // The words of the target.
+  Status failure_ = Ok();  // Of a push after which the others could continue.
+  int splits_of_deletions_ = 0;
+  int splits_of_updates_ = 0;
   std::unique_ptr<service::ScratchRepository> scratch_;
 };
 
@@ -118,13 +154,17 @@ Result<Outcome> Pusher::Finish() {
     const auto feed = [this](const query::Sink& input) { return input(lfs_revisions_); };
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
   }
-  outcome_.refs = plan.pushes.size();
   QUORATE_TRY(Send(std::move(plan.pushes)));
   if (!plan.diverged.empty()) {
     outcome_.left_out = fmt::format(
         "others have changed {} at the target; `quorate mirror sync --force` overwrites that",
         NameSome(plan.diverged));
     outcome_.basis = outcome_.refs == 0 ? basis_ : "";
+  }
+  if (!refused_.empty()) {
+    outcome_.left_out = JoinReasons(
+        outcome_.left_out, JoinReasons("the target refuses " + NameSome(refused_), refusal_));
+    outcome_.basis.clear();  // It may accept them later.
   }
   return outcome_;
 }
@@ -168,29 +208,69 @@ Status Pusher::ListLfsRevisions(query::Repo& repo, const PushPlan& plan) {
 
 Status Pusher::Send(std::vector<RefPush> pushes) {
   constexpr std::size_t kRefsAtOnce = 200;
+  // Values that an earlier run has offered go last, so that they do not use up the splits.
+  std::stable_partition(pushes.begin(), pushes.end(), [this](const RefPush& push) {
+    return push.ours.empty() || !ValueIn(refs_.leases, push.name).starts_with(push.ours);
+  });
   // Many servers make the first branch that they get their default branch.
   std::stable_partition(pushes.begin(), pushes.end(), [this](const RefPush& push) {
     return push.ours.empty() || push.name == head_;
   });
-  Status all = Ok();
   for (std::span<const RefPush> rest = pushes; !rest.empty();) {
     const bool goes_alone = theirs_.refs.empty() && rest.front().name == head_;
     const std::span<const RefPush> some =
         rest.first(goes_alone ? 1 : std::min(kRefsAtOnce, rest.size()));
     rest = rest.subspan(some.size());
     QUORATE_TRY(Record(some, &RefPush::lease));
-    const service::ScratchRepository::Job job = PushJobOf(some);
-    const query::GitOutcome sent = QUORATE_TRY(scratch_->Try(job));
-    if (sent.status == 0) {
-      QUORATE_TRY(Record(some, &RefPush::ours));
-      continue;
-    }
-    all = service::ScratchRepository::FailureOf(job, sent);
-    if (sent.errors.find("rejected]") == std::string::npos) {
-      break;  // Otherwise the target works, and may take the other references.
-    }
+    QUORATE_TRY(SendTogether(some));
   }
-  return all;
+  return failure_;
+}
+
+Status Pusher::SendTogether(std::span<const RefPush> pushes) {
+  const service::ScratchRepository::Job job = PushJobOf(pushes);
+  PushReport report;
+  const query::GitOutcome sent = QUORATE_TRY(scratch_->Try(
+      job,
+      query::RecordSplitter('\n', [&report](std::string_view line) { return report.Add(line); })));
+  std::vector<RefPush> taken(pushes.begin(), pushes.end());
+  if (sent.status != 0) {
+    std::erase_if(taken,
+                  [&report](const RefPush& push) { return !report.taken.contains(push.name); });
+  }
+  outcome_.refs += taken.size();
+  QUORATE_TRY(Record(taken, &RefPush::ours));
+  if (taken.size() + report.refused.size() < pushes.size()) {
+    failure_ = service::ScratchRepository::FailureOf(
+        job, {.status = sent.status, .errors = sent.errors + NameSome(report.failed)});
+    return report.failed.empty() ? failure_ : Ok();
+  }
+  if (report.refused.empty() || (taken.empty() && QUORATE_TRY(SendInParts(pushes)))) {
+    return Ok();
+  }
+  if (refused_.empty()) {
+    refusal_ = service::ScratchRepository::FailureOf(job, sent).message();
+  }
+  refused_.insert(refused_.end(), report.refused.begin(), report.refused.end());
+  return Ok();
+}
+
+// A pre-receive hook refuses a whole push for one reference. Returns false if the push cannot be split further.
+Result<bool> Pusher::SendInParts(std::span<const RefPush> pushes) {
+  constexpr int kSplitsMax = 16;
+  auto first = static_cast<std::size_t>(
+      std::ranges::count_if(pushes, [](const RefPush& push) { return push.ours.empty(); }));
+  if (first == 0 || first == pushes.size()) {
+    int& splits = first == 0 ? splits_of_updates_ : splits_of_deletions_;
+    if (pushes.size() == 1 || splits == kSplitsMax) {
+      return false;
+    }
+    ++splits;
+    first = pushes.size() / 2;
+  }
+  QUORATE_TRY(SendTogether(pushes.first(first)));
+  QUORATE_TRY(SendTogether(pushes.subspan(first)));
+  return true;
 }
 
 Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lease) {

@@ -23,6 +23,13 @@ std::string WithoutCredential(std::string text, std::string_view credential) {
   return VisibleText(text, kBytesMax);
 }
 
+// A refusal may have a passing cause, such as a lock.
+std::int64_t PauseAfterRefusal(const RunStatus& before) {
+  const std::int64_t last =
+      before.problem.empty() ? 0 : before.next_unix - before.ended_unix_micros / 1'000'000;
+  return std::clamp<std::int64_t>(2 * last, 5, 3600);
+}
+
 }  // namespace
 
 std::string JoinReasons(const std::string& first, const std::string& second) {
@@ -34,8 +41,12 @@ RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Resu
   std::int64_t pause = mirror.every_seconds;
   if (result) {
     status.outcome = *result;
+    if (!result->left_out.empty() && result->basis.empty()) {
+      pause = std::min(pause, PauseAfterRefusal(status));
+      status.outcome.left_out = WithoutCredential(result->left_out, mirror.credential);
+    }
     status.failures = 0;
-    status.problem = result->stop.empty() ? result->left_out : result->stop;
+    status.problem = result->stop.empty() ? status.outcome.left_out : result->stop;
     status.success_unix = status.problem.empty() ? began_unix : status.success_unix;
   } else {
     const std::int64_t usual = hooks::PauseAfter(status.failures++, 0, mirror.id / 2);

@@ -33,6 +33,16 @@ TEST(MirrorStatusTest, FailuresPauseAPullNoLongerThanItsInterval) {
   }
 }
 
+TEST(MirrorStatusTest, ARefusalIsTriedAgainSoonAndShowsNoCredential) {
+  const access::Mirror mirror{.pushes = true, .every_seconds = 15, .credential = "ann:word"};
+  RunStatus status;
+  for (const int pause : {5, 10, 15}) {
+    status = RunAt(100, status, mirror, Outcome{.left_out = "no word"});
+    EXPECT_EQ(status.next_unix, 100 + pause);
+  }
+  EXPECT_EQ(status.problem, "no [hidden]");
+}
+
 TEST(MirrorStatusTest, TheReasonHasNoCredential) {
   const Error error(Code::kInternal, "no word, no YW5uOndvcmQ=");
   EXPECT_EQ(RunAt(1, {}, {.credential = "ann:word"}, error).problem, "no [hidden], no [hidden]");

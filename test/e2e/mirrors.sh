@@ -122,6 +122,13 @@ test_expect_success 'a new name waits for the protected branch that it collides 
   to ../old/slow.git :x :y/1 && to ../old/slow.git trunk:x/1 trunk:y trunk:x1 &&
   fails_with "refs/heads/x, refs/heads/y/1" q mirror sync slow old && is slow partial && test -n "$(remote_ref slow x1)"'
 
+test_expect_success 'references that the target refuses do not hold back the others' '
+  mkdir -p "$source_git/hooks" && printf "#!/bin/sh\n! grep wip\n" >"$source_git/hooks/pre-receive" && chmod +x "$source_git/hooks/pre-receive" &&
+  git -C "$source_git" config receive.denyDeletes true && to_server --atomic :waits trunk:wip trunk:yes &&
+  fails_with "refuses refs/heads/waits (deletion prohibited), refs/heads/wip (" q mirror sync tool back && is tool partial &&
+  git -C "$source_git" rev-parse yes && git -C "$source_git" config receive.denyDeletes false && rm "$source_git/hooks/pre-receive" &&
+  q mirror sync tool back && same "$(git ls-remote "$source_git" waits wip | cut -f2)" refs/heads/wip'
+
 test_expect_success 'references wait for their LFS files, whose links obey the rule for hosts' '
   lfs_commit art small.bin 100 && lfs_commit art large.bin 2500000 && ln -s "$PWD/art/.git" old/art.git && touch old/down &&
   pulls art "$old/art.git" && fails_with "answers 500" q mirror sync art old &&

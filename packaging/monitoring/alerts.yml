@@ -210,7 +210,7 @@ groups:
           summary: "Requests of {{ $labels.instance }} to a webhook fail or are refused. `quorate webhook list '*'` shows which."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratewebhooksfail
       - alert: QuorateMirrorBehind
-        expr: min by (job, repository, mirror) (quorate_mirror_success_age_seconds - 2 * quorate_mirror_interval_seconds) > 900
+        expr: min by (job, repository, mirror) (quorate_mirror_success_age_seconds - 2 * quorate_mirror_interval_seconds) > 900 or min by (job, repository, mirror) (quorate_mirror_behind) == 1
         for: 15m
         labels: {severity: warning}
         annotations:

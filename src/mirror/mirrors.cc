@@ -86,6 +86,7 @@ void Mirrors::Survey() {
 void Mirrors::UpdateMetrics() {
   constexpr const char* kAge = "quorate_mirror_success_age_seconds";
   constexpr const char* kInterval = "quorate_mirror_interval_seconds";
+  constexpr const char* kBehind = "quorate_mirror_behind";
   const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
   std::set<env::Labels> outdated = std::exchange(exported_, {});
   for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
@@ -95,12 +96,16 @@ void Mirrors::UpdateMetrics() {
           .Set(static_cast<double>(SecondsWithoutSuccess(mirror, board_.Find(mirror.id), now)));
       deps_.metrics.GetGauge(kInterval, "How often a mirror should run.", labels)
           .Set(static_cast<double>(mirror.every_seconds));
+      const std::string_view state = StateOf(mirror, board_.Find(mirror.id), now);
+      deps_.metrics.GetGauge(kBehind, "1 unless a mirror is ok or unchecked.", labels)
+          .Set(state == "ok" || state == "unchecked" ? 0 : 1);
       outdated.erase(labels);
       exported_.insert(labels);
     }
   }
   for (const env::Labels& labels : outdated) {
     deps_.metrics.RemoveGauge(kAge, labels);
+    deps_.metrics.RemoveGauge(kBehind, labels);
     deps_.metrics.RemoveGauge(kInterval, labels);
   }
 }

@@ -29,10 +29,14 @@ Result<bool> PushFollower::StartOutdated(const cluster::StoredRepository& reposi
   const auto mirrors = node_.access().MirrorsOf(repository.name);
   bool are_current = true;
   for (const access::Mirror& mirror : *mirrors) {
-    const RunStatus status = board_.Find(mirror.id);
+    RunStatus status = board_.Find(mirror.id);
     if (FollowsChanges(mirror) && status.outcome.ref_version < version) {
       are_current = false;
       if (status.failures == 0) {
+        // The run is due now, so the mirror becomes late if it hangs.
+        status.next_unix =
+            std::min<std::int64_t>(status.next_unix, clock_.WallUnix() / std::chrono::seconds(1));
+        board_.Merge({{mirror.id, status}});
         runner_.Start({.repository = repository.partition, .mirror = mirror.id});
       }
     }

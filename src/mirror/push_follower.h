@@ -15,8 +15,7 @@ namespace quorate::mirror {
 class PushFollower final : public changefeed::Follower {
  public:
   // All outlive it.
-  PushFollower(cluster::Node& node, const env::Clock& clock, const StatusBoard& board,
-               Runner& runner)
+  PushFollower(cluster::Node& node, const env::Clock& clock, StatusBoard& board, Runner& runner)
       : node_(node), clock_(clock), board_(board), runner_(runner) {}
 
   bool Prepare() override { return node_.access().has_mirrors(); }
@@ -32,7 +31,7 @@ class PushFollower final : public changefeed::Follower {
 
   cluster::Node& node_;
   const env::Clock& clock_;
-  const StatusBoard& board_;
+  StatusBoard& board_;
   Runner& runner_;
 };
 

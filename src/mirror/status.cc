@@ -87,6 +87,8 @@ void StatusBoard::Merge(const RunStatuses& statuses) {
     const std::int64_t success = std::max(known.success_unix, status.success_unix);
     if (status.ended_unix_micros > known.ended_unix_micros) {
       known = status;
+    } else if (status.ended_unix_micros == known.ended_unix_micros) {
+      known.next_unix = std::min(known.next_unix, status.next_unix);
     }
     known.success_unix = success;
   }

@@ -30,11 +30,11 @@ struct RunStatus {
   std::int64_t ended_unix_micros = 0;  // 0: no node remembers a run.
   NodeId node{};
   std::int64_t success_unix = 0;  // When the last successful run began.
-  std::int64_t next_unix = 0;
-  std::uint32_t failures = 0;  // In a row.
-  std::string problem{};       // Empty after a success.
-  Outcome outcome{};           // The last one, also after a failure.
-  std::uint64_t ticket = 0;    // Of the last run that a person has ordered.
+  std::int64_t next_unix = 0;     // A change of the repository brings it forward.
+  std::uint32_t failures = 0;     // In a row.
+  std::string problem{};          // Empty after a success.
+  Outcome outcome{};              // The last one, also after a failure.
+  std::uint64_t ticket = 0;       // Of the last run that a person has ordered.
 };
 using RunStatuses = std::map<std::uint64_t, RunStatus>;  // By the id of the mirror.
 

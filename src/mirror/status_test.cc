@@ -43,6 +43,21 @@ TEST(MirrorStatusTest, ARefusalIsTriedAgainSoonAndShowsNoCredential) {
   EXPECT_EQ(status.problem, "no [hidden]");
 }
 
+TEST(MirrorStatusTest, AChangeThatIsNotSentMakesTheMirrorLateOnEveryNode) {
+  const access::Mirror mirror{.pushes = true, .every_seconds = 86400};
+  const RunStatus good = RunAt(100, {}, mirror, Outcome());
+  RunStatus due = good;
+  due.next_unix = 200;
+  StatusBoard board;
+  for (const RunStatus& report : {good, due, good}) {
+    board.Merge({{7, report}});
+  }
+  EXPECT_EQ(StateOf(mirror, board.Find(7), 400), "late");
+  board.Merge({{7, RunAt(400, due, mirror, Outcome())}});
+  board.Merge({{7, due}});
+  EXPECT_EQ(StateOf(mirror, board.Find(7), 400), "ok");
+}
+
 TEST(MirrorStatusTest, TheReasonHasNoCredential) {
   const Error error(Code::kInternal, "no word, no YW5uOndvcmQ=");
   EXPECT_EQ(RunAt(1, {}, {.credential = "ann:word"}, error).problem, "no [hidden], no [hidden]");

@@ -172,10 +172,12 @@ test_expect_success 'a webhook refuses events' '
   eventually shows often "$failed_requests" $(($(value once "$failed_requests") + 4)) single && end receiver &&
   check calm once often --after 36 --fire QuorateWebhooksFail && check calm once often --after 45 --silent QuorateWebhooksFail'
 
-test_expect_success 'derived: a mirror has had no success for an hour' '
-  on single mirror add r0 old --from "${url_of[single]}/r1.git" && eventually shows mirrored quorate_mirror_interval_seconds 300 single &&
-  on single mirror remove r0 old && derive mirrored unmirrored single "s/^(quorate_mirror_success_age_seconds.*) .*/\1 3600/" &&
-  check mirrored --after 20 --silent QuorateMirrorBehind && check mirrored unmirrored --after 20 --fire QuorateMirrorBehind'
+test_expect_success 'derived: a mirror fails, or has had no success for an hour' '
+  on single mirror add r0 old --from "${url_of[single]}/absent.git" && eventually shows unmirrored quorate_mirror_behind 1 single &&
+  on single mirror remove r0 old && derive unmirrored mirrored single "s/^(quorate_mirror_behind.*) .*/\1 0/" &&
+  derive mirrored mirrored_once single "s/^(quorate_mirror_success_age_seconds.*) .*/\1 3600/" &&
+  check mirrored --after 20 --silent QuorateMirrorBehind && check mirrored unmirrored --after 20 --fire QuorateMirrorBehind &&
+  check mirrored mirrored_once --after 20 --fire QuorateMirrorBehind'
 
 is_short_of_files() {
   local open=("/proc/${pid[single]}/fd"/*)

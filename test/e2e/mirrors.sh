@@ -93,9 +93,10 @@ test_expect_success 'hidden references are not pushed' '
   q repo config set tool uploadpack.hideRefs refs/heads/embargo && to_server trunk:embargo && q mirror sync tool back &&
   prints_nothing git ls-remote "$source_git" embargo'
 
-test_expect_success 'slow transfers do not delay the purge of another repository' '
+test_expect_success 'a slow transfer stays due, and does not delay the purge of another repository' '
   git clone --quiet --bare w old/slow.git && touch old/slow.git/hold "$source_git/hold" && pulls slow "$old/slow.git" &&
   to_server trunk:waits && eventually test -e old/slow.git/held && eventually test -e "$source_git/held" &&
+  is_due() { test "$(shown tool next_unix)" -lt $(($(date +%s) + 3600)); } && eventually is_due &&
   leak first && to "$url/renamed.git" "$leak:refs/heads/leak" && to "$url/renamed.git" :leak && q repo purge renamed "$blob" &&
   rm {old/slow.git,"$source_git"}/{hold,held} && q mirror sync slow old && q mirror sync tool back'
 

@@ -30,6 +30,7 @@ quorate_module(http
     api/job.h
     api/lfs_api.h
     api/mirror_api.h
+    api/named_entry.h
     api/quota_api.h
     api/repositories_api.h
     api/script_api.h
@@ -54,6 +55,8 @@ quorate_module(http
     common/stale_answers.h
     common/text_answers.h
     dispatch.h
+    download/download.h
+    download/download_routes.h
     git/git_channel.h
     git/git_routes.h
     git/http_path.h
@@ -98,6 +101,7 @@ quorate_module(http
     api/job.cc
     api/lfs_api.cc
     api/mirror_api.cc
+    api/named_entry.cc
     api/quota_api.cc
     api/repositories_api.cc
     api/script_api.cc
@@ -121,6 +125,8 @@ quorate_module(http
     common/stale_answers.cc
     common/text_answers.cc
     dispatch.cc
+    download/download.cc
+    download/download_routes.cc
     git/git_channel.cc
     git/git_routes.cc
     git/http_path.cc

@@ -19,6 +19,7 @@
 #include "http/api/usage_api.h"
 #include "http/api/webhook_api.h"
 #include "http/api/write_api.h"
+#include "http/download/download_routes.h"
 #include "http/git/git_routes.h"
 #include "http/lfs/batch.h"
 #include "http/lfs/lfs_caller.h"

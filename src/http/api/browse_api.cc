@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,10 +14,9 @@
 
 #include "base/bytes.h"
 #include "git/object/parsed_object.h"
+#include "http/api/named_entry.h"
 #include "query/attributes.h"
-#include "query/blob.h"
 #include "query/changes.h"
-#include "query/git_tools.h"
 #include "query/pages.h"
 #include "query/patch.h"
 #include "query/tree.h"
@@ -71,41 +68,6 @@ Json PageAt(const Cursor& start, std::string_view path) {
   Json page = {{"commit", start.commit.ToHex()}};
   SetName(page, "path", path);
   return page;
-}
-
-Result<bool> TreeHas(query::Repo& repo, const git::ObjectId& tree, const std::string& path) {
-  return QUORATE_TRY(query::FindEntryCached(repo, tree, path)).has_value();
-}
-
-// The entry that the parameter `path` names.
-Result<query::Entry> EntryAt(Browser& browser, const git::ObjectId& commit) {
-  query::Repo& repo = browser.repo();
-  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(commit)).tree;
-  const std::string path =
-      QUORATE_TRY(browser.Path([&](const std::string& one) { return TreeHas(repo, tree, one); }));
-  std::optional<query::Entry> entry = QUORATE_TRY(query::FindEntryCached(repo, tree, path));
-  if (!entry) {
-    return Error(Code::kNotFound,
-                 fmt::format("commit {} has no '{}'", commit.ToHex(), Printable(path)));
-  }
-  return *std::move(entry);
-}
-
-std::string_view TypeOf(const query::Entry& entry) {
-  return entry.is_folder()                                    ? "folder"
-         : entry.is_submodule()                               ? "submodule"
-         : query::CanonicalMode(entry.mode) == git::kLinkMode ? "link"
-                                                              : "file";
-}
-
-Error WrongType(const query::Entry& entry, std::string_view wanted) {
-  return {Code::kInvalidArgument,
-          fmt::format("'{}' is a {}, not a {}", Printable(entry.path), TypeOf(entry), wanted)};
-}
-
-Result<query::Entry> FileAt(Browser& browser, const git::ObjectId& commit) {
-  query::Entry entry = QUORATE_TRY(EntryAt(browser, commit));
-  return entry.is_blob() ? Result<query::Entry>(std::move(entry)) : WrongType(entry, "file");
 }
 
 std::string ModeText(std::uint32_t mode) {
@@ -280,21 +242,6 @@ Status ShowTree(Browser& browser) {
   return Ok();
 }
 
-Status SendFileContent(Browser& browser) {
-  constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
-  const std::uint64_t limit = QUORATE_TRY(browser.request().QueryNumber("bytes", kAll, 0, kAll));
-  const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  const query::Entry file = QUORATE_TRY(FileAt(browser, commit));
-  const std::uint64_t size = QUORATE_TRY(browser.repo().ReadInfo(file.id)).size;
-  browser.BeginDownload(file.name(),
-                        {{"Quorate-Commit", commit.ToHex()},
-                         {"Quorate-Blob", file.id.ToHex()},
-                         {"Quorate-Size", std::to_string(size)}},
-                        std::min(size, limit));
-  return query::StreamBlob(browser.repo(), file.id, size, std::min(size, limit),
-                           [&browser](std::string_view bytes) { return browser.Write(bytes); });
-}
-
 Status ShowCommits(Browser& browser) {
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 50, 500));
@@ -384,30 +331,6 @@ Status ShowBlame(Browser& browser) {
   page["next"] = NextJson(start, limit, count > limit);
   browser.Answer(std::move(page));
   return Ok();
-}
-
-Status SendArchive(Browser& browser) {
-  // In the order of ArchiveOptions::Format.
-  static constexpr std::array<std::string_view, 4> kFormats = {"tar", "tar.gz", "tar.bz2", "zip"};
-  const std::string format = QUORATE_TRY(browser.Parameter("format", "tar.gz"));
-  const auto* const known = std::ranges::find(kFormats, format);
-  if (known == kFormats.end()) {
-    return Error(Code::kInvalidArgument, "format must be tar, tar.gz, tar.bz2 or zip");
-  }
-  const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  const std::string path = QUORATE_TRY(EntryAt(browser, commit)).path;
-  const std::string& repository = browser.request().name;
-  const std::string name =
-      fmt::format("{}-{:.10}", repository.substr(repository.rfind('/') + 1), commit.ToHex());
-  query::ArchiveOptions options{
-      .format = static_cast<query::ArchiveOptions::Format>(known - kFormats.begin()),
-      .prefix = name + "/"};
-  if (!path.empty()) {
-    options.pathspecs = {":(literal)" + path};
-  }
-  browser.BeginDownload(name + "." + format, {{"Quorate-Commit", commit.ToHex()}}, std::nullopt);
-  return query::WriteArchive(browser.repo(), commit, options,
-                             [&browser](std::string_view bytes) { return browser.Write(bytes); });
 }
 
 }  // namespace quorate::http

@@ -7,11 +7,9 @@ namespace quorate::http {
 
 Status ShowRefs(Browser& browser);
 Status ShowTree(Browser& browser);
-Status SendFileContent(Browser& browser);
 Status ShowCommits(Browser& browser);
 Status ShowDiff(Browser& browser);
 Status ShowBlame(Browser& browser);
-Status SendArchive(Browser& browser);
 
 // Makes a Route::Streaming of one of them.
 template <Browser::Handler kHandler>

@@ -122,9 +122,10 @@ Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchang
                                                   {.snapshot = &snapshot}));
   const bool restricts_ids =
       QUORATE_TRY(service::ReadSettings(snapshot, request.repository->id()))->checks_wants;
-  Browser browser(request, exchange, worker, reader->repo(), restricts_ids);
+  const service::MayName may_name = service::MayNameOf(
+      request.Allows(service::Action::kSeeHiddenRefs, request.name), restricts_ids);
+  Browser browser(request, exchange, worker, snapshot, reader->repo(), may_name);
   QUORATE_TRY(query::UntilEnough(handler(browser)));
-  QUORATE_TRY(browser.head_ ? query::UntilEnough(browser.Write("")) : Ok());
   return Served{browser.json_ ? JsonText(*browser.json_) : "", std::move(browser.answer_charge_)};
 }
 
@@ -177,42 +178,17 @@ Result<Cursor> Browser::Start() {
 }
 
 Result<git::ObjectId> Browser::FindCommit(std::string_view revision, std::string_view key) {
-  const service::MayName may_name = service::MayNameOf(
-      request_.Allows(service::Action::kSeeHiddenRefs, request_.name), restricts_ids_);
-  if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, revision, may_name))) {
+  if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, revision, may_name_))) {
     return *commit;
   }
   if (!key.empty() && revision.find('+') != std::string_view::npos) {  // A search may have spaces.
     const std::string spaced = FindFormValue(request_.query, key).value_or("");
-    if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, spaced, may_name))) {
+    if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, spaced, may_name_))) {
       return *commit;
     }
   }
   return Error(Code::kNotFound,
                fmt::format("'{}' names no commit of {}", Printable(revision), request_.name));
-}
-
-void Browser::BeginDownload(std::string_view file_name, std::vector<Header> headers,
-                            std::optional<std::uint64_t> length) {
-  constexpr std::size_t kNameBytesMax = 255;
-  headers.emplace_back(
-      "Content-Disposition",
-      "attachment; filename*=UTF-8''" + PercentEncode(file_name.substr(0, kNameBytesMax)));
-  headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
-  headers.emplace_back("X-Content-Type-Options", "nosniff");
-  headers.emplace_back("Cache-Control", "no-store");
-  head_ = ResponseHead{.content_type = "application/octet-stream", .headers = std::move(headers)};
-  length_ = length;
-}
-
-Status Browser::Write(std::string_view bytes) {
-  QUORATE_TRY(worker_.fiber().Await<Status>([this, bytes] {
-    if (head_) {
-      exchange_.response().Start(*std::exchange(head_, std::nullopt), length_);
-    }
-    return exchange_.response().Write(bytes);
-  }));
-  return exchange_.head().sent_method() == "HEAD" ? query::Enough() : Ok();
 }
 
 void SetName(Json& object, const std::string& key, std::string_view bytes) {

@@ -15,6 +15,7 @@
 #include "http/transport/exchange.h"
 #include "query/growing_charge.h"
 #include "query/repo.h"
+#include "service/read/visible_commit.h"
 #include "service/read/worker.h"
 
 namespace quorate::http {
@@ -38,6 +39,10 @@ class Browser {
 
   const Request& request() const { return request_; }
   query::Repo& repo() { return repo_; }
+  Exchange& exchange() { return exchange_; }
+  service::Worker& worker() { return worker_; }
+  const txn::Snapshot& snapshot() const { return snapshot_; }
+  service::MayName may_name() const { return may_name_; }
 
   // A parameter of the query; `fallback` if it is missing or empty.
   Result<std::string> Parameter(std::string_view key, std::string_view fallback = "") const;
@@ -50,20 +55,18 @@ class Browser {
   // Charges the memory budget for a further part of the JSON.
   Status ChargeAnswer(std::uint64_t bytes) { return answer_charge_.Add(repo_, bytes); }
 
-  // A handler either answers with JSON, or streams bytes that no browser interprets.
+  // A handler either answers with JSON, or writes to the exchange (download/download.h).
   void Answer(Json json) { json_ = std::move(json); }
-  void BeginDownload(std::string_view file_name, std::vector<Header> headers,
-                     std::optional<std::uint64_t> length);
-  Status Write(std::string_view bytes);
 
  private:
-  Browser(const Request& request, Exchange& exchange, service::Worker& worker, query::Repo& repo,
-          bool restricts_ids)
+  Browser(const Request& request, Exchange& exchange, service::Worker& worker,
+          const txn::Snapshot& snapshot, query::Repo& repo, service::MayName may_name)
       : request_(request),
         exchange_(exchange),
         worker_(worker),
+        snapshot_(snapshot),
         repo_(repo),
-        restricts_ids_(restricts_ids) {}
+        may_name_(may_name) {}
 
   struct Served {
     std::string json;  // Empty after a download.
@@ -77,13 +80,11 @@ class Browser {
   const Request& request_;
   Exchange& exchange_;
   service::Worker& worker_;
+  const txn::Snapshot& snapshot_;
   query::Repo& repo_;
-  const bool restricts_ids_;
+  const service::MayName may_name_;
   query::GrowingCharge answer_charge_;
   std::optional<Json> json_;
-  std::optional<ResponseHead>
-      head_;  // Until the first byte, so that an early failure gets its status.
-  std::optional<std::uint64_t> length_;
 };
 
 // Adds the member `key`, and `key_escaped` with the same bytes for a query. JSON cannot hold bytes that are not UTF-8.

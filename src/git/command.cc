@@ -17,6 +17,7 @@ env::ChildOptions MakeCommand(std::vector<std::string> arguments,
       options.environment.end(),
       {"PATH=" + SearchPath(), "HOME=/nonexistent",
        "LC_CTYPE=C.UTF-8",  // Patterns match letters, not bytes.
+       "TZ=UTC",            // A zip has local times, and must be the same on all nodes.
        "GIT_ATTR_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1",
        "GIT_NO_LAZY_FETCH=1",
        "GIT_NO_REPLACE_OBJECTS=1",  // A replacement could lead to a hidden object.

@@ -14,6 +14,10 @@ namespace quorate::git {
 env::ChildOptions MakeCommand(std::vector<std::string> arguments,
                               std::vector<std::string> variables = {});
 
+// For `-c` of commands that write archives. Git's default grows with the number of packed objects,
+// which differs between replicas.
+inline constexpr const char* kFixedAbbreviation = "core.abbrev=7";
+
 // The PATH of this process, or the usual one if it has none.
 std::string SearchPath();
 

@@ -188,8 +188,9 @@ env::ChildOptions UploadPackCommand(const UploadPackOptions& options) {
 }
 
 env::ChildOptions UploadArchiveCommand(const UploadPackOptions& options) {
-  return MakeCommand({"-c", "safe.directory=*", "upload-archive", options.view},
-                     EnvironmentOf(options));
+  return MakeCommand(
+      {"-c", "safe.directory=*", "-c", kFixedAbbreviation, "upload-archive", options.view},
+      EnvironmentOf(options));
 }
 
 }  // namespace quorate::git

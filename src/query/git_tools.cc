@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "git/command.h"
 #include "git/object/parsed_object.h"
 #include "query/attributes.h"
 #include "query/mailmap.h"
@@ -116,7 +117,7 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
                     const Sink& sink) {
   static constexpr std::array<std::string_view, 4> kNames = {"tar", "tar.gz", "tar.bz2", "zip"};
   GitCommand command{
-      .arguments = {"-c", "tar.tar.bz2.command=bzip2 -c", "-c",
+      .arguments = {"-c", "tar.tar.bz2.command=bzip2 -c", "-c", git::kFixedAbbreviation, "-c",
                     fmt::format("core.bigFileThreshold={}", kTextBytesMax), "archive",
                     fmt::format("--format={}", kNames.at(static_cast<std::size_t>(options.format))),
                     "--prefix=" + options.prefix, id.ToHex(), "--"},
@@ -128,6 +129,8 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
   } else {
     QUORATE_TRY(CheckFitsIndex(repo, id));
   }
+  command.sees_tags =
+      options.with_tags || command.attributes.find("export-subst") != std::string::npos;
   if (!options.lfs_filter.empty()) {
     command.arguments.insert(
         command.arguments.begin(),

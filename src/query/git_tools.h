@@ -27,6 +27,7 @@ struct ArchiveOptions {
   std::string prefix{};
   std::vector<std::string> pathspecs{};
   bool with_attributes_of_head = false;  // Otherwise those of the archived tree count.
+  bool with_tags = false;  // For `export-subst` in the attributes of the archived tree.
   // The command of a long-running filter that turns pointers of Git LFS into files, and its variables. Empty: pointers stay.
   std::string lfs_filter{};
   std::vector<std::string> filter_environment{};

@@ -50,7 +50,7 @@ struct Ref {
   std::optional<ObjectId> peeled{};  // What an annotated tag finally points at.
 };
 
-// A `git` process that sees all objects and no reference.
+// A `git` process that sees all objects, and by default no reference.
 struct GitCommand {
   std::vector<std::string> arguments;
   std::string input{};
@@ -62,7 +62,8 @@ struct GitCommand {
   std::function<Status(const Sink& input)> feed{};
   bool is_download = false;  // The output is long, so that a slow client keeps the process waiting.
   std::uint64_t memory_bytes =
-      0;  // What the process is expected to need for the files that it loads.
+      0;                   // What the process is expected to need for the files that it loads.
+  bool sees_tags = false;  // Those that a fetch gets, whatever the caller may see.
 };
 struct GitOutcome {
   int status = 0;
@@ -110,6 +111,7 @@ struct Caches {
   ListingCache listings{23 << 20};
   // The paths of LFS locks by their ids. A reader checks each against its snapshot.
   objects::LruMap<std::uint64_t, std::string> lock_paths{7 << 20};
+  objects::LruMap<std::string, std::string> program_versions{64 << 10};  // By name.
 };
 
 struct ObjectInfo {

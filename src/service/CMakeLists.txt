@@ -76,6 +76,7 @@ quorate_module(service
     read/long_job.h
     read/query_child.h
     read/repository_reader.h
+    read/tag_view.h
     read/visible_commit.h
     read/worker.h
     read_repository.h
@@ -169,6 +170,7 @@ quorate_module(service
     quota_guard.cc
     read/query_child.cc
     read/repository_reader.cc
+    read/tag_view.cc
     read/visible_commit.cc
     read/worker.cc
     read_repository.cc

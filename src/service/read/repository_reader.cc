@@ -8,8 +8,10 @@
 #include <string_view>
 #include <utility>
 
+#include "base/check.h"
 #include "service/authorize.h"
 #include "service/read/query_child.h"
+#include "service/read/tag_view.h"
 #include "service/repository_settings.h"
 #include "txn/git_view.h"
 
@@ -135,14 +137,27 @@ Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& comm
                                                  : WorkClass::kQueryProcess;
     grant_.emplace(QUORATE_TRY(worker_.Admit(work, command.memory_bytes)));
   }
-  Result<query::GitOutcome> outcome =
-      RunQueryChild(worker_, objects_, command, grant_->limits, output);
+  Result<query::GitOutcome> outcome = RunAdmitted(command, grant_->limits, output);
   if (is_first) {
     grant_.reset();
   }
   // The process may have lost its files, and then its refusal says nothing about the repository.
   QUORATE_TRY(outcome && outcome->status != 0 ? Pace() : Ok());
   return outcome;
+}
+
+Result<query::GitOutcome> RepositoryReader::RunAdmitted(const query::GitCommand& command,
+                                                        const env::ChildLimits& limits,
+                                                        const query::Sink& output) {
+  if (!command.sees_tags) {
+    return RunQueryChild(worker_, objects_, command, limits, output);
+  }
+  QUORATE_TRY(CatchUp());
+  QUORATE_CHECK(view_.has_value());
+  const auto tags = QUORATE_TRY(MakeTagView(worker_.services(), *view_));
+  query::GitCommand on_view = command;
+  on_view.environment.push_back("GIT_DIR=" + tags->path());
+  return RunQueryChild(worker_, objects_, on_view, limits, output);
 }
 
 Status RepositoryReader::Pace() {

@@ -40,7 +40,7 @@ Worker::~Worker() {
 
 Result<Admission::Grant> Worker::Admit(WorkClass work, std::uint64_t bytes) {
   if (work == WorkClass::kDownloadProcess) {
-    place_.reset();
+    ReturnPlace();
   }
   return fiber_.Await<Result<Admission::Grant>>(
       [&] { return services_.admission.Admit(work, client_, cancelled_, bytes); });

@@ -38,6 +38,7 @@ class Worker {
   Status Pace();
   // Takes the place of a query. A download returns it early, because it may wait for slow clients.
   void HoldPlace(Admission::Grant place) { place_.emplace(std::move(place)); }
+  void ReturnPlace() { place_.reset(); }
   // As Admission::Admit().
   Result<Admission::Grant> Admit(WorkClass work, std::uint64_t bytes = 0);
   // As query::Repo::Charge(). The result may outlive the worker, and then counts no longer.

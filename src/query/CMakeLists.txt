@@ -11,6 +11,7 @@ quorate_module(query
     bundle.h
     changes.h
     conflict_markers.h
+    decoding.h
     decorations.h
     file_actions.h
     function_line.h
@@ -48,6 +49,7 @@ quorate_module(query
     bundle.cc
     changes.cc
     conflict_markers.cc
+    decoding.cc
     decorations.cc
     file_actions.cc
     function_line.cc

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +14,7 @@
 
 #include "git/object/libgit2.h"
 #include "query/blob.h"
+#include "query/decoding.h"
 #include "query/function_line.h"
 #include "query/tree.h"
 
@@ -235,10 +237,47 @@ Patch WordsOfSubmodule(const Change& change) {
           .removed = 1};
 }
 
-}  // namespace
+// Replaces the content of a side in UTF-16, and returns the name of its encoding.
+std::string_view DecodeSide(Side& side) {
+  std::optional<std::string> text = DecodeUtf16(side.blob.content);
+  if (!text) {
+    return "";
+  }
+  const std::string_view encoding = Utf16EncodingOf(side.blob.content);
+  side.blob = objects::SharedObject::Of(ObjectType::kBlob, *std::move(text));
+  side.binary = false;
+  return encoding;
+}
 
-Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
-                        const PatchOptions& options) {
+// Nothing: no side is in UTF-16, or the comparison needs a process, which would see only the bytes.
+Result<std::optional<Patch>> PatchOfUtf16(Repo& repo, Attributes& attributes, const Change& change,
+                                          const PatchOptions& options) {
+  constexpr std::uint64_t kBothBytesMax = 4 << 20;
+  Side before = QUORATE_TRY(DescribeSide(repo, attributes, change.before));
+  Side after = QUORATE_TRY(DescribeSide(repo, attributes, change.after));
+  if (before.binary || after.binary || before.size + after.size > kBothBytesMax) {
+    return std::optional<Patch>();
+  }
+  const MemoryCharge paid =
+      QUORATE_TRY(repo.Charge(kDecodingMemoryFactor * (before.size + after.size)));
+  QUORATE_TRY(LoadSide(repo, change.before.id, paid, before));
+  QUORATE_TRY(LoadSide(repo, change.after.id, paid, after));
+  const Patch empty{
+      .memory = paid, .encoding_before = DecodeSide(before), .encoding_after = DecodeSide(after)};
+  if ((empty.encoding_before.empty() && empty.encoding_after.empty()) || before.binary ||
+      after.binary || IsCostly(before.blob.content, after.blob.content)) {
+    return std::optional<Patch>();
+  }
+  HunkWriter writer{.functions = {before.blob.content, FindFunctionRule("")},
+                    .with_text = options.with_text,
+                    .patch = empty};
+  QUORATE_TRY(CompareLines(before.blob.content, after.blob.content, options, writer));
+  QUORATE_TRY(repo.host().Pace());
+  return std::optional(std::move(writer.patch));
+}
+
+Result<Patch> PatchOfBytes(Repo& repo, Attributes& attributes, const Change& change,
+                           const PatchOptions& options) {
   if (change.before.id == change.after.id) {
     return Patch();
   }
@@ -293,6 +332,20 @@ Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change
   }
   writer.patch.memory = paid;
   return std::move(writer.patch);
+}
+
+}  // namespace
+
+Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
+                        const PatchOptions& options) {
+  Patch patch = QUORATE_TRY(PatchOfBytes(repo, attributes, change, options));
+  // The attribute `diff` makes even a file with NUL bytes a text.
+  if (options.decodes_utf16 && (patch.binary || LooksBinary(patch.text))) {
+    if (auto decoded = QUORATE_TRY(PatchOfUtf16(repo, attributes, change, options))) {
+      return *std::move(decoded);
+    }
+  }
+  return patch;
 }
 
 std::vector<Change> SplitTypeChange(const Change& change) {

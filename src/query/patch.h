@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "query/attributes.h"
@@ -19,6 +20,8 @@ struct PatchOptions {
   bool words = false;                      // --word-diff=porcelain
   bool with_text = true;                   // Otherwise it only counts lines.
   std::size_t text_bytes_max = 128 << 20;  // A longer text may be cut after the next byte.
+  // Compares files in UTF-16 as UTF-8. They stay binary if that would need a process. REQUIRES: not `words`.
+  bool decodes_utf16 = false;
 };
 
 struct Patch {
@@ -27,7 +30,9 @@ struct Patch {
   std::string text{};
   std::uint64_t added = 0;  // Lines; with `words`, runs of words.
   std::uint64_t removed = 0;
-  MemoryCharge memory{};  // Of a long text.
+  MemoryCharge memory{};               // Of a long text.
+  std::string_view encoding_before{};  // Static. Empty unless that side was decoded.
+  std::string_view encoding_after{};
 };
 
 // A file that is larger than this counts as binary.

@@ -50,6 +50,8 @@ std::vector<std::string> LogArguments(const WalkOptions& options) {
   add(options.ignore_case, "--regexp-ignore-case");
   add(options.follows_renames, "--follow");
   add(options.with_totals, "--shortstat");
+  add(options.with_path, "--name-status");
+  add(options.with_path, "-z");
   add(true, "--stdin");
   return options.paths.Around(std::move(arguments));
 }
@@ -68,6 +70,31 @@ ChangeTotals ParseTotals(std::string_view line) {
   return totals;
 }
 
+// Reads the records of --name-status: a letter, and then a path, or the old and the new one.
+class FollowedPath {
+ public:
+  explicit FollowedPath(std::string path) : path_(std::move(path)) {}
+
+  const std::string& path() const { return path_; }
+  bool expects_path() const { return paths_left_ > 0; }
+
+  void Take(std::string_view record) {
+    if (paths_left_ == 0) {
+      paths_left_ = record.find_first_of("RC") != std::string_view::npos ? 2 : 1;
+      former_ = path_;
+    } else if (--paths_left_ == 1) {
+      former_ = record;
+    } else if (record == path_) {
+      path_ = former_;
+    }
+  }
+
+ private:
+  std::string path_;
+  std::string former_;
+  int paths_left_ = 0;
+};
+
 }  // namespace
 
 Status AskGitForLog(Repo& repo, const RevisionSet& set, const WalkOptions& options,
@@ -83,16 +110,20 @@ Status AskGitForLog(Repo& repo, const RevisionSet& set, const WalkOptions& optio
     }
     return to_skip > 0 ? (--to_skip, Ok()) : visit(*last);
   };
+  FollowedPath followed(options.with_path ? options.paths.patterns.front() : "");
   const Sink take = [&](std::string_view line) -> Status {
-    if (const std::optional<ObjectId> id = ObjectId::FromHex(repo.format(), line)) {
+    const std::optional<ObjectId> id = ObjectId::FromHex(repo.format(), line);
+    if (id && !followed.expects_path()) {
       QUORATE_TRY(pass_on());
-      last = {.id = *id};
+      last = {.id = *id, .path = followed.path()};
+    } else if (options.with_path) {
+      followed.Take(line);
     } else if (last && line.starts_with(' ')) {
       last->totals = ParseTotals(line);
     }
     return Ok();
   };
-  QUORATE_TRY(repo.RunGit(command, RecordSplitter('\n', take)));
+  QUORATE_TRY(repo.RunGit(command, RecordSplitter(options.with_path ? '\0' : '\n', take)));
   return pass_on();
 }
 

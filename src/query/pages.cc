@@ -32,9 +32,9 @@ std::vector<std::string> KeyOfWalk(const RevisionSet& set, const WalkOptions& op
   }
   return {"commits",
           tips,
-          fmt::format("{} {} {} {} {} {} {}", static_cast<int>(options.order), options.first_parent,
-                      options.only_tips, options.skip, options.reverse, options.ignore_case,
-                      options.follows_renames),
+          fmt::format("{} {} {} {} {} {} {} {}", static_cast<int>(options.order),
+                      options.first_parent, options.only_tips, options.skip, options.reverse,
+                      options.ignore_case, options.follows_renames, options.with_path),
           text(options.parents_max),
           text(options.since),
           text(options.until),
@@ -267,13 +267,16 @@ Status PageCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
       bounded.count_max = *end + 1;  // A process would search on until its buffer is full.
     }
     return WalkCommits(repo, set, bounded, [&writer](const Walked& walked) {
-      return writer.Add({walked.id.raw(), walked.left ? "<" : ""});
+      return writer.Add({walked.id.raw(), (walked.left ? "<" : "") +
+                                              (walked.path.empty() ? "" : "/" + walked.path)});
     });
   };
   return ReadListing(
       repo, {KeyOfWalk(set, options), reads_all ? ReadAhead::kAll : ReadAhead::kDoubling, produce},
       page, [&](ListItem item) {
-        return visit({.id = TakeListedId(repo, item.name), .left = !item.value.empty()});
+        const bool left = !TakeLine(item.value, '/').empty();
+        return visit(
+            {.id = TakeListedId(repo, item.name), .left = left, .path = std::string(item.value)});
       });
 }
 

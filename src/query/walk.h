@@ -35,6 +35,7 @@ struct WalkOptions {
   bool maps_authors = false;  // `author` sees the names of the mailmap.
   bool follows_renames = false;
   bool with_totals = false;
+  bool with_path = false;  // REQUIRES: `follows_renames`, one path, no `reverse`, no `with_totals`.
 };
 
 struct ChangeTotals {
@@ -47,6 +48,7 @@ struct Walked {
   ObjectId id;
   bool left = false;  // From the left side of A...B. A process does not report it.
   std::optional<ChangeTotals> totals{};  // If they were asked for, and `git log` shows any.
+  std::string path{};  // If it was asked for: the name of the followed file in this commit.
 };
 
 // Ignores tips that are not commits or tags of commits.

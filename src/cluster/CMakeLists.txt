@@ -67,6 +67,7 @@ quorate_module(cluster
     meta/cluster_version.h
     meta/descriptors.h
     meta/node_table.h
+    meta/other_spellings.h
     meta/retry_on_conflict.h
     meta/upgrade_finalizer.h
     meta_copier.h
@@ -197,6 +198,7 @@ quorate_module(cluster
     meta/cluster_version.cc
     meta/descriptors.cc
     meta/node_table.cc
+    meta/other_spellings.cc
     meta/upgrade_finalizer.cc
     meta_copier.cc
     node.cc
@@ -320,6 +322,7 @@ quorate_module(cluster
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
     meta/node_table_test.cc
+    meta/other_spellings_test.cc
     meta/upgrade_finalizer_test.cc
     node_access_test.cc
     node_crash_test.cc

@@ -101,7 +101,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
                     {.state = CatalogRecord::State::kReady,
                      .partition = id.get().value(),
                      .default_branch = "refs/heads/main"},
-                    /*reuses_name=*/false, std::move(done));
+                    NameRules(), std::move(done));
         adding.push_back(std::move(added));
       }
       for (auto& one : adding) {

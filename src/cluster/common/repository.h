@@ -62,6 +62,8 @@ struct CreateRepositoryOptions {
   // See Node::ReleaseUnchanged().
   bool removed_if_unchanged = false;
   bool reuses_name = false;  // It may be a former name of another repository, which loses it.
+  // kPermissionDenied if another repository has or had the name in other letter case.
+  bool refuses_other_case = false;
   // The nodes that get a replica, this one among them; none: the cluster chooses.
   std::vector<NodeId> members{};
   // Of a fork, or kMetaPartition for Node::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).

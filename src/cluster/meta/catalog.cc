@@ -10,19 +10,19 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/meta/other_spellings.h"
 #include "txn/usage.h"
 
 namespace quorate::cluster {
 namespace {
 
-constexpr std::string_view kNamePrefix = "repository/";
 constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
 constexpr int kAttemptsMax = 20;
 constexpr int kAdditionAttemptsMax = 500;  // Of the creations under one quota, one wins each round.
 
 std::string NameKey(std::string_view name) {
-  return std::string(kNamePrefix).append(name);
+  return std::string(kRepositoryKeyPrefix).append(name);
 }
 
 std::string EncodeId(PartitionId id) {
@@ -59,14 +59,18 @@ Status StageRemovalOfMirrors(txn::Transaction& transaction, const std::string& n
              : Ok();
 }
 
-// Whether only the count of a quota is outdated, and not the name itself.
-bool IsConflictOverQuota(const Error& error, const std::string& name) {
+// Whether only the count of a quota or another spelling is outdated, and not the name itself.
+bool IsConflictOverOthers(const Error& error, const std::string& name) {
   const txn::Conflicts* conflicts = txn::ConflictOf(error);
   return conflicts != nullptr &&
          std::ranges::none_of(conflicts->all, [&name](const txn::Conflict& conflict) {
            return conflict.key.name == NameKey(name) ||
                   conflict.key.name == access::KeyOfFormerName(name).Encode();
          });
+}
+
+bool IsRefusalOverOthers(const Error& error) {
+  return txn::IsQuotaRefusal(error) || error.code() == Code::kPermissionDenied;
 }
 
 Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std::string_view scope,
@@ -77,7 +81,7 @@ Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std:
       [&](std::string_view key, std::string_view value) {
         const Result<CatalogRecord> record = CatalogRecord::Decode(value);
         const bool is_deleted = record && record->state == CatalogRecord::State::kDeleting;
-        count += is_deleted || key.substr(kNamePrefix.size()) == name ? 0 : 1;
+        count += is_deleted || key.substr(kRepositoryKeyPrefix.size()) == name ? 0 : 1;
         return true;
       }));
   return count;
@@ -120,10 +124,10 @@ Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn
       decoded = std::move(record).error().Wrap(Printable(key));
       return false;
     }
-    records.emplace_back(key.substr(kNamePrefix.size()), *std::move(record));
+    records.emplace_back(key.substr(kRepositoryKeyPrefix.size()), *std::move(record));
     return true;
   };
-  QUORATE_TRY(meta.ForEachKey(kNamePrefix, visit));
+  QUORATE_TRY(meta.ForEachKey(kRepositoryKeyPrefix, visit));
   QUORATE_TRY(decoded);
   return records;
 }
@@ -219,11 +223,11 @@ Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates
   std::set<PartitionId> ended;
   News news;
   for (const txn::KeyUpdate& update : updates) {
-    if (!update.key.starts_with(kNamePrefix)) {
+    if (!update.key.starts_with(kRepositoryKeyPrefix)) {
       ApplyOther(update);
       continue;
     }
-    const std::string name = update.key.substr(kNamePrefix.size());
+    const std::string name = update.key.substr(kRepositoryKeyPrefix.size());
     const Result<CatalogRecord> now = CatalogRecord::Decode(update.value.value_or(""));
     if (const auto ahead = ahead_.find(name); ahead != ahead_.end()) {
       const bool ours = lsn <= ahead->second;
@@ -448,13 +452,13 @@ void Catalog::Reserved(const Status& committed, PartitionId first, int attempts)
   }
 }
 
-void Catalog::Add(std::string name, CatalogRecord record, bool reuses_name, ChangeDone done) {
-  TryAdd(std::move(name), std::move(record), reuses_name, /*attempt=*/0, std::move(done));
+void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done) {
+  TryAdd(std::move(name), std::move(record), rules, /*attempt=*/0, std::move(done));
 }
 
-void Catalog::TryAdd(std::string name, CatalogRecord record, bool reuses_name, int attempt,
+void Catalog::TryAdd(std::string name, CatalogRecord record, NameRules rules, int attempt,
                      ChangeDone done) {
-  strand_.Post([this, name = std::move(name), record = std::move(record), reuses_name, attempt,
+  strand_.Post([this, name = std::move(name), record = std::move(record), rules, attempt,
                 done = std::move(done)]() mutable {
     if (Find(name)) {
       std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
@@ -466,19 +470,20 @@ void Catalog::TryAdd(std::string name, CatalogRecord record, bool reuses_name, i
       return;
     }
     const auto take_name = [&](txn::Transaction& transaction) -> Status {
-      QUORATE_TRY(StageTakingOfName(transaction, name, reuses_name));
+      QUORATE_TRY(StageTakingOfName(transaction, name, rules.reuses_name));
+      QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
       return CheckRepositoryCount(transaction, name);
     };
     auto conclude = [=, this, done = std::move(done)](Status added) mutable {
       // The first refusal may come from a snapshot that lacks a deletion.
-      if (added || !(IsConflictOverQuota(added.error(), name) ||
-                     (attempt == 0 && txn::IsQuotaRefusal(added.error())))) {
+      if (added || !(IsConflictOverOthers(added.error(), name) ||
+                     (attempt == 0 && IsRefusalOverOthers(added.error())))) {
         std::move(done)(std::move(added));
         return;
       }
       AwaitProposals([=, this, done = std::move(done)](Status current) mutable {
         if (current) {
-          TryAdd(name, record, reuses_name, attempt + 1, std::move(done));
+          TryAdd(name, record, rules, attempt + 1, std::move(done));
         } else {
           std::move(done)(std::move(current));
         }

@@ -27,6 +27,14 @@
 
 namespace quorate::cluster {
 
+inline constexpr std::string_view kRepositoryKeyPrefix = "repository/";
+
+// As in CreateRepositoryOptions.
+struct NameRules {
+  bool reuses_name = false;
+  bool refuses_other_case = false;
+};
+
 // Reads all records from a snapshot of the meta partition, in the order of names. Blocks.
 // kCorruption.
 Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn::Snapshot& meta);
@@ -106,7 +114,7 @@ class Catalog {
   // Takes `record` in. kAlreadyExists, also for a former name unless `reuses_name`. `done` of this and the next
   // three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
   // errors are those of TransactionManager::Commit().
-  void Add(std::string name, CatalogRecord record, bool reuses_name, ChangeDone done);
+  void Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done);
   // Several nodes may work on one deletion, and the name may change or be in use again before the slowest is through. So these
   // go by the partition. kNotFound: it has no record, or its deletion has begun, which nothing undoes.
   void SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done);
@@ -119,7 +127,7 @@ class Catalog {
   void TakeIds();
   void ReserveIds(int attempts);
   void Reserved(const Status& committed, PartitionId first, int attempts);
-  void TryAdd(std::string name, CatalogRecord record, bool reuses_name, int attempt,
+  void TryAdd(std::string name, CatalogRecord record, NameRules rules, int attempt,
               ChangeDone done);
   void AwaitProposals(ChangeDone done);
   struct Wanted {

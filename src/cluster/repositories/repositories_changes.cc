@@ -153,13 +153,14 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
   } else if (options_.choose_members) {
     record.first_members = options_.choose_members();
   }
-  AddRecord(name, std::move(record), options.reuses_name);
+  AddRecord(name, std::move(record),
+            {.reuses_name = options.reuses_name, .refuses_other_case = options.refuses_other_case});
 }
 
 // The slot has the number of its partition before any caller can find that in the catalog.
-void Repositories::AddRecord(const std::string& name, CatalogRecord record, bool reuses_name) {
+void Repositories::AddRecord(const std::string& name, CatalogRecord record, NameRules rules) {
   catalog_.TakeId(
-      [this, name, record = std::move(record), reuses_name](const Result<PartitionId>& id) mutable {
+      [this, name, record = std::move(record), rules](const Result<PartitionId>& id) mutable {
         record.partition = NumberSlot(name, id);
         auto proceed = [this, name, record](Status added) {
           EndAdding(name);
@@ -173,7 +174,7 @@ void Repositories::AddRecord(const std::string& name, CatalogRecord record, bool
           openings_.Post([this, name, record] { ContinueCreating(name, record, Creation::kNew); });
         };
         if (id) {
-          catalog_.Add(name, std::move(record), reuses_name, std::move(proceed));
+          catalog_.Add(name, std::move(record), rules, std::move(proceed));
         } else {
           proceed(id.error());
         }

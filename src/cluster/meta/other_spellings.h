@@ -1,0 +1,32 @@
+// Finds the names of repositories that differ from a given one only in letter case.
+//
+// The search walks the sorted keys of the meta partition like a trie, with about two seeks for each letter. It needs no
+// index, so it also finds what an earlier release has created. Both functions block, and fail with kResourceExhausted if
+// thousands of names begin with different spellings of this one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "txn/snapshot.h"
+#include "txn/transaction.h"
+
+namespace quorate::cluster {
+
+struct OtherSpelling {
+  std::string name;     // A present or former name.
+  std::string present;  // The name that its repository has now.
+
+  friend bool operator==(const OtherSpelling&, const OtherSpelling&) = default;
+};
+
+// Present names first. Leaves out the repository `name` itself, and those whose deletion has begun.
+Result<std::vector<OtherSpelling>> FindOtherSpellings(const txn::Snapshot& meta,
+                                                      const std::string& name);
+
+// Returns kPermissionDenied if there is one, without naming it. Otherwise a serializable transaction conflicts with each
+// creation or rename that adds one.
+Status CheckNoOtherSpelling(txn::Transaction& transaction, const std::string& name);
+
+}  // namespace quorate::cluster

@@ -79,8 +79,9 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
   if (!arguments.default_branch.empty()) {
     request["default_branch"] = arguments.default_branch;
   }
-  QUORATE_TRY(client.Request("POST", kRepositoriesPath, request.dump()));
+  const Json answer = QUORATE_TRY(Ask(client, "POST", kRepositoriesPath, request.dump()));
   Print("created {}\n", arguments.name);
+  PrintWarning(answer);
   return Ok();
 }
 

@@ -56,6 +56,7 @@ Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
   }
   Print("renamed {} to {}; clones can continue to use the former name\n", Text(report, "from"),
         Text(report, "name"));
+  PrintWarning(report);
   PrintShifts(report, "gains", "gains");
   PrintShifts(report, "losses", "loses");
   PrintHooks(report, "hooks_begun", "now applies to it");

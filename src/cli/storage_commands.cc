@@ -86,8 +86,9 @@ void PrintOtherCopies(const Json& result) {
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
   const Json request = {{"name", fork}};
   const std::string target = fmt::format("/api/v1/repositories/{}/fork", PercentEncode(name));
-  QUORATE_TRY(client.Request("POST", target, request.dump()));
+  const Json answer = QUORATE_TRY(Ask(client, "POST", target, request.dump()));
   Print("{} has what {} has\n", fork, name);
+  PrintWarning(answer);
   return Ok();
 }
 

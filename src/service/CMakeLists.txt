@@ -48,6 +48,7 @@ quorate_module(service
     import/snapshot_tar.h
     import/tar.h
     layer.h
+    letter_case.h
     lfs/credential.h
     lfs/list_files.h
     lfs/locks.h
@@ -145,6 +146,7 @@ quorate_module(service
     import/snapshot_tar.cc
     import/tar.cc
     layer.cc
+    letter_case.cc
     lfs/credential.cc
     lfs/list_files.cc
     lfs/locks.cc

@@ -10,6 +10,7 @@
 
 #include "base/percent.h"
 #include "git/config/import_marks.h"
+#include "http/api/repositories_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/import_state.h"
@@ -74,7 +75,7 @@ Result<Json> PostImport(Request& request) {
       request.services, request.context,
       {.name = QUORATE_TRY(json.RequiredText("name")), .format = *format}));
   request.name = made->name();
-  return ChangedImportJson(request, *made);
+  return WithNameWarning(request, request.name, QUORATE_TRY(ChangedImportJson(request, *made)));
 }
 
 Result<Json> ShowImport(Request& request) {

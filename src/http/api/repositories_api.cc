@@ -12,6 +12,7 @@
 #include "service/commands/fork.h"
 #include "service/commands/rename.h"
 #include "service/commands/repository_commands.h"
+#include "service/letter_case.h"
 #include "service/push/default_branch.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
@@ -128,6 +129,13 @@ Json ShiftJson(const access::AccessShift& shift) {
 
 }  // namespace
 
+Json WithNameWarning(const Request& request, const std::string& name, Json answer) {
+  if (const auto warning = service::WarningForLetterCase(request.services, request.context, name)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
+}
+
 Result<Json> ListRepositories(Request& request) {
   if (!request.stale_age) {
     QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
@@ -146,7 +154,8 @@ Result<Json> PostRepository(Request& request) {
   const service::RepositoryHandle made =
       QUORATE_TRY(service::CreateRepository(request.services, request.context, options));
   request.name = made->name();  // For the access log.
-  return RepositoryJson(made->name(), made->partition(), made->format());
+  return WithNameWarning(request, request.name,
+                         RepositoryJson(made->name(), made->partition(), made->format()));
 }
 
 Result<Json> ShowRepository(Request& request) {
@@ -170,7 +179,7 @@ Result<Json> PostFork(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   QUORATE_TRY(service::Fork(request.services, request.context, *request.repository, name));
-  return Json{{"name", name}, {"from", request.name}};
+  return WithNameWarning(request, name, {{"name", name}, {"from", request.name}});
 }
 
 Result<Json> PostRename(Request& request) {
@@ -194,7 +203,7 @@ Result<Json> PostRename(Request& request) {
   for (const NodeId node : report.not_told) {
     answer["nodes_not_told"].push_back(node.value);
   }
-  return answer;
+  return WithNameWarning(request, renaming.to, std::move(answer));
 }
 
 Result<Json> RemoveRepository(Request& request) {

@@ -13,4 +13,7 @@ Result<Json> PostFork(Request& request);
 Result<Json> PostRename(Request& request);
 Result<Json> RemoveRepository(Request& request);
 
+// Adds `warning` to the answer of a request that has given a repository this name, if another one has it in other letter case.
+Json WithNameWarning(const Request& request, const std::string& name, Json answer);
+
 }  // namespace quorate::http

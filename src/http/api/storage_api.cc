@@ -19,6 +19,7 @@
 #include "service/commands/fork.h"
 #include "service/commands/restoration.h"
 #include "service/fetch/fetch_views.h"
+#include "service/letter_case.h"
 
 namespace quorate::http {
 namespace {
@@ -313,8 +314,14 @@ Result<Job> RestoreFromArchive(Request& request) {
   until.lsn.value = QUORATE_TRY(json.Count("lsn")).value_or(until.lsn.value);
   auto restoration = std::make_shared<const service::Restoration>(QUORATE_TRY(
       service::Restoration::Begin(request.services, request.context, source, request.name)));
-  return Job{.repository = restoration->repository(), .work = [restoration](const JobHandle& job) {
-               return RestoredJson(restoration->Run(job.on_step));
+  auto warning = service::WarningForLetterCase(request.services, request.context, request.name);
+  return Job{.repository = restoration->repository(),
+             .work = [restoration, warning](const JobHandle& job) {
+               archive::Restored restored = restoration->Run(job.on_step);
+               if (warning) {
+                 restored.warnings.push_back(*warning);
+               }
+               return RestoredJson(restored);
              }};
 }
 

@@ -11,6 +11,7 @@
 #include "http/git/receive_pack.h"
 #include "http/git/upload_pack.h"
 #include "service/fetch/upload_archive.h"
+#include "service/letter_case.h"
 #include "service/push/first_push.h"
 #include "service/push/push_session.h"
 
@@ -38,8 +39,11 @@ Awaitable<std::optional<Result<service::RepositoryHandle>>> FindOrForward(
     }
   }
   if (git_service == git::Service::kReceivePack) {
-    found =
-        service::FoundForPush(request.services, request.context, request.name, std::move(found));
+    found = co_await service::FoundForPush(request.services, request.context, request.name,
+                                           std::move(found));
+  } else if (!found) {
+    found = co_await service::SuggestLetterCase(request.services, request.context, request.name,
+                                                found.error());
   }
   if (found && *found == nullptr) {  // The push creates it.
     const Status disks = request.node().CheckDisksServe(/*creates=*/true);

@@ -19,7 +19,6 @@
 #include "http/transport/uri.h"
 #include "service/authorize.h"
 #include "service/push/first_push.h"
-#include "service/push/push_session.h"
 #include "service/read_repository.h"
 
 namespace quorate::http {
@@ -33,11 +32,11 @@ Awaitable<Result<service::RepositoryHandle>> FindOrCreateForLfs(const Request& r
   Result<service::RepositoryHandle> found =
       co_await service::FindRepository(request.services, request.name);
   if (if_creatable != IfCreatable::kRefuse) {
-    found =
-        service::FoundForPush(request.services, request.context, request.name, std::move(found));
+    found = co_await service::FoundForPush(request.services, request.context, request.name,
+                                           std::move(found));
   }
   if (found && *found == nullptr && if_creatable == IfCreatable::kCreate) {
-    found = co_await service::CreateForPush(request.services, request.name);
+    found = co_await service::CreateForPush(request.services, request.context, request.name);
     if (!found && found.error().code() == Code::kUnavailable) {
       // The client's other uploads may have created it on other nodes.
       Result<service::RepositoryHandle> again =

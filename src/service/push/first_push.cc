@@ -5,6 +5,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "net/hop.h"
 #include "service/authorize.h"
+#include "service/letter_case.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
@@ -18,6 +19,7 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
   options.name = name;
   options.format = git::ObjectFormat::kSha1;
   options.removed_if_unchanged = true;
+  options.refuses_other_case = true;
   auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
     services.deps.node.CreateRepository(std::move(options), std::move(done));
   };
@@ -25,6 +27,24 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
 }
 
 }  // namespace
+
+Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
+                                                 const RequestContext& context,
+                                                 const std::string& name,
+                                                 Result<RepositoryHandle> found) {
+  if (found || found.error().code() != Code::kNotFound) {
+    co_return found;
+  }
+  if (!services.options.create_on_push ||
+      !Authorize(services.deps.node.access(), context, Action::kCreate, name)) {
+    co_return co_await SuggestLetterCase(services, context, name, std::move(found).error());
+  }
+  Status is_free = co_await CheckLetterCase(services, context, name);
+  if (!is_free) {
+    co_return std::move(is_free).error();
+  }
+  co_return RepositoryHandle();
+}
 
 bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name) {
@@ -45,17 +65,26 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
     co_return RepositoryHandle();
   }
   Result<RepositoryHandle> made = co_await Create(services, name);
-  // A limit for new repositories does not concern one that exists.
+  // A limit or rule for new repositories does not concern one that exists.
   if (!made && (made.error().code() == Code::kAlreadyExists ||
+                made.error().code() == Code::kPermissionDenied ||
                 made.error().code() == Code::kResourceExhausted)) {
     co_return RepositoryHandle();
   }
   co_return made;
 }
 
-Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services, std::string name) {
+Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
+                                                  const RequestContext& context, std::string name) {
   for (int left = kAttemptsMax;; --left) {
     Result<RepositoryHandle> made = co_await Create(services, name);
+    if (!made && made.error().code() == Code::kPermissionDenied) {
+      // Another spelling has won a race. This refusal can name it.
+      Status is_free = co_await CheckLetterCase(services, context, name);
+      if (!is_free) {
+        co_return std::move(is_free).error();
+      }
+    }
     if (made || made.error().code() != Code::kAlreadyExists) {
       co_return made;
     }

@@ -11,6 +11,13 @@
 
 namespace quorate::service {
 
+// Takes the result of FindRepository(). Returns null for a missing repository that this caller's
+// push would create. Also fails like CheckLetterCase().
+Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
+                                                 const RequestContext& context,
+                                                 const std::string& name,
+                                                 Result<RepositoryHandle> found);
+
 // Whether a push should try CreateUnasked(): this node does not know the name, and only a read barrier could confirm that.
 bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name);
@@ -20,8 +27,9 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
                                                   const git::PushRequest& request);
 
 // Creates the repository, or returns the one that another push created at the same time. Fails like
-// Node::CreateRepository().
-Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services, std::string name);
+// Node::CreateRepository() and CheckLetterCase().
+Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
+                                                  const RequestContext& context, std::string name);
 
 // Ends the use of `repository` by a push that changed nothing. If a push created the repository,
 // none has changed it, and none uses it any more, removes it before this returns. REQUIRES: the

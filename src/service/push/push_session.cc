@@ -223,7 +223,7 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
     if (!request.expects_pack()) {
       co_return Error(Code::kNotFound, "there is no repository " + target.name);
     }
-    repository = co_await CreateForPush(services_, target.name);
+    repository = co_await CreateForPush(services_, context_, target.name);
   }
   if (!repository) {
     co_return std::move(repository).error();
@@ -716,14 +716,6 @@ Awaitable<PushOutcome> RunPush(const Services& services, const RequestContext& c
     outcome.messages += git::kImportRetryHint;
   }
   co_return outcome;
-}
-
-Result<RepositoryHandle> FoundForPush(const Services& services, const RequestContext& context,
-                                      std::string_view name, Result<RepositoryHandle> found) {
-  const bool creates = !found && found.error().code() == Code::kNotFound &&
-                       services.options.create_on_push &&
-                       Authorize(services.deps.node.access(), context, Action::kCreate, name);
-  return creates ? Result<RepositoryHandle>(RepositoryHandle()) : std::move(found);
 }
 
 }  // namespace quorate::service

@@ -62,11 +62,6 @@ struct PushOutcome {
   std::optional<Error> failure{};
 };
 
-// Takes the result of FindRepository(). Returns null for a missing repository that this caller's
-// push would create.
-Result<RepositoryHandle> FoundForPush(const Services& services, const RequestContext& context,
-                                      std::string_view name, Result<RepositoryHandle> found);
-
 Awaitable<PushOutcome> RunPush(const Services& services, const RequestContext& context,
                                PushTarget target, git::PushRequest request, Source& pack,
                                ProgressSink& progress);

@@ -23,25 +23,16 @@ constexpr std::size_t kPieceBytes = 256 << 10;
 constexpr std::size_t kKeptBytesMax = 256 << 10;
 constexpr std::uint64_t kUnacceptedBytesMax = 1 << 20;
 constexpr unsigned kInterimStatus = 100;
+constexpr unsigned kNotModifiedStatus = 304;  // Has neither a body nor a length.
 constexpr std::uint32_t kHeadBytesMax = 64 << 10;
 constexpr std::uint64_t kWholeBytesMax = 64 << 10;  // Longer answers are streamed.
 
 // What a server of this kind understands, and what traces a request. The others concern the client's
 // connection, or nobody.
-constexpr std::array<std::string_view, 14> kRequestHeaders = {"Host",
-                                                              "User-Agent",
-                                                              "Accept",
-                                                              "Accept-Encoding",
-                                                              "Accept-Language",
-                                                              "Content-Type",
-                                                              "Content-Encoding",
-                                                              "Git-Protocol",
-                                                              "Quorate-Transaction",
-                                                              "Traceparent",
-                                                              "Tracestate",
-                                                              "X-Request-Id",
-                                                              "Range",
-                                                              "If-Range"};
+constexpr std::array<std::string_view, 15> kRequestHeaders = {
+    "Host",         "User-Agent",       "Accept",       "Accept-Encoding",     "Accept-Language",
+    "Content-Type", "Content-Encoding", "Git-Protocol", "Quorate-Transaction", "Traceparent",
+    "Tracestate",   "X-Request-Id",     "Range",        "If-None-Match",       "If-Range"};
 
 // ResponseWriter writes these itself.
 bool IsOfOneHop(std::string_view name) {
@@ -248,7 +239,9 @@ Awaitable<Status> Relay::ReadAnswerHead() {
     leader_ = NodeId{ParseNumber(FromBeast(parser.get()[name])).value_or(0)};
     co_return Ok();
   }
-  if (parser.content_length()) {
+  if (head_.status == kNotModifiedStatus) {
+    length_ = 0;
+  } else if (parser.content_length()) {
     length_ = *parser.content_length();
   }
   if (!length_ && !parser.chunked()) {
@@ -305,7 +298,7 @@ void Relay::StartAnswer() {
 }
 
 Awaitable<Status> Relay::PassAnswer() {
-  if (exchange_.head().sent_method() == "HEAD") {
+  if (exchange_.head().sent_method() == "HEAD" || head_.status == kNotModifiedStatus) {
     answer_ended_ = true;
     StartAnswer();
     co_return co_await exchange_.response().Finish();

@@ -178,7 +178,9 @@ void ResponseWriter::StartSized(const ResponseHead& head, std::uint64_t length) 
   QUORATE_CHECK(!started());
   status_ = head.status;
   CloseIfEndUnknown();
-  pending_head_ = fmt::format("{}Content-Length: {}\r\n\r\n", RenderHead(head), length);
+  pending_head_ = RenderHead(head);
+  // A cache would take the length of a 304 for that of its copy.
+  pending_head_ += head.status == 304 ? "\r\n" : fmt::format("Content-Length: {}\r\n\r\n", length);
 }
 
 Awaitable<Status> ResponseWriter::Write(std::string_view piece) {

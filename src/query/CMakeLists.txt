@@ -6,6 +6,7 @@ pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
 quorate_module(query
   HEADERS
     ancestry.h
+    archive_survey.h
     attributes.h
     blob.h
     bundle.h
@@ -44,6 +45,7 @@ quorate_module(query
     tree_editor.h
     walk.h
   SOURCES
+    archive_survey.cc
     attributes.cc
     blob.cc
     bundle.cc

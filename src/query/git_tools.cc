@@ -82,7 +82,7 @@ Result<RevisionSet> FindBlameStart(Repo& repo, const RevisionSet& set, const std
 
 }  // namespace
 
-Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
+Status CheckFitsIndex(Repo& repo, const ObjectId& id, const Visit<Entry>& visit) {
   constexpr std::size_t kEntriesMax = 2'000'000;
   constexpr std::size_t kPathBytesMax = 256 << 20;
   const ObjectId tree = QUORATE_TRY(repo.Peel(id, ObjectType::kTree)).value_or(repo.empty_tree());
@@ -94,6 +94,7 @@ Status CheckFitsIndex(Repo& repo, const ObjectId& id) {
       return Error(Code::kResourceExhausted,
                    "the request needs a commit with at most 2,000,000 paths of 256 MiB together");
     }
+    QUORATE_TRY(visit ? visit(entry) : Ok());
     return true;
   });
 }
@@ -126,8 +127,6 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
     // There is no work tree, so only the file of the command counts.
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");
     QUORATE_TRY(UseAttributes(repo, command));
-  } else {
-    QUORATE_TRY(CheckFitsIndex(repo, id));
   }
   command.sees_tags =
       options.with_tags || command.attributes.find("export-subst") != std::string::npos;

@@ -9,6 +9,7 @@
 
 #include "query/repo.h"
 #include "query/revision_set.h"
+#include "query/tree.h"
 
 namespace quorate::query {
 
@@ -32,7 +33,7 @@ struct ArchiveOptions {
   std::string lfs_filter{};
   std::vector<std::string> filter_environment{};
 };
-// `id` is a tree, or leads to one.
+// `id` is a tree, or leads to one. REQUIRES: `with_attributes_of_head`, or CheckFitsIndex().
 Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& options,
                     const Sink& sink);
 
@@ -57,6 +58,7 @@ Result<std::string> HashWholeDiff(Repo& repo, std::string_view before, std::stri
 Result<std::uint64_t> MeasureObjects(Repo& repo, const RevisionSet& set);
 
 // kResourceExhausted: a process would need too much memory for an index with all paths of this commit or tree.
-Status CheckFitsIndex(Repo& repo, const ObjectId& id);
+// `visit` gets each entry up to that limit.
+Status CheckFitsIndex(Repo& repo, const ObjectId& id, const Visit<Entry>& visit = {});
 
 }  // namespace quorate::query

@@ -1,6 +1,8 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
+find_package(BZip2 REQUIRED)
 find_package(LibArchive REQUIRED)
+find_package(ZLIB REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 quorate_module(service
@@ -22,6 +24,12 @@ quorate_module(service
     commands/transact.h
     commands/webhook_commands.h
     config_overlay.h
+    download/commit_archive.h
+    download/compressor.h
+    download/download_source.h
+    download/git_tar.h
+    download/member_sink.h
+    download/zip_writer.h
     fetch/fetch_guard.h
     fetch/fetch_session.h
     fetch/fetch_views.h
@@ -121,6 +129,11 @@ quorate_module(service
     commands/transact.cc
     commands/webhook_commands.cc
     config_overlay.cc
+    download/commit_archive.cc
+    download/compressor.cc
+    download/download_source.cc
+    download/git_tar.cc
+    download/zip_writer.cc
     fetch/fetch_guard.cc
     fetch/fetch_session.cc
     fetch/fetch_views.cc
@@ -217,7 +230,7 @@ quorate_module(service
     retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env http_client net git objects query txn access oidc cluster hooks archive
-  PRIVATE_EXTERNAL fmt::fmt LibArchive::LibArchive
+  PRIVATE_EXTERNAL fmt::fmt BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")

@@ -1,0 +1,29 @@
+// DownloadSource: one snapshot of a repository, with its LFS files.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/result.h"
+#include "git/object/lfs_pointer.h"
+#include "query/repo.h"
+#include "service/read/worker.h"
+#include "txn/snapshot.h"
+
+namespace quorate::service {
+
+// Belongs to the worker. The caller has the rights of a fetch.
+struct DownloadSource {
+  Worker& worker;
+  cluster::Repository& repository;
+  const txn::Snapshot& snapshot;
+  query::Repo& repo;
+
+  // kNotFound: the repository lacks the file. The message names `path`.
+  Status CheckHasLfsFile(const git::LfsPointer& file, std::string_view path) const;
+  // Passes the bytes from `begin` up to `end` to `sink`. Fails like LfsDownload. REQUIRES: CheckHasLfsFile().
+  Status StreamLfsFile(const git::LfsPointer& file, std::uint64_t begin, std::uint64_t end,
+                       const query::Sink& sink) const;
+};
+
+}  // namespace quorate::service

@@ -65,6 +65,40 @@ paths:
       responses:
         '200': {description: OK, content: {application/x-git-upload-archive-result: {schema: {type: string, format: binary}}}}
         default: {$ref: '#/components/responses/Text'}
+  /{repository}/raw/{rev}/{path}:
+    parameters:
+      - {$ref: '#/components/parameters/repository'}
+      - {name: rev, in: path, required: true, schema: {type: string}}
+      - {name: path, in: path, required: true, schema: {type: string}}
+    get:
+      operationId: downloadRawFile
+      tags: [browsing]
+      summary: Download a file by a URL that ends with its name
+      parameters:
+        - {name: lfs, in: query, description: Send LFS files in place of their pointers, schema: {type: boolean, default: true}}
+        - {name: bytes, in: query, description: Send at most this many bytes, schema: {type: integer, minimum: 0}}
+        - {name: download, in: query, description: Make a browser save the file, schema: {type: boolean, default: false}}
+      responses:
+        '200': {description: OK, headers: {ETag: {schema: {type: string}}}, content: {'*/*': {schema: {type: string, format: binary}}}}
+        '206': {description: The part that Range asks for}
+        '304': {description: If-None-Match has the ETag}
+        default: {description: An error as text or JSON}
+  /{repository}/archive/{rev}.{format}:
+    parameters:
+      - {$ref: '#/components/parameters/repository'}
+      - {name: rev, in: path, required: true, schema: {type: string}}
+      - {name: format, in: path, required: true, schema: {type: string, enum: [tar, tar.gz, tgz, tar.bz2, zip]}}
+    get:
+      operationId: downloadNamedArchive
+      tags: [browsing]
+      summary: Download an archive by a URL that ends with its format
+      parameters:
+        - {name: lfs, in: query, description: Send LFS files in place of their pointers, schema: {type: boolean, default: true}}
+        - {$ref: '#/components/parameters/path'}
+      responses:
+        '200': {description: OK, headers: {ETag: {schema: {type: string}}}, content: {'*/*': {schema: {type: string, format: binary}}}}
+        '304': {description: If-None-Match has the ETag}
+        default: {description: An error as text or JSON}
   /{repository}/info/lfs/authenticate:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
@@ -390,7 +424,10 @@ paths:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/filePath'}
         - {name: bytes, in: query, description: Send at most this many bytes, schema: {type: integer, minimum: 0}}
+        - {name: lfs, in: query, description: Send LFS files in place of their pointers, schema: {type: boolean, default: false}}
       responses:
+        '206': {description: The part that Range asks for}
+        '304': {description: If-None-Match has the ETag}
         '200':
           description: OK
           headers: {Quorate-Commit: {schema: {type: string}}, Quorate-Blob: {schema: {type: string}}, Quorate-Size: {schema: {type: integer}}}
@@ -492,8 +529,10 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
-        - {name: format, in: query, schema: {type: string, enum: [tar, tar.gz, tar.bz2, zip], default: tar.gz}}
+        - {name: format, in: query, schema: {type: string, enum: [tar, tar.gz, tgz, tar.bz2, zip], default: tar.gz}}
+        - {name: lfs, in: query, description: Send LFS files in place of their pointers, schema: {type: boolean, default: false}}
       responses:
+        '304': {description: If-None-Match has the ETag}
         '200':
           description: OK
           headers: {Quorate-Commit: {schema: {type: string}}}

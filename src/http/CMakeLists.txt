@@ -56,7 +56,10 @@ quorate_module(http
     common/text_answers.h
     dispatch.h
     download/download.h
+    download/download_headers.h
+    download/download_path.h
     download/download_routes.h
+    download/url_revision.h
     git/git_channel.h
     git/git_routes.h
     git/http_path.h
@@ -126,7 +129,10 @@ quorate_module(http
     common/text_answers.cc
     dispatch.cc
     download/download.cc
+    download/download_headers.cc
+    download/download_path.cc
     download/download_routes.cc
+    download/url_revision.cc
     git/git_channel.cc
     git/git_routes.cc
     git/http_path.cc

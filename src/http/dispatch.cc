@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/catch_exceptions.h"
+#include "base/percent.h"
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
@@ -93,6 +94,8 @@ class Dispatcher {
 
  private:
   Awaitable<void> RunGit(std::string_view path);
+  Awaitable<void> RunDownload(std::string_view path, DownloadPath download);
+  Awaitable<bool> RedirectIfRepository(std::string_view path, const std::string& source);
   Awaitable<void> RunLfs(std::string_view path);
   Awaitable<void> RefusePushTarget(std::string why);
   Awaitable<void> RunRoute(RouteMatch match);
@@ -139,6 +142,10 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
     RouteMatch match = MatchGitRoute(exchange_.head().method(), std::move(*target));
     co_return co_await RunRoute(std::move(match));
   }
+  const std::optional<DownloadPath> download = ParseDownloadPath(path);
+  if (download && download->has_suffix) {
+    co_return co_await RunDownload(path, *download);
+  }
   if (path.find("/info/lfs/") != std::string_view::npos) {
     co_return co_await RunLfs(path);
   }
@@ -149,10 +156,41 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1") {
     co_return co_await SendGoImport(request_.frontend, exchange_, path);
   }
+  if (download && !path.ends_with(".git")) {  // Otherwise it is the URL of a repository.
+    co_return co_await RunDownload(path, *download);
+  }
   const bool redirected = co_await RedirectBrowser(exchange_, path);
   if (!redirected) {
     co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
   }
+}
+
+Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath download) {
+  exchange_.notes().service = "download";
+  Result<RouteMatch> match = MatchDownloadRoute(exchange_.head().method(), download);
+  if (!match) {
+    co_return co_await SendError(exchange_, match.error());
+  }
+  const bool redirected = co_await RedirectIfRepository(path, match->repository);
+  if (!redirected) {
+    co_await RunRoute(*std::move(match));
+  }
+}
+
+// The URL of a repository such as "a/raw/b/c" leads a browser to its page, unless the caller can
+// download from `source`, which is "a" here.
+Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const std::string& source) {
+  const std::string name = PercentDecodeLeniently(path.substr(1));
+  if (!request_.node().KnowsRepository(name) || !exchange_.head().Find(kForwardedHeader).empty()) {
+    co_return false;
+  }
+  const Status identified = co_await IdentifyCaller(service::Action::kRead);
+  if (!identified || !request_.Allows(service::Action::kRead, name) ||
+      (request_.node().KnowsRepository(source) &&
+       request_.Allows(service::Action::kRead, source))) {
+    co_return false;
+  }
+  co_return co_await RedirectBrowser(exchange_, path);
 }
 
 Awaitable<void> Dispatcher::RunLfs(std::string_view path) {
@@ -286,10 +324,10 @@ Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
   Status answered = found.error();
   if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
     answered = co_await Forward(request_.frontend, exchange_, request_.context, found.error(),
-                                SendJsonError, /*is_write=*/route.action == service::Action::kPush);
+                                send_error_, /*is_write=*/route.action == service::Action::kPush);
   }
   if (!answered) {
-    co_await SendJsonError(exchange_, answered.error());
+    co_await send_error_(exchange_, answered.error());
   }
   co_return false;
 }

@@ -146,6 +146,20 @@ Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path)
   return Error(Code::kNotFound, "no such resource");
 }
 
+Result<RouteMatch> MatchDownloadRoute(std::string_view method, const DownloadPath& path) {
+  const std::string_view pattern =
+      path.is_archive ? "/{repository}/archive/{rev}.{format}" : "/{repository}/raw/{rev}/{path}";
+  RouteMatch match = ChooseMethod(pattern, method, /*has_repository=*/false);
+  QUORATE_TRY(Decode(
+      {{kRepository, path.repository}, {"{rev}", path.revision}, {"{path}", path.rest}}, match));
+  for (const std::string& argument : match.arguments) {
+    if (argument.find('\0') != std::string::npos) {
+      return Error(Code::kInvalidArgument, "the path has a NUL");
+    }
+  }
+  return match;
+}
+
 RouteMatch MatchGitRoute(std::string_view method, GitTarget target) {
   const bool info_refs = target.endpoint == GitTarget::Endpoint::kInfoRefs;
   const auto route = std::ranges::find_if(Routes(), [&](const Route& row) {

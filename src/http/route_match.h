@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "http/download/download_path.h"
 #include "http/git/http_path.h"
 #include "http/routes.h"
 
@@ -27,6 +28,9 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
 
 // For the paths below NAME[.git]/info/lfs. Fails like MatchRoute().
 Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path);
+
+// kInvalidArgument: as MatchRoute(), or the path has a NUL.
+Result<RouteMatch> MatchDownloadRoute(std::string_view method, const DownloadPath& path);
 
 RouteMatch MatchGitRoute(std::string_view method, GitTarget target);
 

@@ -46,6 +46,10 @@ std::span<const Route> Routes() {
     {"POST",   "/{repository}/git-receive-pack", kPush, kHere, &ServePush},
     {"POST",   "/{repository}/git-upload-archive", kRead, kHere, &ServeArchive},
 
+    // Downloads (download/download_path.h).
+    {"GET",    "/{repository}/raw/{rev}/{path}", kRead, kAtReplica, &Browse<SendRawFile>},
+    {"GET",    "/{repository}/archive/{rev}.{format}", kRead, kAtReplica, &Browse<SendNamedArchive>},
+
     // Git LFS: files (lfs/lfs_route.h).
     {"POST",   "/{repository}/info/lfs/authenticate", kRead, kHere, &ServeLfsAuthenticate},
     {"POST",   "/{repository}/info/lfs/objects/batch", kRead, kHere, &ServeLfsBatch},

@@ -58,6 +58,7 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kWrite, "/{repository}/",
       {"GET info/refs?service=git-receive-pack", "POST git-receive-pack"},
       Packets({kZero + " " + kZero + " refs/heads/none" + std::string(1, '\0') + "report-status"}));
+  add(Need::kRead, "/{repository}/", {"GET raw/{rev}/{path}", "GET archive/{rev}.{format}"});
   const std::string lfs_files = "/{repository}/info/lfs/";
   add(Need::kRead, lfs_files, {"POST authenticate", "POST objects/batch", "GET objects/{oid}"});
   add(Need::kWrite, lfs_files, {"PUT objects/{oid}"});
@@ -190,6 +191,7 @@ class RouteTableTest : public JobTest {
         {"{repository}", "team/tool"},
         {"{webhook}", "ci"},
         {"{mirror}", "old"},
+        {"{format}", "zip"},
         {"{node}", "9"},
         {"{user}", need == Need::kToBeTheOwner ? "owner" : "none"}};
     std::string target(route.path);

@@ -3,58 +3,206 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
+#include <cstddef>
+#include <cstdint>
 #include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
 
+#include "base/bytes.h"
+#include "git/object/parsed_object.h"
 #include "http/api/named_entry.h"
 #include "http/download/download.h"
+#include "http/download/download_headers.h"
+#include "http/download/download_path.h"
+#include "http/download/url_revision.h"
+#include "query/archive_survey.h"
 #include "query/blob.h"
-#include "query/git_tools.h"
+#include "query/pages.h"
+#include "service/download/commit_archive.h"
 
 namespace quorate::http {
+namespace {
 
-Status SendFileContent(Browser& browser) {
+service::DownloadSource DownloadSourceOf(Browser& browser) {
+  return {.worker = browser.worker(),
+          .repository = *browser.request().repository,
+          .snapshot = browser.snapshot(),
+          .repo = browser.repo()};
+}
+
+Result<bool> DownloadSwitch(const Browser& browser, std::string_view key,
+                            std::string_view fallback) {
+  const std::string value = QUORATE_TRY(browser.Parameter(key, fallback));
+  if (value != "true" && value != "false") {
+    return Error(Code::kInvalidArgument, fmt::format("{} must be true or false", key));
+  }
+  return value == "true";
+}
+
+struct DownloadedFile {
+  git::ObjectId commit;
+  query::Entry entry;
+  std::optional<git::LfsPointer> lfs{};
+  std::uint64_t size = 0;
+};
+
+Result<DownloadedFile> OpenDownloadedFile(Browser& browser, const git::ObjectId& commit,
+                                          const query::Entry& entry, bool with_lfs) {
+  query::Repo& repo = browser.repo();
+  query::Attributes attributes(repo, QUORATE_TRY(repo.ReadLinks(commit)).tree);
+  const std::optional<git::LfsPointer> lfs =
+      with_lfs ? QUORATE_TRY(query::FindCheckedOutLfsFile(repo, attributes, entry)) : std::nullopt;
+  QUORATE_TRY(lfs ? DownloadSourceOf(browser).CheckHasLfsFile(*lfs, entry.path) : Ok());
+  const std::uint64_t size = lfs ? lfs->size : QUORATE_TRY(repo.ReadInfo(entry.id)).size;
+  return DownloadedFile{.commit = commit, .entry = entry, .lfs = lfs, .size = size};
+}
+
+Status StreamDownloadedFile(Browser& browser, const DownloadedFile& file, ByteRange range,
+                            const query::Sink& sink) {
+  if (file.lfs) {
+    return DownloadSourceOf(browser).StreamLfsFile(*file.lfs, range.begin, range.end, sink);
+  }
+  std::uint64_t unwanted = range.begin;  // A blob can only be inflated from its start.
+  const query::Sink skip = [&](std::string_view bytes) {
+    const std::uint64_t skipped = std::min<std::uint64_t>(unwanted, bytes.size());
+    unwanted -= skipped;
+    return sink(bytes.substr(skipped));
+  };
+  return query::StreamBlob(browser.repo(), file.entry.id, file.size, range.end, skip);
+}
+
+// Both arguments outlive the result.
+Result<Download> DownloadOfFile(Browser& browser, const DownloadedFile& file) {
   constexpr std::uint64_t kAll = std::numeric_limits<std::uint64_t>::max();
   const std::uint64_t limit = QUORATE_TRY(browser.request().QueryNumber("bytes", kAll, 0, kAll));
-  const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  const query::Entry file = QUORATE_TRY(FileAt(browser, commit));
-  const std::uint64_t size = QUORATE_TRY(browser.repo().ReadInfo(file.id)).size;
-  Download download(browser);
-  download.Begin(file.name(),
-                 {{"Quorate-Commit", commit.ToHex()},
-                  {"Quorate-Blob", file.id.ToHex()},
-                  {"Quorate-Size", std::to_string(size)}},
-                 std::min(size, limit));
-  if (size == 0 || limit == 0) {
-    return download.Write("");
+  const std::string id = file.lfs ? file.lfs->id.ToHex() : file.entry.id.ToHex();
+  Download download{.file_name = std::string(file.entry.name()),
+                    .version = limit < file.size ? fmt::format("{}-{}", id, limit) : id,
+                    .size = std::min(file.size, limit)};
+  download.headers = {{"Quorate-Commit", file.commit.ToHex()},
+                      {"Quorate-Blob", file.entry.id.ToHex()},
+                      {"Quorate-Size", std::to_string(file.size)}};
+  if (file.lfs) {
+    download.headers.emplace_back("Quorate-Lfs", id);
   }
-  return query::StreamBlob(browser.repo(), file.id, size, std::min(size, limit),
-                           [&download](std::string_view bytes) { return download.Write(bytes); });
+  download.write = [&browser, &file](ByteRange range, const query::Sink& sink) {
+    return StreamDownloadedFile(browser, file, range, sink);
+  };
+  return download;
+}
+
+// A type that browsers show, or none. HTML and scripts are plain text.
+Result<std::string_view> ShownTypeOf(query::Repo& repo, const DownloadedFile& file) {
+  constexpr std::uint64_t kShownBytesMax = 8 << 20;
+  constexpr std::uint64_t kLookedAt = 8 << 10;
+  const std::string_view picture = PictureTypeOf(file.entry.name());
+  if (!picture.empty() || file.lfs || file.size > kShownBytesMax) {
+    return picture;
+  }
+  const std::string start = QUORATE_TRY(query::ReadBlobStart(repo, file.entry.id, kLookedAt));
+  return std::string_view(query::LooksBinary(start) ? "" : "text/plain; charset=utf-8");
+}
+
+Result<query::Entry> FileOfUrl(query::Repo& repo, const UrlRevision& place) {
+  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(place.commit)).tree;
+  std::optional<query::Entry> entry = QUORATE_TRY(query::FindEntryCached(repo, tree, place.path));
+  if (!entry || !entry->is_blob()) {
+    return Error(Code::kNotFound, fmt::format("commit {} has no file '{}'", place.commit.ToHex(),
+                                              Printable(place.path)));
+  }
+  return *std::move(entry);
+}
+
+// Takes the repository's name from the URL, so that a rename changes no byte.
+std::string TopFolderOf(const Request& request, std::string_view revision) {
+  const std::string& name = request.former_name.empty() ? request.name : request.former_name;
+  if (!git::TakePrefix(revision, "refs/tags/")) {
+    git::TakePrefix(revision, "refs/heads/");
+  }
+  std::string end(revision);
+  std::ranges::replace_if(
+      end, [](unsigned char c) { return c < ' ' || c == '/' || c == '\\'; }, '-');
+  return fmt::format("{}-{}", name.substr(name.rfind('/') + 1), end);
+}
+
+// Completes `download`, which has its type.
+Status SendCommitArchive(Browser& browser, service::CommitArchiveOptions options,
+                         const ArchiveEnding& ending, Download download) {
+  options.format = ending.format;
+  options.path = QUORATE_TRY(EntryAt(browser, options.commit)).path;
+  const service::CommitArchive archive =
+      QUORATE_TRY(service::CommitArchive::Prepare(DownloadSourceOf(browser), options));
+  download.file_name = fmt::format("{}.{}", options.folder, ending.name);
+  download.version = QUORATE_TRY(archive.Fingerprint()).ToHex();
+  download.headers.emplace_back("Quorate-Commit", options.commit.ToHex());
+  download.write = [&archive](ByteRange /*range*/, const query::Sink& sink) {
+    return archive.Write(sink);
+  };
+  return SendDownload(browser, download);
+}
+
+Result<ArchiveEnding> ArchiveEndingNamed(const std::string& format) {
+  const ArchiveEnding* const ending = FindArchiveEnding("." + format);
+  if (ending == nullptr || ending->name != format) {
+    return Error(Code::kInvalidArgument, "format must be tar, tar.gz, tgz, tar.bz2 or zip");
+  }
+  return *ending;
+}
+
+}  // namespace
+
+Status SendFileContent(Browser& browser) {
+  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "false"));
+  const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
+  const query::Entry entry = QUORATE_TRY(FileAt(browser, commit));
+  const DownloadedFile file = QUORATE_TRY(OpenDownloadedFile(browser, commit, entry, with_lfs));
+  return SendDownload(browser, QUORATE_TRY(DownloadOfFile(browser, file)));
 }
 
 Status SendArchive(Browser& browser) {
-  // In the order of ArchiveOptions::Format.
-  static constexpr std::array<std::string_view, 4> kFormats = {"tar", "tar.gz", "tar.bz2", "zip"};
+  constexpr std::size_t kDigits = 10;
   const std::string format = QUORATE_TRY(browser.Parameter("format", "tar.gz"));
-  const auto* const known = std::ranges::find(kFormats, format);
-  if (known == kFormats.end()) {
-    return Error(Code::kInvalidArgument, "format must be tar, tar.gz, tar.bz2 or zip");
-  }
+  const ArchiveEnding ending = QUORATE_TRY(ArchiveEndingNamed(format));
+  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "false"));
   const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
-  const std::string path = QUORATE_TRY(EntryAt(browser, commit)).path;
-  const std::string& repository = browser.request().name;
-  const std::string name =
-      fmt::format("{}-{:.10}", repository.substr(repository.rfind('/') + 1), commit.ToHex());
-  query::ArchiveOptions options{
-      .format = static_cast<query::ArchiveOptions::Format>(known - kFormats.begin()),
-      .prefix = name + "/"};
-  if (!path.empty()) {
-    options.pathspecs = {":(literal)" + path};
+  const std::string folder = TopFolderOf(browser.request(), commit.ToHex().substr(0, kDigits));
+  return SendCommitArchive(browser, {.commit = commit, .folder = folder, .with_lfs = with_lfs},
+                           ending, {});
+}
+
+Status SendRawFile(Browser& browser) {
+  const std::vector<std::string>& arguments = browser.request().arguments;
+  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "true"));
+  const bool is_saved = QUORATE_TRY(DownloadSwitch(browser, "download", "false"));
+  const UrlRevision place = QUORATE_TRY(
+      ResolveUrlRevision(browser.repo(), browser.may_name(), arguments.front(), arguments.back()));
+  const query::Entry entry = QUORATE_TRY(FileOfUrl(browser.repo(), place));
+  const DownloadedFile file =
+      QUORATE_TRY(OpenDownloadedFile(browser, place.commit, entry, with_lfs));
+  Download download = QUORATE_TRY(DownloadOfFile(browser, file));
+  download.may_be_stored = true;
+  const std::string_view type = is_saved ? "" : QUORATE_TRY(ShownTypeOf(browser.repo(), file));
+  if (!type.empty()) {
+    download.content_type = type;
+    // As a document of its own, an SVG could imitate the page. <img> also shows an attachment.
+    download.is_inline = type != "image/svg+xml";
   }
-  Download download(browser);
-  download.Begin(name + "." + format, {{"Quorate-Commit", commit.ToHex()}}, std::nullopt);
-  return query::WriteArchive(browser.repo(), commit, options,
-                             [&download](std::string_view bytes) { return download.Write(bytes); });
+  return SendDownload(browser, download);
+}
+
+Status SendNamedArchive(Browser& browser) {
+  const std::string& revision = browser.request().arguments.front();
+  const ArchiveEnding ending = QUORATE_TRY(ArchiveEndingNamed(browser.request().arguments.back()));
+  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "true"));
+  const git::ObjectId commit =
+      QUORATE_TRY(ResolveUrlRevision(browser.repo(), browser.may_name(), revision, "")).commit;
+  const std::string folder = TopFolderOf(browser.request(), revision);
+  return SendCommitArchive(browser, {.commit = commit, .folder = folder, .with_lfs = with_lfs},
+                           ending, {.content_type = ending.content_type, .may_be_stored = true});
 }
 
 }  // namespace quorate::http

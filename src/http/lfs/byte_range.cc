@@ -1,5 +1,7 @@
 #include "http/lfs/byte_range.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -29,6 +31,20 @@ std::optional<ByteRange> ParseByteRange(std::string_view header, std::uint64_t f
   }
   return ByteRange{.begin = std::min(*first, file_size),
                    .end = last && *last < file_size ? *last + 1 : file_size};
+}
+
+std::optional<ByteRange> RequestedRange(const RequestHead& head, std::string_view entity_tag,
+                                        std::uint64_t file_size) {
+  const std::string_view condition = head.Find("if-range");
+  return condition.empty() || condition == entity_tag
+             ? ParseByteRange(head.Find("range"), file_size)
+             : std::nullopt;
+}
+
+std::string ContentRange(ByteRange range, std::uint64_t file_size) {
+  return range.begin == range.end
+             ? fmt::format("bytes */{}", file_size)
+             : fmt::format("bytes {}-{}/{}", range.begin, range.end - 1, file_size);
 }
 
 }  // namespace quorate::http

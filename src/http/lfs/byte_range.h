@@ -3,7 +3,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+
+#include "http/transport/exchange.h"
 
 namespace quorate::http {
 
@@ -16,5 +19,11 @@ struct ByteRange {
 
 // Returns nothing if the header is missing or malformed, or has several ranges. The whole file is then the answer.
 std::optional<ByteRange> ParseByteRange(std::string_view header, std::uint64_t file_size);
+// The same for a request, whose If-Range must be missing or `entity_tag`.
+std::optional<ByteRange> RequestedRange(const RequestHead& head, std::string_view entity_tag,
+                                        std::uint64_t file_size);
+
+// The value of Content-Range, also for an empty range.
+std::string ContentRange(ByteRange range, std::uint64_t file_size);
 
 }  // namespace quorate::http

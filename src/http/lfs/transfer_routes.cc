@@ -49,14 +49,6 @@ std::string EntityTagOf(const Sha256Digest& id) {
   return fmt::format("\"{}\"", id.ToHex());
 }
 
-std::optional<ByteRange> RequestedRange(const RequestHead& head, const Sha256Digest& id,
-                                        std::uint64_t size) {
-  const std::string_view condition = head.Find("if-range");
-  return condition.empty() || condition == EntityTagOf(id)
-             ? ParseByteRange(head.Find("range"), size)
-             : std::nullopt;
-}
-
 ResponseHead HeadOfDownload(const Sha256Digest& id, std::uint64_t size,
                             const std::optional<ByteRange>& range) {
   ResponseHead head{.status = range ? 206U : 200U,
@@ -66,8 +58,7 @@ ResponseHead HeadOfDownload(const Sha256Digest& id, std::uint64_t size,
                                 {"X-Content-Type-Options", "nosniff"},
                                 {"X-Accel-Buffering", "no"}}};
   if (range) {
-    head.headers.emplace_back("Content-Range",
-                              fmt::format("bytes {}-{}/{}", range->begin, range->end - 1, size));
+    head.headers.emplace_back("Content-Range", ContentRange(*range, size));
   }
   return head;
 }
@@ -103,9 +94,9 @@ Awaitable<Status> SendLfsFile(const Request& request, Exchange& exchange, const 
   if (!size) {
     co_return size.error();
   }
-  const std::optional<ByteRange> range = RequestedRange(exchange.head(), id, *size);
+  const std::optional<ByteRange> range = RequestedRange(exchange.head(), EntityTagOf(id), *size);
   if (range && range->begin == range->end) {
-    exchange.response().AddHeader("Content-Range", fmt::format("bytes */{}", *size));
+    exchange.response().AddHeader("Content-Range", ContentRange(*range, *size));
     co_await SendLfsMessage(exchange, 416, "the range is beyond the end of the file");
     co_return Ok();
   }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -51,6 +52,15 @@ void LimitChild(pid_t child, const ChildOptions& options) {
   }
   // If the machine runs out of memory, the kernel kills a child before the node.
   std::ofstream(fmt::format("/proc/{}/oom_score_adj", child)) << 1000;
+}
+
+bool LimitOwnMemory(std::uint64_t more_bytes) {
+  rlim_t pages = 0;
+  std::ifstream("/proc/self/statm") >> pages;
+  const rlim_t bytes = pages * static_cast<rlim_t>(::getpagesize()) + more_bytes;
+  const ::rlimit limit = {.rlim_cur = bytes, .rlim_max = bytes};
+  // EPERM: a lower limit holds already.
+  return pages > 0 && (::setrlimit(RLIMIT_AS, &limit) == 0 || errno == EPERM);
 }
 
 std::uint64_t MeasureDescendants() {

@@ -13,6 +13,9 @@ namespace quorate::env {
 // ended, or a limit that the system refuses, is not an error.
 void LimitChild(pid_t child, const ChildOptions& options);
 
+// For a child that is this program. What it has mapped already, such as its libraries, does not count.
+bool LimitOwnMemory(std::uint64_t more_bytes);
+
 // The memory of all descendants of this process, without mapped files. 0 if /proc does not list children.
 std::uint64_t MeasureDescendants();
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <regex.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -16,11 +15,11 @@
 #include <cstdlib>
 #include <ctime>
 #include <deque>
-#include <fstream>
 #include <iostream>
 #include <string>
 
 #include "env/posix/child.h"
+#include "env/posix/child_limits.h"
 
 namespace quorate::git {
 namespace {
@@ -39,16 +38,6 @@ enum class PatternAnswer : char {
   kNoLocale = 'l',
   kNoLimits = 'x',
 };
-
-// The libraries of the program are mapped already, and do not count.
-bool LimitOwnMemory() {
-  rlim_t pages = 0;
-  std::ifstream("/proc/self/statm") >> pages;
-  const rlim_t bytes = pages * static_cast<rlim_t>(::getpagesize()) + kPatternMemoryBytesMax;
-  const ::rlimit limit = {.rlim_cur = bytes, .rlim_max = bytes};
-  // EPERM: a lower limit holds already.
-  return pages > 0 && (::setrlimit(RLIMIT_AS, &limit) == 0 || errno == EPERM);
-}
 
 std::chrono::microseconds OwnProcessorTime() {
   ::timespec now{};
@@ -80,7 +69,8 @@ class PatternMatcher {
     std::int64_t count = 0;
     std::from_chars(milliseconds.begin(), milliseconds.end(), count);
     deadline_ = OwnProcessorTime();
-    const bool limited = LimitOwnMemory() && AllowMore(std::chrono::milliseconds(count));
+    const bool limited =
+        env::LimitOwnMemory(kPatternMemoryBytesMax) && AllowMore(std::chrono::milliseconds(count));
     return limited ? PatternAnswer::kYes : PatternAnswer::kNoLimits;
   }
 

@@ -2,6 +2,8 @@ find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
+# Only their libraries: their flags for the compiler would differ from those of the precompiled headers.
+pkg_check_modules(text REQUIRED gumbo md4c-html)
 
 quorate_module(query
   HEADERS
@@ -14,6 +16,7 @@ quorate_module(query
     conflict_markers.h
     decoding.h
     decorations.h
+    document_links.h
     file_actions.h
     function_line.h
     generated.h
@@ -27,6 +30,7 @@ quorate_module(query
     listing.h
     listing_cache.h
     mailmap.h
+    markdown.h
     merge.h
     new_objects.h
     object_lists.h
@@ -40,6 +44,7 @@ quorate_module(query
     repo.h
     revision.h
     revision_set.h
+    safe_html.h
     trailers.h
     tree.h
     tree_editor.h
@@ -53,6 +58,7 @@ quorate_module(query
     conflict_markers.cc
     decoding.cc
     decorations.cc
+    document_links.cc
     file_actions.cc
     function_line.cc
     generated.cc
@@ -65,6 +71,7 @@ quorate_module(query
     listing.cc
     listing_cache.cc
     mailmap.cc
+    markdown.cc
     merge.cc
     new_objects.cc
     object_lists.cc
@@ -78,6 +85,7 @@ quorate_module(query
     repo.cc
     revision.cc
     revision_set.cc
+    safe_html.cc
     trailers.cc
     tree.cc
     tree_editor.cc
@@ -105,7 +113,7 @@ quorate_module(query
   TEST_DEPS query_testing
   DEPS base env git objects
   EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector
-  PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2)
+  PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2 ${text_LINK_LIBRARIES})
 
 quorate_testing(query
   HEADERS testing/random_history.h testing/test_repo.h

@@ -17,6 +17,7 @@ quorate_module(query
     decoding.h
     decorations.h
     document_links.h
+    entry_targets.h
     file_actions.h
     function_line.h
     generated.h
@@ -39,6 +40,7 @@ quorate_module(query
     patch.h
     pathspec.h
     range_diff.h
+    readme.h
     ref_commits.h
     ref_list.h
     repo.h
@@ -59,6 +61,7 @@ quorate_module(query
     decoding.cc
     decorations.cc
     document_links.cc
+    entry_targets.cc
     file_actions.cc
     function_line.cc
     generated.cc
@@ -80,6 +83,7 @@ quorate_module(query
     patch.cc
     pathspec.cc
     range_diff.cc
+    readme.cc
     ref_commits.cc
     ref_list.cc
     repo.cc

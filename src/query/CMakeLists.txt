@@ -3,7 +3,7 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
 # Only their libraries: their flags for the compiler would differ from those of the precompiled headers.
-pkg_check_modules(text REQUIRED gumbo md4c-html)
+pkg_check_modules(text REQUIRED gumbo md4c-html re2)
 
 quorate_module(query
   HEADERS
@@ -47,6 +47,8 @@ quorate_module(query
     revision.h
     revision_set.h
     safe_html.h
+    search.h
+    text_finder.h
     trailers.h
     tree.h
     tree_editor.h
@@ -90,6 +92,8 @@ quorate_module(query
     revision.cc
     revision_set.cc
     safe_html.cc
+    search.cc
+    text_finder.cc
     trailers.cc
     tree.cc
     tree_editor.cc

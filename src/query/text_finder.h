@@ -1,0 +1,31 @@
+// TextFinder finds a literal text in UTF-8, in linear time. It knows the letter cases of Unicode.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/result.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace quorate::query {
+
+class TextFinder {
+ public:
+  // kInvalidArgument: `wanted` is not one line of UTF-8 with at most 256 bytes.
+  static Result<TextFinder> For(std::string_view wanted, bool match_case);
+
+  // The first match, as a part of `text`.
+  std::optional<std::string_view> FindIn(std::string_view text) const;
+
+ private:
+  explicit TextFinder(std::shared_ptr<const re2::RE2> pattern) : pattern_(std::move(pattern)) {}
+
+  std::shared_ptr<const re2::RE2> pattern_;
+};
+
+}  // namespace quorate::query

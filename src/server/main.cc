@@ -3,6 +3,7 @@
 #include "server/command_line.h"
 #include "server/notify.h"
 #include "server/trial_process.h"
+#include "service/read/markdown_process.h"
 
 // Read by jemalloc, where it is linked in. Without this thread an idle server never gives freed memory back to the system.
 extern "C" {
@@ -18,6 +19,9 @@ int main(int argc, char** argv) {
   }
   if (argc == 2 && argv[1] == quorate::server::kTrialProcessArgument) {
     return quorate::server::RunTrialProcess();
+  }
+  if (argc == 2 && argv[1] == quorate::service::kMarkdownProcessArgument) {
+    return quorate::service::RunMarkdownProcess();
   }
   quorate::server::SurviveReloads();
   return quorate::server::Main(argc, argv);

@@ -83,6 +83,7 @@ quorate_module(service
     push/transaction_name.h
     quota_guard.h
     read/long_job.h
+    read/markdown_process.h
     read/query_child.h
     read/repository_reader.h
     read/tag_view.h
@@ -183,6 +184,7 @@ quorate_module(service
     push/pusher.cc
     push/transaction_name.cc
     quota_guard.cc
+    read/markdown_process.cc
     read/query_child.cc
     read/repository_reader.cc
     read/tag_view.cc

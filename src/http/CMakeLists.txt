@@ -19,6 +19,7 @@ quorate_module(http
   HEADERS
     api/access_api.h
     api/browse_api.h
+    api/browse_json.h
     api/browser.h
     api/cluster_api.h
     api/config_api.h
@@ -93,6 +94,7 @@ quorate_module(http
   SOURCES
     api/access_api.cc
     api/browse_api.cc
+    api/browse_json.cc
     api/browser.cc
     api/cluster_api.cc
     api/config_api.cc

@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "git/object/parsed_object.h"
+#include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
 #include "query/attributes.h"
 #include "query/changes.h"
@@ -24,9 +25,6 @@
 
 namespace quorate::http {
 namespace {
-
-// A page ends early when its texts have so many bytes.
-constexpr std::size_t kPageBytesMax = 4 << 20;
 
 Result<std::uint64_t> LimitOf(const Browser& browser, std::uint64_t fallback, std::uint64_t max) {
   return browser.request().QueryNumber("limit", fallback, 1, max);
@@ -41,37 +39,6 @@ Json NextJson(Cursor cursor, std::uint64_t count, bool has_more) {
 // One more item shows whether another page follows.
 query::ListPageRange RangeOf(const Cursor& start, std::uint64_t limit) {
   return {.start = {.offset = start.offset}, .count = limit + 1};
-}
-
-// Charges for a part of the answer: its nodes, and its strings before and after they are escaped.
-Status ChargeJson(Browser& browser, const Json& json) {
-  constexpr std::size_t kNodeBytes = 150;
-  constexpr std::size_t kEscapeBytes = 10;
-  std::size_t bytes = 0;
-  for (std::vector<const Json*> open = {&json}; !open.empty(); bytes += kNodeBytes) {
-    const Json& node = *open.back();
-    open.pop_back();
-    if (const auto* const text = node.get_ptr<const std::string*>()) {
-      const auto escapes =
-          std::ranges::count_if(*text, [](unsigned char c) { return c < ' ' || c > '~'; });
-      bytes += 3 * text->size() + kEscapeBytes * static_cast<std::size_t>(escapes);
-    } else if (node.is_structured()) {
-      for (const Json& child : node) {
-        open.push_back(&child);
-      }
-    }
-  }
-  return browser.ChargeAnswer(bytes);
-}
-
-Json PageAt(const Cursor& start, std::string_view path) {
-  Json page = {{"commit", start.commit.ToHex()}};
-  SetName(page, "path", path);
-  return page;
-}
-
-std::string ModeText(std::uint32_t mode) {
-  return fmt::format("{:06o}", query::CanonicalMode(mode));
 }
 
 Json SideJson(const query::FileVersion& side) {
@@ -156,16 +123,6 @@ Result<bool> HistoryHas(query::Repo& repo, const query::RevisionSet& set, const 
   return found;
 }
 
-Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
-  Json item = {{"name", entry.name()}};
-  SetName(item, "path", entry.path);
-  item["type"] = TypeOf(entry);
-  item["mode"] = ModeText(entry.mode);
-  item["id"] = entry.id.ToHex();
-  item["size"] = entry.is_blob() ? Json(QUORATE_TRY(repo.ReadInfo(entry.id)).size) : Json();
-  return item;
-}
-
 Json ChangedFileJson(const query::Change& change, const query::Patch& patch) {
   const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
   return {{"change", KindName(change.kind)},
@@ -187,7 +144,6 @@ Status ShowRefs(Browser& browser) {
     return Error(Code::kInvalidArgument, "the cursor is not the member \"next\" of an answer");
   }
   query::Host& host = browser.repo().host();
-  const std::string head = QUORATE_TRY(host.HeadTarget());
   Json refs = Json::array();
   Json next;
   QUORATE_TRY(
@@ -202,9 +158,7 @@ Status ShowRefs(Browser& browser) {
         item["peeled"] = ref.peeled ? Json(ref.peeled->ToHex()) : Json();
         return ChargeJson(browser, item);
       })));
-  browser.Answer({{"head", head.empty() ? Json() : Json(head)},
-                  {"refs", std::move(refs)},
-                  {"next", std::move(next)}});
+  browser.Answer({{"refs", std::move(refs)}, {"next", std::move(next)}});
   return Ok();
 }
 
@@ -214,12 +168,17 @@ Status ShowTree(Browser& browser) {
   const Cursor start = QUORATE_TRY(browser.Start());
   const query::Entry folder = QUORATE_TRY(EntryAt(browser, start.commit));
   QUORATE_TRY(folder.is_folder() ? Ok() : WrongType(folder, "folder"));
+  const bool with_details = QUORATE_TRY(browser.Flag("details"));
   Json list = Json::array();
   bool has_more = false;
   const auto add_entry = [&](const query::Entry& entry) -> Status {
     has_more = list.size() == limit;
-    return has_more ? query::Enough()
-                    : ChargeJson(browser, list.emplace_back(QUORATE_TRY(EntryJson(repo, entry))));
+    if (has_more) {
+      return query::Enough();
+    }
+    Json& item = list.emplace_back(QUORATE_TRY(EntryJson(repo, entry)));
+    QUORATE_TRY(with_details ? AddEntryDetails(repo, start.commit, entry, item) : Ok());
+    return ChargeJson(browser, item);
   };
   QUORATE_TRY(
       query::UntilEnough(query::PageFolder(repo, folder, RangeOf(start, limit), add_entry)));
@@ -288,7 +247,7 @@ Status ShowDiff(Browser& browser) {
     const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change));
     bytes += patch.text.size();
     QUORATE_TRY(ChargeJson(browser, files.emplace_back(ChangedFileJson(change, patch))));
-    return files.size() == limit || bytes >= kPageBytesMax ? query::Enough() : Ok();
+    return files.size() == limit || bytes >= kBrowsedBytesMax ? query::Enough() : Ok();
   };
   const query::ChangeOptions options{.paths = OnlyPath(path), .rename_score = query::kRenameScore};
   const std::uint64_t count = QUORATE_TRY(

@@ -53,6 +53,17 @@ Json PersonJson(const std::optional<query::Person>& person, std::string_view enc
           {"timezone", person->timezone.substr(0, kLineBytesMax)}};
 }
 
+Json WithRepositoryNames(Json answer, std::string_view name, const std::string& head) {
+  Json::object_t members;
+  members.reserve(answer.size() + 2);  // An object that grows copies its values.
+  members.emplace_back("repository", name);
+  members.emplace_back("head", head.empty() ? Json() : Json(head));
+  for (auto& [key, value] : answer.get_ref<Json::object_t&>()) {
+    members.emplace_back(key, std::move(value));
+  }
+  return members;
+}
+
 // Cancels a query whose answer does not begin in time. Belongs to the connection's strand.
 class AnswerDeadline {
  public:
@@ -126,7 +137,11 @@ Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchang
       request.Allows(service::Action::kSeeHiddenRefs, request.name), restricts_ids);
   Browser browser(request, exchange, worker, snapshot, reader->repo(), may_name);
   QUORATE_TRY(query::UntilEnough(handler(browser)));
-  return Served{browser.json_ ? JsonText(*browser.json_) : "", std::move(browser.answer_charge_)};
+  const std::string head = QUORATE_TRY(reader->repo().host().HeadTarget());
+  return Served{browser.json_
+                    ? JsonText(WithRepositoryNames(*std::move(browser.json_), request.name, head))
+                    : "",
+                std::move(browser.answer_charge_)};
 }
 
 Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {
@@ -137,6 +152,16 @@ Result<std::string> Browser::Parameter(std::string_view key, std::string_view fa
   }
   std::string value = FindQueryValue(request_.query, key).value_or("");
   return value.empty() ? std::string(fallback) : value;
+}
+
+Result<bool> Browser::Flag(std::string_view key, bool fallback) const {
+  const std::string value = QUORATE_TRY(Parameter(key, fallback ? "true" : "false"));
+  if (value != "true" && value != "false") {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("the parameter '{}' is true or false, not '{}'", key, Printable(value)));
+  }
+  return value == "true";
 }
 
 Result<std::string> Browser::Path(const NamesSomething& exists) const {

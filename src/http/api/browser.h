@@ -46,6 +46,8 @@ class Browser {
 
   // A parameter of the query; `fallback` if it is missing or empty.
   Result<std::string> Parameter(std::string_view key, std::string_view fallback = "") const;
+  // A parameter that is "true" or "false".
+  Result<bool> Flag(std::string_view key, bool fallback = false) const;
   // The parameter `path` in its clean form. The top is "". A "+" is a space if only that spelling names something.
   using NamesSomething = std::function<Result<bool>(const std::string& path)>;
   Result<std::string> Path(const NamesSomething& exists) const;

@@ -1,0 +1,92 @@
+#include "http/api/browse_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "git/object/lfs_pointer.h"
+#include "http/api/named_entry.h"
+#include "query/decoding.h"
+#include "query/entry_targets.h"
+
+namespace quorate::http {
+namespace {
+
+Status AddLinkDetails(query::Repo& repo, const git::ObjectId& top, const query::Entry& link,
+                      Json& item) {
+  item["target"] = query::DecodeLine(QUORATE_TRY(query::ReadSymbolicLink(repo, link)));
+  if (const auto target = QUORATE_TRY(query::FollowLinks(repo, top, link.path))) {
+    SetName(item, "target_path", target->path);
+    item["target_type"] = TypeOf(*target);
+  }
+  return Ok();
+}
+
+Status AddLfsDetails(query::Repo& repo, const query::Entry& file, Json& item) {
+  if (QUORATE_TRY(repo.ReadInfo(file.id)).size < git::kLfsPointerBytesEnd) {
+    const objects::SharedObject blob = QUORATE_TRY(repo.Read(file.id, git::ObjectType::kBlob));
+    if (const auto pointer = git::ParseLfsPointer(blob.content)) {
+      item["lfs"] = {{"oid", pointer->id.ToHex()}, {"size", pointer->size}};
+    }
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status ChargeJson(Browser& browser, const Json& json) {
+  constexpr std::size_t kNodeBytes = 150;
+  constexpr std::size_t kEscapeBytes = 10;
+  std::size_t bytes = 0;
+  for (std::vector<const Json*> open = {&json}; !open.empty(); bytes += kNodeBytes) {
+    const Json& node = *open.back();
+    open.pop_back();
+    if (const auto* const text = node.get_ptr<const std::string*>()) {
+      const auto escapes =
+          std::ranges::count_if(*text, [](unsigned char c) { return c < ' ' || c > '~'; });
+      bytes += 3 * text->size() + kEscapeBytes * static_cast<std::size_t>(escapes);
+    } else if (node.is_structured()) {
+      for (const Json& child : node) {
+        open.push_back(&child);
+      }
+    }
+  }
+  return browser.ChargeAnswer(bytes);
+}
+
+Json PageAt(const Cursor& start, std::string_view path) {
+  Json page = {{"commit", start.commit.ToHex()}};
+  SetName(page, "path", path);
+  return page;
+}
+
+std::string ModeText(std::uint32_t mode) {
+  return fmt::format("{:06o}", query::CanonicalMode(mode));
+}
+
+Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
+  Json item = {{"name", entry.name()}};
+  SetName(item, "path", entry.path);
+  item["type"] = TypeOf(entry);
+  item["mode"] = ModeText(entry.mode);
+  item["id"] = entry.id.ToHex();
+  item["size"] = entry.is_blob() ? Json(QUORATE_TRY(repo.ReadInfo(entry.id)).size) : Json();
+  return item;
+}
+
+Status AddEntryDetails(query::Repo& repo, const git::ObjectId& commit, const query::Entry& entry,
+                       Json& item) {
+  const git::ObjectId top = QUORATE_TRY(repo.ReadLinks(commit)).tree;
+  if (entry.is_submodule()) {
+    const auto url = QUORATE_TRY(query::FindSubmoduleUrl(repo, top, entry.path));
+    item["url"] = url ? Json(*url) : Json();
+  }
+  if (!entry.is_blob()) {
+    return Ok();
+  }
+  return query::IsSymbolicLink(entry) ? AddLinkDetails(repo, top, entry, item)
+                                      : AddLfsDetails(repo, entry, item);
+}
+
+}  // namespace quorate::http

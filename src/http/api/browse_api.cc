@@ -20,6 +20,7 @@
 #include "query/changes.h"
 #include "query/pages.h"
 #include "query/patch.h"
+#include "query/text_finder.h"
 #include "query/tree.h"
 #include "query/walk.h"
 
@@ -143,11 +144,17 @@ Status ShowRefs(Browser& browser) {
   if (!first) {
     return Error(Code::kInvalidArgument, "the cursor is not the member \"next\" of an answer");
   }
+  const std::string filter = QUORATE_TRY(browser.Parameter("filter"));
+  const query::TextFinder finder =
+      QUORATE_TRY(query::TextFinder::For(filter, /*match_case=*/false));
   query::Host& host = browser.repo().host();
   Json refs = Json::array();
   Json next;
   QUORATE_TRY(
       query::UntilEnough(host.ForEachRef(prefix, *first, [&](const query::Ref& ref) -> Status {
+        if (!filter.empty() && !finder.FindIn(std::string_view(ref.name).substr(prefix.size()))) {
+          return browser.repo().Step();
+        }
         if (refs.size() == limit) {
           next = HexEncode(ref.name);
           return query::Enough();

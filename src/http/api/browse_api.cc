@@ -124,6 +124,18 @@ Result<bool> HistoryHas(query::Repo& repo, const query::RevisionSet& set, const 
   return found;
 }
 
+// Git follows only files.
+Result<query::WalkOptions> HistoryOptionsOf(query::Repo& repo, const git::ObjectId& commit,
+                                            const std::string& path, bool follows) {
+  if (follows) {
+    const git::ObjectId top = QUORATE_TRY(repo.ReadLinks(commit)).tree;
+    const std::optional<query::Entry> entry = QUORATE_TRY(query::FindEntryCached(repo, top, path));
+    follows = !entry || !entry->is_folder();
+  }
+  return query::WalkOptions{
+      .paths = OnlyPath(path), .follows_renames = follows, .with_path = follows};
+}
+
 Json ChangedFileJson(const query::Change& change, const query::Patch& patch) {
   const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
   return {{"change", KindName(change.kind)},
@@ -218,16 +230,24 @@ Status ShowCommits(Browser& browser) {
   }
   const std::string path =
       QUORATE_TRY(browser.Path([&](const std::string& one) { return HistoryHas(repo, set, one); }));
+  const bool follows = QUORATE_TRY(browser.Flag("follow"));
+  const query::WalkOptions options =
+      QUORATE_TRY(HistoryOptionsOf(repo, start.commit, path, follows));
   Json commits = Json::array();
   bool has_more = false;
   const auto add = [&](const query::Walked& walked) -> Status {
     has_more = commits.size() == limit;
-    return has_more ? query::Enough()
-                    : ChargeJson(browser,
-                                 commits.emplace_back(QUORATE_TRY(CommitJson(repo, walked.id))));
+    if (has_more) {
+      return query::Enough();
+    }
+    Json& commit = commits.emplace_back(QUORATE_TRY(CommitJson(repo, walked.id)));
+    if (follows) {
+      SetName(commit, "path", options.with_path ? walked.path : path);
+    }
+    return ChargeJson(browser, commit);
   };
-  QUORATE_TRY(query::UntilEnough(
-      query::PageCommits(repo, set, {.paths = OnlyPath(path)}, RangeOf(start, limit), add)));
+  QUORATE_TRY(
+      query::UntilEnough(query::PageCommits(repo, set, options, RangeOf(start, limit), add)));
   Json page = PageAt(start, path);
   page["commits"] = std::move(commits);
   page["next"] = NextJson(start, limit, has_more);

@@ -18,6 +18,7 @@
 #include "http/api/named_entry.h"
 #include "query/attributes.h"
 #include "query/changes.h"
+#include "query/decoding.h"
 #include "query/pages.h"
 #include "query/patch.h"
 #include "query/text_finder.h"
@@ -71,13 +72,16 @@ std::string_view KindName(query::Change::Kind kind) {
 constexpr std::size_t kPatchBytesMax = 1 << 20;
 
 Result<query::Patch> PatchOf(query::Repo& repo, query::Attributes& attributes,
-                             const query::Change& change) {
+                             const query::Change& change, bool decodes_utf16) {
   query::Patch whole;
   for (const query::Change& part : query::SplitTypeChange(change)) {
-    const query::Patch patch =
-        QUORATE_TRY(query::MakePatch(repo, attributes, part, {.text_bytes_max = kPatchBytesMax}));
+    const query::Patch patch = QUORATE_TRY(
+        query::MakePatch(repo, attributes, part,
+                         {.text_bytes_max = kPatchBytesMax, .decodes_utf16 = decodes_utf16}));
     whole.binary = whole.binary || patch.binary;
     whole.text.append(patch.text, 0, kPatchBytesMax + 1);
+    whole.encoding_before = std::max(whole.encoding_before, patch.encoding_before);
+    whole.encoding_after = std::max(whole.encoding_after, patch.encoding_after);
     whole.added += patch.added;
     whole.removed += patch.removed;
   }
@@ -136,15 +140,41 @@ Result<query::WalkOptions> HistoryOptionsOf(query::Repo& repo, const git::Object
       .paths = OnlyPath(path), .follows_renames = follows, .with_path = follows};
 }
 
-Json ChangedFileJson(const query::Change& change, const query::Patch& patch) {
-  const bool is_shown = !patch.binary && patch.text.size() <= kPatchBytesMax;
+Json ChangedFileJson(const query::Change& change) {
   return {{"change", KindName(change.kind)},
           {"old", SideJson(change.before)},
-          {"new", SideJson(change.after)},
-          {"binary", patch.binary},
-          {"added", patch.added},
-          {"removed", patch.removed},
-          {"patch", is_shown ? Json(patch.text) : Json()}};
+          {"new", SideJson(change.after)}};
+}
+
+// Two lines that differ only in their encoding look alike, so the answer lists those that were converted.
+void AddPatchText(std::string_view rest, Json& file) {
+  std::string text;
+  for (std::size_t index = 0; !rest.empty(); ++index) {
+    const std::string_view line = query::TakeLine(rest);
+    const std::string decoded = query::DecodeLine(line);
+    if (decoded != line) {
+      file["windows_1252_lines"].push_back(index);
+    }
+    text.append(decoded).append("\n");
+  }
+  file["patch"] = std::move(text);
+}
+
+void AddPatch(const query::Patch& patch, Json& file) {
+  file.update({{"binary", patch.binary},
+               {"added", patch.added},
+               {"removed", patch.removed},
+               {"windows_1252_lines", Json::array()},
+               {"patch", nullptr}});
+  if (!patch.binary && patch.text.size() <= kPatchBytesMax) {
+    AddPatchText(patch.text, file);
+  }
+  if (!patch.encoding_before.empty()) {
+    file["old"]["encoding"] = patch.encoding_before;
+  }
+  if (!patch.encoding_after.empty()) {
+    file["new"]["encoding"] = patch.encoding_after;
+  }
 }
 
 }  // namespace
@@ -267,13 +297,16 @@ Status ShowDiff(Browser& browser) {
     return QUORATE_TRY(TreeHas(repo, links.tree, one)) ? true : TreeHas(repo, before, one);
   }));
   query::Attributes attributes = QUORATE_TRY(query::Attributes::OfHead(repo));
+  const bool decodes_utf16 = QUORATE_TRY(browser.Flag("utf16"));
 
   Json files = Json::array();
   std::size_t bytes = 0;
   const auto add = [&](const query::Change& change) -> Status {
-    const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change));
+    Json& file = files.emplace_back(ChangedFileJson(change));
+    const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change, decodes_utf16));
     bytes += patch.text.size();
-    QUORATE_TRY(ChargeJson(browser, files.emplace_back(ChangedFileJson(change, patch))));
+    AddPatch(patch, file);
+    QUORATE_TRY(ChargeJson(browser, file));
     return files.size() == limit || bytes >= kBrowsedBytesMax ? query::Enough() : Ok();
   };
   const query::ChangeOptions options{.paths = OnlyPath(path), .rename_score = query::kRenameScore};
@@ -307,7 +340,9 @@ Status ShowBlame(Browser& browser) {
       runs.back()["first_line"] = start.offset + count;
       QUORATE_TRY(ChargeJson(browser, runs.back()));
     }
-    return ChargeJson(browser, runs.back()["lines"].emplace_back(line.text));
+    const std::string_view text =
+        start.offset + count == 1 ? query::WithoutByteOrderMark(line.text) : line.text;
+    return ChargeJson(browser, runs.back()["lines"].emplace_back(query::DecodeLine(text)));
   };
   QUORATE_TRY(
       query::UntilEnough(query::PageBlame(repo, start.commit, file, RangeOf(start, limit), add)));

@@ -16,6 +16,7 @@
 #include "git/object/parsed_object.h"
 #include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
+#include "query/ancestry.h"
 #include "query/attributes.h"
 #include "query/changes.h"
 #include "query/decoding.h"
@@ -138,6 +139,25 @@ Result<query::WalkOptions> HistoryOptionsOf(query::Repo& repo, const git::Object
   }
   return query::WalkOptions{
       .paths = OnlyPath(path), .follows_renames = follows, .with_path = follows};
+}
+
+// With `merge_base`, that commit replaces `base`. A cursor has it already.
+Result<Cursor> StartOfDiff(Browser& browser) {
+  Cursor start = QUORATE_TRY(browser.Start());
+  const bool from_merge_base = QUORATE_TRY(browser.Flag("merge_base"));
+  if (!from_merge_base || start.offset > 0) {
+    return start;
+  }
+  if (!start.base) {
+    return Error(Code::kInvalidArgument, "the parameter 'merge_base' needs 'base'");
+  }
+  const git::ObjectId base = *start.base;
+  const auto bases = QUORATE_TRY(query::FindMergeBases(browser.repo(), base, {start.commit}));
+  if (bases.empty()) {
+    return Error(Code::kInvalidArgument, "the two revisions have no common history");
+  }
+  start.base = bases.front();
+  return start;
 }
 
 Json ChangedFileJson(const query::Change& change) {
@@ -288,7 +308,7 @@ Status ShowCommits(Browser& browser) {
 Status ShowDiff(Browser& browser) {
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 100, 1000));
-  const Cursor start = QUORATE_TRY(browser.Start());
+  const Cursor start = QUORATE_TRY(StartOfDiff(browser));
   const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(start.commit));
   const std::optional<git::ObjectId> base =
       start.base || links.parents.empty() ? start.base : links.parents.front();
@@ -297,15 +317,18 @@ Status ShowDiff(Browser& browser) {
     return QUORATE_TRY(TreeHas(repo, links.tree, one)) ? true : TreeHas(repo, before, one);
   }));
   query::Attributes attributes = QUORATE_TRY(query::Attributes::OfHead(repo));
+  const bool with_patches = QUORATE_TRY(browser.Flag("patches", /*fallback=*/true));
   const bool decodes_utf16 = QUORATE_TRY(browser.Flag("utf16"));
 
   Json files = Json::array();
   std::size_t bytes = 0;
   const auto add = [&](const query::Change& change) -> Status {
     Json& file = files.emplace_back(ChangedFileJson(change));
-    const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change, decodes_utf16));
-    bytes += patch.text.size();
-    AddPatch(patch, file);
+    if (with_patches) {
+      const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change, decodes_utf16));
+      bytes += patch.text.size();
+      AddPatch(patch, file);
+    }
     QUORATE_TRY(ChargeJson(browser, file));
     return files.size() == limit || bytes >= kBrowsedBytesMax ? query::Enough() : Ok();
   };

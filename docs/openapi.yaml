@@ -284,6 +284,7 @@ paths:
         - {name: prefix, in: query, schema: {type: string}}
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+        - {name: filter, in: query, description: 'A part of the name after the prefix, in any letter case', schema: {type: string}}
       responses:
         '200':
           description: OK
@@ -292,6 +293,7 @@ paths:
               schema:
                 type: object
                 properties:
+                  repository: {type: string}
                   head: {type: string, nullable: true}
                   next: {$ref: '#/components/schemas/Next'}
                   refs:
@@ -404,6 +406,7 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
         - {name: last_commits, in: query, schema: {type: boolean, default: false}}
+        - {name: details, in: query, description: 'Add what links, submodules and LFS pointers stand for', schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -445,6 +448,7 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Leave out the history of this revision, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+        - {name: follow, in: query, description: Follow a file past its renames, schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -485,6 +489,9 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Compare with this revision instead of the first parent, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: merge_base, in: query, description: Compare with the merge base of base and rev, schema: {type: boolean, default: false}}
+        - {name: patches, in: query, description: 'If false, a file has only change, old and new', schema: {type: boolean, default: true}}
+        - {name: utf16, in: query, description: Compare files in UTF-16 as text, schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -493,11 +500,62 @@ paths:
               schema:
                 type: object
                 properties:
+                  repository: {type: string}
+                  head: {type: string, nullable: true}
                   commit: {$ref: '#/components/schemas/Commit'}
                   base: {type: string, nullable: true}
                   file_count: {type: integer}
                   files: {type: array, items: {$ref: '#/components/schemas/FileChange'}}
                   next: {$ref: '#/components/schemas/Next'}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/text:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showText
+      tags: [browsing]
+      summary: 'Describe an entry, and decode its text'
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {name: bytes, in: query, description: Decode at most this many bytes, schema: {type: integer, minimum: 1, maximum: 4194304, default: 1048576}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/TreeEntry'}, {$ref: '#/components/schemas/FileText'}]}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/markdown:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showMarkdown
+      tags: [browsing]
+      summary: 'Render a file, or the README of a folder'
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/FileText'}, {$ref: '#/components/schemas/Document'}]}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/search:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showSearch
+      tags: [browsing]
+      summary: Search the content or the names of files
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {$ref: '#/components/parameters/path'}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: q, in: query, required: true, description: Literal text of at most 256 bytes, schema: {type: string, minLength: 1}}
+        - {name: in, in: query, schema: {type: string, enum: [content, names], default: content}}
+        - {name: match_case, in: query, schema: {type: boolean, default: false}}
+        - {name: limit, in: query, description: Files, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
+        - {name: lines, in: query, description: Lines of each file, schema: {type: integer, minimum: 0, maximum: 1000, default: 10}}
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Page'}, {$ref: '#/components/schemas/FoundFiles'}]}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/blame:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -1730,6 +1788,8 @@ components:
     Page:
       type: object
       properties:
+        repository: {type: string, description: The present name}
+        head: {type: string, nullable: true, description: The default branch}
         commit: {type: string}
         path: {type: string}
         path_escaped: {type: string, description: 'The exact bytes of the path, percent-encoded'}
@@ -1745,6 +1805,44 @@ components:
         id: {type: string}
         size: {type: integer, nullable: true}
         last_commit: {type: string, description: With last_commits. A key of commits}
+        target: {type: string, description: The content of a link}
+        target_path: {type: string, description: 'Where a link leads, if that is in the commit'}
+        target_path_escaped: {type: string}
+        target_type: {type: string, enum: [file, folder, submodule]}
+        url: {type: string, nullable: true, description: 'Of a submodule, as written. It may have any scheme'}
+        lfs: {type: object, description: Of an LFS pointer, properties: {oid: {type: string}, size: {type: integer}}}
+    FileText:
+      type: object
+      properties:
+        repository: {type: string}
+        head: {type: string, nullable: true}
+        commit: {type: string}
+        text: {type: string, nullable: true, description: Plain text. Escape it before you show it as HTML}
+        encoding: {type: string, nullable: true, description: 'utf-8, utf-8-bom, utf-16le, utf-16be or windows-1252'}
+        cut: {type: boolean}
+    Document:
+      type: object
+      properties:
+        path: {type: string, nullable: true, description: The file that is shown}
+        path_escaped: {type: string, nullable: true}
+        html: {type: string, nullable: true, description: 'Safe as the content of a div: nothing in it runs or loads. See docs/operating/browsing.md'}
+        problem: {type: string, nullable: true, description: Why Markdown has text in place of html}
+    FoundFiles:
+      type: object
+      properties:
+        skipped: {type: integer, description: Files that were too large to search}
+        files:
+          type: array
+          items:
+            type: object
+            properties:
+              path: {type: string}
+              path_escaped: {type: string}
+              type: {type: string, enum: [file, folder, link, submodule]}
+              line_count: {type: integer, description: Of all lines that match}
+              lines:
+                type: array
+                items: {type: object, properties: {number: {type: integer}, before: {type: string}, match: {type: string}, after: {type: string}, cut: {type: boolean}}}
     Person:
       type: object
       nullable: true
@@ -1760,8 +1858,10 @@ components:
         subject: {type: string}
         message: {type: string}
         message_cut: {type: boolean}
+        path: {type: string, description: With follow. The name of the file in this commit}
+        path_escaped: {type: string}
     CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
-    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}}}
+    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, enum: [utf-16le, utf-16be]}}}
     FileChange:
       type: object
       properties:
@@ -1772,6 +1872,7 @@ components:
         added: {type: integer}
         removed: {type: integer}
         patch: {type: string, nullable: true, description: Null if the file is binary or the patch is too large}
+        windows_1252_lines: {type: array, description: 'The lines of the patch that were not UTF-8, counted from 0', items: {type: integer}}
     IdOrNull: {type: string, nullable: true, description: An object id. Null stands for no reference or file}
     NewPerson:
       type: object

@@ -36,6 +36,7 @@ quorate_module(http
     api/repositories_api.h
     api/script_api.h
     api/storage_api.h
+    api/text_api.h
     api/usage_api.h
     api/webhook_api.h
     api/write_api.h
@@ -111,6 +112,7 @@ quorate_module(http
     api/repositories_api.cc
     api/script_api.cc
     api/storage_api.cc
+    api/text_api.cc
     api/usage_api.cc
     api/webhook_api.cc
     api/write_api.cc

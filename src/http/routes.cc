@@ -16,6 +16,7 @@
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/storage_api.h"
+#include "http/api/text_api.h"
 #include "http/api/usage_api.h"
 #include "http/api/webhook_api.h"
 #include "http/api/write_api.h"
@@ -79,6 +80,9 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}.git/commits", kRead, kAtReplica, &Browse<ShowCommits>},
     {"GET",    "/api/v1/repositories/{repository}.git/diff", kRead, kAtReplica, &Browse<ShowDiff>},
     {"GET",    "/api/v1/repositories/{repository}.git/blame", kRead, kAtReplica, &Browse<ShowBlame>},
+    {"GET",    "/api/v1/repositories/{repository}.git/text", kRead, kAtReplica, &Browse<ShowText>},
+    {"GET",    "/api/v1/repositories/{repository}.git/markdown", kRead, kAtReplica, &Browse<ShowMarkdown>},
+    {"GET",    "/api/v1/repositories/{repository}.git/search", kRead, kAtReplica, &Browse<ShowSearch>},
     {"GET",    "/api/v1/repositories/{repository}.git/archive", kRead, kAtReplica, &Browse<SendArchive>},
     {"POST",   "/api/v1/repositories/{repository}.git/commits", kPush, kAtReplica, &PostCommit},
     {"POST",   "/api/v1/repositories/{repository}.git/merges", kPush, kAtReplica, &PostMerge},

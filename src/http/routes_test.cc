@@ -66,6 +66,7 @@ std::map<std::string, Expectation> Expectations() {
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
        "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
        "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
+  add(Need::kRead, one, {"GET .git/text", "GET .git/markdown", "GET .git/search"});
   add(Need::kRead, one, {"GET .git/lfs/files", "GET .git/lfs/locks"});
   add(Need::kWrite, one, {"DELETE .git/lfs/locks"});
   add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});

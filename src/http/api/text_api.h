@@ -1,0 +1,12 @@
+// The routes that decode, render and search the text of files (docs/operating/browsing.md).
+#pragma once
+
+#include "http/api/browser.h"
+
+namespace quorate::http {
+
+Status ShowText(Browser& browser);
+Status ShowMarkdown(Browser& browser);
+Status ShowSearch(Browser& browser);
+
+}  // namespace quorate::http

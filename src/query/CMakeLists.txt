@@ -103,18 +103,22 @@ quorate_module(query
     attributes_test.cc
     changes_test.cc
     conflict_markers_test.cc
+    decoding_test.cc
     file_actions_test.cc
     glob_test.cc
     last_commits_test.cc
     listing_test.cc
     mailmap_test.cc
+    markdown_test.cc
     merge_test.cc
     object_text_test.cc
     pages_test.cc
     patch_test.cc
     path_filters_test.cc
+    readme_test.cc
     ref_list_test.cc
     revision_test.cc
+    search_test.cc
     trailers_test.cc
     tree_test.cc
     walk_test.cc

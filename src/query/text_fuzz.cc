@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "query/blob.h"
+#include "query/decoding.h"
 #include "query/glob.h"
 #include "query/mailmap.h"
 #include "query/object_text.h"
@@ -51,6 +52,9 @@ void CheckFiles(std::string_view input) {
   QUORATE_CHECK(!name.empty() && !email.empty());
   const std::optional<LfsPointer> pointer = ParseLfsPointer(input);
   QUORATE_CHECK(!pointer || (pointer->digest.size() == 64 && pointer->size >= 0));
+  for (const bool is_cut : {false, true}) {
+    QUORATE_CHECK(IsUtf8(DecodeText(input, is_cut).value_or(DecodedText()).text));
+  }
 }
 
 }  // namespace

@@ -72,12 +72,12 @@ class ActionRunner {
       return FaultAt(FileFault::Kind::kNotAsExpected, subject,
                      old ? std::optional(old->id) : std::nullopt);
     }
+    QUORATE_TRY(action.kind == Kind::kMove ? Ok() : CheckFolderIsKept(action, old));
     if (action.kind == Kind::kCreateFolder) {
       return CreateFolder(subject, old);
     }
     if (action.kind == Kind::kCreate || (action.kind == Kind::kWrite && !old)) {
-      return Create(
-          Changed({.path = subject, .mode = kPlainMode, .id = repo_.empty_blob()}, action));
+      return Create({.path = subject, .mode = kPlainMode, .id = repo_.empty_blob()}, action);
     }
     if (!old || (action.kind != Kind::kDelete && !old->is_blob())) {
       return FaultAt(FileFault::Kind::kNoFile, subject);
@@ -86,7 +86,7 @@ class ActionRunner {
       return editor_.Set(Changed(*old, action));
     }
     QUORATE_TRY(editor_.Remove(subject));
-    return action.kind == Kind::kMove ? Create(Changed(*old, action)) : Ok();
+    return action.kind == Kind::kMove ? Create(*old, action) : Ok();
   }
 
   Result<ObjectId> Finish() { return editor_.Finish(); }
@@ -104,12 +104,19 @@ class ActionRunner {
     return entry;
   }
 
-  Status Create(const Entry& entry) {
-    const std::optional<Entry> old = QUORATE_TRY(editor_.Find(entry.path));
+  static Status CheckFolderIsKept(const FileAction& action, const std::optional<Entry>& old) {
+    return action.keeps_folder && old && !old->is_blob()
+               ? Status(FaultAt(FileFault::Kind::kFolderExists, action.path))
+               : Ok();
+  }
+
+  Status Create(const Entry& model, const FileAction& action) {
+    const std::optional<Entry> old = QUORATE_TRY(editor_.Find(action.path));
     if (old && old->is_blob()) {
-      return FaultAt(FileFault::Kind::kFileExists, entry.path);
+      return FaultAt(FileFault::Kind::kFileExists, action.path);
     }
-    return editor_.Set(entry);
+    QUORATE_TRY(CheckFolderIsKept(action, old));
+    return editor_.Set(Changed(model, action));
   }
 
   Status CreateFolder(const std::string& path, const std::optional<Entry>& old) {

@@ -29,6 +29,7 @@ struct FileAction {
   std::optional<bool> executable{};  // Nothing: the mode stays.
   // What the path, or `from` of a move, must have before this action. Zero: nothing.
   std::optional<ObjectId> expected{};
+  bool keeps_folder = false;  // kFolderExists if a folder or a submodule has `path`.
 };
 
 // The detail of the errors below.

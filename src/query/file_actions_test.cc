@@ -56,6 +56,17 @@ TEST_F(FileActionsTest, MakesTheTreeOfGit) {
             test_.repo().empty_tree());
 }
 
+TEST_F(FileActionsTest, KeepsAFolderOnRequest) {
+  for (const Kind kind : {Kind::kCreate, Kind::kWrite, Kind::kMove, Kind::kDelete}) {
+    EXPECT_EQ(
+        FaultOf({.kind = kind, .path = "g", .from = "a", .blob = Blob("5"), .keeps_folder = true}),
+        FileFault::Kind::kFolderExists);
+  }
+  EXPECT_EQ(FaultOf({.kind = Kind::kMove, .path = "g", .from = "g/h", .keeps_folder = true}),
+            FileFault::Kind::kFolderExists);
+  EXPECT_TRUE(Apply({{.kind = Kind::kMove, .path = "d", .from = "d/e/f", .keeps_folder = true}}));
+}
+
 TEST_F(FileActionsTest, AFileKeepsItsMode) {
   const ObjectId tree = Apply({{.kind = Kind::kChangeMode, .path = "a", .executable = true},
                                {.kind = Kind::kUpdate, .path = "a", .blob = Blob("new")},

@@ -163,7 +163,8 @@ Result<service::FileChange> FileChangeIn(const JsonRequest& file, git::ObjectFor
                      QUORATE_TRY(query::CheckFilePath(QUORATE_TRY(RequiredNameIn(file, "path")))),
                  .from = from.empty() ? from : QUORATE_TRY(query::CheckFilePath(from)),
                  .executable = QUORATE_TRY(file.Flag("executable")),
-                 .expected = QUORATE_TRY(IdIn(file, "old_blob", format))},
+                 .expected = QUORATE_TRY(IdIn(file, "old_blob", format)),
+                 .keeps_folder = QUORATE_TRY(file.Flag("keep_folder")).value_or(false)},
       .content = QUORATE_TRY(ContentIn(file))};
   QUORATE_TRY(CheckMembersOfAction(change));
   return change;
@@ -228,7 +229,7 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
   request.change.changes =
       QUORATE_TRY(ItemsIn(json, "files",
                           {"action", "path", "path_escaped", "from", "from_escaped", "content",
-                           "content_base64", "executable", "old_blob"},
+                           "content_base64", "executable", "old_blob", "keep_folder"},
                           defaults.format, FileChangeIn));
   request.change.start = QUORATE_TRY(NameIn(json, "start"));
   request.change.may_be_root = request.write.old.has_value();

@@ -7,6 +7,7 @@ pkg_check_modules(text REQUIRED gumbo md4c-html re2)
 
 quorate_module(query
   HEADERS
+    added_files.h
     ancestry.h
     archive_survey.h
     attributes.h
@@ -15,6 +16,7 @@ quorate_module(query
     changes.h
     conflict_markers.h
     decoding.h
+    conversion.h
     decorations.h
     document_links.h
     entry_targets.h
@@ -55,12 +57,14 @@ quorate_module(query
     walk.h
   SOURCES
     archive_survey.cc
+    added_files.cc
     attributes.cc
     blob.cc
     bundle.cc
     changes.cc
     conflict_markers.cc
     decoding.cc
+    conversion.cc
     decorations.cc
     document_links.cc
     entry_targets.cc
@@ -99,6 +103,7 @@ quorate_module(query
     tree_editor.cc
     walk.cc
   TESTS
+    added_files_test.cc
     ancestry_test.cc
     attributes_test.cc
     changes_test.cc

@@ -107,6 +107,7 @@ quorate_module(service
     one_barrier.h
     stale_read.h
     wrapped_repository.h
+    write/added_lfs_files.h
     write/apply_patches.h
     write/branch_changes.h
     write/branch_write.h
@@ -205,6 +206,7 @@ quorate_module(service
     service_metrics.cc
     services.cc
     stale_read.cc
+    write/added_lfs_files.cc
     write/apply_patches.cc
     write/branch_changes.cc
     write/branch_write.cc

@@ -1,5 +1,7 @@
 #include "git/object/lfs_pointer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -99,6 +101,10 @@ std::optional<LfsPointer> ParseLfsPointer(std::string_view blob) {
   const auto id = ParseLfsId(oid);
   const auto size = ParsePointerSize(values.size.value_or(""));
   return id && size ? std::optional(LfsPointer{.id = *id, .size = *size}) : std::nullopt;
+}
+
+std::string LfsPointerText(std::string_view hex_id, std::uint64_t size) {
+  return fmt::format("version {}\noid sha256:{}\nsize {}\n", kLfsVersions.front(), hex_id, size);
 }
 
 }  // namespace quorate::git

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/digest.h"
@@ -26,5 +27,8 @@ std::optional<Sha256Digest> ParseLfsId(std::string_view hex);
 // Accepts whatever git-lfs would replace with a file: also the two older version lines, extensions, CRLF and blank
 // lines. An empty blob is not a pointer.
 std::optional<LfsPointer> ParseLfsPointer(std::string_view blob);
+
+// The blob that git-lfs writes.
+std::string LfsPointerText(std::string_view hex_id, std::uint64_t size);
 
 }  // namespace quorate::git

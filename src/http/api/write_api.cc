@@ -182,14 +182,15 @@ Awaitable<void> JsonWrite::Answer(const Result<Json>& result) {
 template <class Parse, class Build>
 Result<Json> JsonWrite::OnBranch(service::Worker& worker, Parse parse, Build build) {
   auto parsed = QUORATE_TRY(parse(request_.body, Defaults()));
-  const service::BranchChanges changes(request_.services, request_.context, *request_.repository,
-                                       parsed.write.branch);
+  service::BranchChanges changes(worker, request_.context, *request_.repository,
+                                 parsed.write.branch);
   parsed.write.build = [&](const service::BranchBase& base) {
     return (changes.*build)(base, parsed.change);
   };
   parsed.write.gives_way = is_from_replica_ || relays_left_ > 0;
-  const service::Written written = QUORATE_TRY(
+  service::Written written = QUORATE_TRY(
       service::WriteBranch(worker, request_.context, request_.repository, parsed.write));
+  written.messages.insert(0, changes.Warnings());
   Json json = {{"commit", written.after.ToHex()}, {"old", IdOrNull(written.before)}};
   SetName(json, "ref", parsed.write.branch);
   json.update(AnswerOf(written));

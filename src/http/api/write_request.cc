@@ -217,11 +217,11 @@ Result<service::BranchMerge::FastForward> FastForwardIn(const JsonRequest& body)
 
 Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string& body,
                                                                const WriteDefaults& defaults) {
-  const JsonRequest json =
-      QUORATE_TRY(JsonRequest::Parse(body,
-                                     {"branch", "branch_escaped", "old", "start", "start_escaped",
-                                      "message", "author", "committer", "files"},
-                                     kWriteMembersMax));
+  const JsonRequest json = QUORATE_TRY(
+      JsonRequest::Parse(body,
+                         {"branch", "branch_escaped", "old", "start", "start_escaped", "message",
+                          "author", "committer", "files", "apply_attributes"},
+                         kWriteMembersMax));
   BranchRequest<service::FilesCommit> request{.write = QUORATE_TRY(BranchIn(json, defaults.format)),
                                               .change = {}};
   request.change.words =
@@ -232,6 +232,7 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
                            "content_base64", "executable", "old_blob", "keep_folder"},
                           defaults.format, FileChangeIn));
   request.change.start = QUORATE_TRY(NameIn(json, "start"));
+  request.change.applies_attributes = QUORATE_TRY(json.Flag("apply_attributes")).value_or(false);
   request.change.may_be_root = request.write.old.has_value();
   request.write.is_light = request.change.is_light();
   return request;

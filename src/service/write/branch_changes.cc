@@ -10,12 +10,14 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "query/added_files.h"
 #include "query/ancestry.h"
 #include "query/merge.h"
 #include "service/authorize.h"
 #include "service/push/default_branch.h"
 #include "service/read/visible_commit.h"
 #include "service/repository_settings.h"
+#include "service/write/added_lfs_files.h"
 
 namespace quorate::service {
 namespace {
@@ -53,8 +55,7 @@ bool FilesCommit::is_light() const {
   return bytes <= kBytesMax && changes.size() <= kChangesMax;
 }
 
-Result<git::ObjectId> BranchChanges::Commit(const BranchBase& base,
-                                            const FilesCommit& commit) const {
+Result<git::ObjectId> BranchChanges::Commit(const BranchBase& base, const FilesCommit& commit) {
   query::Repo& repo = base.repo;
   std::vector<git::ObjectId> parents;
   git::ObjectId tree = repo.empty_tree();
@@ -70,8 +71,23 @@ Result<git::ObjectId> BranchChanges::Commit(const BranchBase& base,
           QUORATE_TRY(repo.objects().Write(git::ObjectType::kBlob, *change.content));
     }
   }
-  tree = QUORATE_TRY(query::ApplyActions(repo, tree, actions));
-  return WriteWithWords(repo, tree, std::move(parents), commit.words);
+  const git::ObjectId unconverted = QUORATE_TRY(query::ApplyActions(repo, tree, actions));
+  query::AddedFiles added = QUORATE_TRY(query::ConvertAddedFiles(
+      repo, tree, unconverted, actions,
+      commit.applies_attributes ? query::AttributeUse::kApply : query::AttributeUse::kWarn));
+  const git::ObjectId made =
+      QUORATE_TRY(WriteWithWords(repo, added.tree, std::move(parents), commit.words));
+  QUORATE_TRY(StoreAddedLfsFiles(worker_, context_, repository_, base, added));
+  warnings_ = std::move(added.warnings);
+  return made;
+}
+
+std::string BranchChanges::Warnings() const {
+  std::string lines;
+  for (const std::string& warning : warnings_) {
+    lines += fmt::format("warning: {}\n", warning);
+  }
+  return lines;
 }
 
 Result<std::optional<git::ObjectId>> BranchChanges::ParentOf(const BranchBase& base,
@@ -117,10 +133,11 @@ Result<git::ObjectId> BranchChanges::Merge(const BranchBase& base, const BranchM
 
 Result<git::ObjectId> BranchChanges::Resolve(const BranchBase& base,
                                              std::string_view revision) const {
-  const MayName may_name = MayNameOf(
-      Authorize(services_.deps.node.access(), context_, Action::kSeeHiddenRefs, repository_.name())
-          .has_value(),
-      QUORATE_TRY(ReadSettings(base.snapshot, repository_.id()))->checks_wants);
+  const MayName may_name =
+      MayNameOf(Authorize(worker_.services().deps.node.access(), context_, Action::kSeeHiddenRefs,
+                          repository_.name())
+                    .has_value(),
+                QUORATE_TRY(ReadSettings(base.snapshot, repository_.id()))->checks_wants);
   if (const auto commit = QUORATE_TRY(FindVisibleCommit(base.repo, revision, may_name))) {
     return *commit;
   }

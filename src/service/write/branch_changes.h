@@ -34,6 +34,7 @@ struct FilesCommit {
   std::string start{};  // A revision: the parent if the branch does not exist.
   bool may_be_root =
       false;  // Otherwise only the first branch of a repository may begin without a parent.
+  bool applies_attributes = false;
 
   // BranchWrite::is_light
   bool is_light() const;
@@ -56,14 +57,17 @@ struct MergeConflicts final : ErrorDetail {
 class BranchChanges {
  public:
   // All outlive it.
-  BranchChanges(const Services& services, const RequestContext& context,
-                const cluster::Repository& repository, const std::string& branch)
-      : services_(services), context_(context), repository_(repository), branch_(branch) {}
+  BranchChanges(Worker& worker, const RequestContext& context, cluster::Repository& repository,
+                const std::string& branch)
+      : worker_(worker), context_(context), repository_(repository), branch_(branch) {}
 
-  // Also fails like query::ApplyActions().
-  Result<git::ObjectId> Commit(const BranchBase& base, const FilesCommit& commit) const;
+  // Also fails like query::ApplyActions(), query::ConvertAddedFiles() and StoreAddedLfsFiles().
+  Result<git::ObjectId> Commit(const BranchBase& base, const FilesCommit& commit);
   // Returns the tip if that has the source already. kConflict: the merge is not clean, or no fast-forward as required.
   Result<git::ObjectId> Merge(const BranchBase& base, const BranchMerge& merge) const;
+
+  // Lines about the files of the last Commit().
+  std::string Warnings() const;
 
  private:
   Result<std::optional<git::ObjectId>> ParentOf(const BranchBase& base,
@@ -71,10 +75,11 @@ class BranchChanges {
   Result<git::ObjectId> Resolve(const BranchBase& base, std::string_view revision) const;
   Error NoBranch(std::string_view advice) const;
 
-  const Services& services_;
+  Worker& worker_;
   const RequestContext& context_;
-  const cluster::Repository& repository_;
+  cluster::Repository& repository_;
   const std::string& branch_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace quorate::service

@@ -34,6 +34,7 @@ quorate_module(cli
     import/git_folder.h
     import/history_scan.h
     import/import_command.h
+    import/lfs_complaints.h
     import/lfs_download.h
     import/lfs_sender.h
     import/listing.h
@@ -85,6 +86,7 @@ quorate_module(cli
     import/git_folder.cc
     import/history_scan.cc
     import/import_command.cc
+    import/lfs_complaints.cc
     import/lfs_download.cc
     import/lfs_sender.cc
     import/listing.cc
@@ -113,6 +115,7 @@ quorate_module(cli
     cluster_commands_test.cc
     cluster_health_test.cc
     commands_test.cc
+    import/lfs_complaints_test.cc
     import/plan_test.cc
     import/tasks_test.cc
   DEPS base http_client git access

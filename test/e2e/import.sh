@@ -202,6 +202,13 @@ test_expect_success 'LFS files come from the old server, and its failure is no l
   arrived art.git remote/art && mv aside "$(stored_file old/private/art.git "$id")" && quorate repo import --list list --as remote &&
   lfs_clones "$url/remote/art.git" art'
 
+test_expect_success 'a file that the old server sends damaged stops nothing, and a later run adds it' '
+  git config --global lfs.transfer.maxretries 1 && make_lfs_source old/spoilt.git && head -c 3000 /dev/zero >"$(stored_file old/spoilt.git "$id")" &&
+  test_must_fail quorate repo import "$old/spoilt.git" >said && grep " incomplete .* 2 of 3" said &&
+  grep "missing: LFS file b.bin .* intact: .*expected OID $id" said && arrived old/spoilt.git spoilt &&
+  cp art/b.bin "$(stored_file old/spoilt.git "$id")" && git config --global --unset lfs.transfer.maxretries &&
+  quorate repo import "$old/spoilt.git" && lfs_clones "$url/spoilt.git" art'
+
 test_expect_success 'a .lfsconfig is followed, and named' '
   make_lfs_source old/art.git && git clone --quiet --no-checkout art led && git -C led reset --quiet &&
   git config --file led/.lfsconfig lfs.url "$old/art.git/info/lfs" && git -C led add .lfsconfig && git -C led commit --quiet --message led &&

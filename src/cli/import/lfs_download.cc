@@ -3,49 +3,22 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <array>
 #include <cstddef>
 #include <map>
 #include <string>
-#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "cli/git_process.h"
+#include "cli/import/lfs_complaints.h"
+#include "git/object/lfs_pointer.h"
 
 namespace quorate::cli {
-namespace {
 
 namespace fs = std::filesystem;
 
-// The line about this file, or else the first one.
-std::string ComplaintAbout(const LfsFile& file, std::string_view errors) {
-  constexpr std::size_t kComplaintBytesMax = 300;
-  const std::vector<std::string_view> lines = Pieces(errors);
-  const auto own = std::ranges::find_if(lines, [&file](std::string_view line) {
-    return line.find(file.id) != std::string_view::npos;
-  });
-  const auto general = std::ranges::find_if(
-      lines, [](std::string_view line) { return !line.starts_with("fetch: "); });
-  const auto chosen = own != lines.end() ? own : general;
-  return std::string(chosen == lines.end() ? "git-lfs did not fetch it"
-                                           : chosen->substr(0, kComplaintBytesMax));
-}
-
-// A Git server without LFS also answers with 404.
-bool DeniesHavingIt(std::string_view complaint) {
-  constexpr std::array<std::string_view, 4> kDenials = {"[404]", "[410]", "object not found",
-                                                        "Not Implemented"};
-  return std::ranges::any_of(kDenials, [complaint](std::string_view denial) {
-    return complaint.find(denial) != std::string_view::npos;
-  });
-}
-
-}  // namespace
-
-Result<std::map<std::string, std::string>> LfsDownload::Fetch(std::vector<LfsFile> files) {
+Result<LfsDownload::Outcome> LfsDownload::Fetch(std::vector<LfsFile> files) {
   QUORATE_TRY(MakeRepository());
   std::vector<std::pair<SourceAddress, bool>> servers;
   servers.reserve(source_.lfs_servers.size() + 1);
@@ -55,28 +28,28 @@ Result<std::map<std::string, std::string>> LfsDownload::Fetch(std::vector<LfsFil
   for (const SourceAddress& server : source_.lfs_servers) {
     servers.emplace_back(server, /*is_git_url=*/false);
   }
+  Outcome outcome;
   std::map<std::string, std::vector<std::string>> reasons;  // One for each server.
   for (std::size_t i = 0; i < servers.size() && !files.empty(); ++i) {
-    const std::string errors = QUORATE_TRY(FetchFrom(servers[i].first, servers[i].second, files));
+    const LfsComplaints complaints(
+        QUORATE_TRY(FetchFrom(servers[i].first, servers[i].second, files)));
+    // Only the source itself decides. A server that an old branch names may be gone for good.
+    if (i == 0) {
+      outcome.source_fails = source_.address.is_http() && complaints.is_general();
+    }
     std::erase_if(files, [this](const LfsFile& file) {
       std::error_code unknown;
       return fs::exists(PathOf(file), unknown);
     });
     for (const LfsFile& file : files) {
-      reasons[file.id].push_back(ComplaintAbout(file, errors));
+      reasons[file.id].push_back(complaints.About(file.id));
     }
   }
-  std::map<std::string, std::string> lost;
   for (const LfsFile& file : files) {
-    const std::string& reason = lost[file.id] =
+    outcome.reasons[file.id] =
         fmt::format("{}", fmt::join(reasons[file.id], "; the next server: "));
-    // Only the source itself decides. A server that an old branch names may be gone for good.
-    if (source_.address.is_http() && !DeniesHavingIt(reasons[file.id].front())) {
-      return Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
-                                                file.path, reason));
-    }
   }
-  return lost;
+  return outcome;
 }
 
 fs::path LfsDownload::PathOf(const LfsFile& file) const {
@@ -103,8 +76,7 @@ Result<std::string> LfsDownload::CommitPointers(const std::vector<LfsFile>& file
   std::string stream =
       "commit refs/heads/files\nmark :1\ncommitter import <import> 0 +0000\ndata 0\n";
   for (const LfsFile& file : files) {
-    const std::string pointer = fmt::format(
-        "version https://git-lfs.github.com/spec/v1\noid sha256:{}\nsize {}\n", file.id, file.size);
+    const std::string pointer = git::LfsPointerText(file.id, file.size);
     stream += fmt::format("M 100644 inline {}-{}\ndata {}\n{}", file.id, file.size, pointer.size(),
                           pointer);
   }

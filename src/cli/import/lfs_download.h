@@ -26,9 +26,13 @@ class LfsDownload {
     return !source.address.is_path || !source.lfs_servers.empty();
   }
 
-  // Returns a reason for each id that it did not get. Fails if the source is an HTTP server that may have a file,
-  // but does not send it now. Call it once.
-  Result<std::map<std::string, std::string>> Fetch(std::vector<LfsFile> files);
+  struct Outcome {
+    std::map<std::string, std::string> reasons{};  // For each id that it did not get.
+    bool source_fails =
+        false;  // The source is an HTTP server whose LFS API refuses whole requests.
+  };
+  // Call it once.
+  Result<Outcome> Fetch(std::vector<LfsFile> files);
 
   std::filesystem::path PathOf(const LfsFile& file) const;
 

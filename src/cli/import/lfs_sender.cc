@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "cli/import/lfs_complaints.h"
 #include "cli/import/lfs_download.h"
 
 namespace quorate::cli {
@@ -134,18 +135,25 @@ std::optional<fs::path> LfsSender::FindStored(const LfsFile& file, bool hashes) 
 Status LfsSender::SendFromServers(const std::vector<LfsFile>& files) {
   progress_(fmt::format("getting {} LFS files from the source", files.size()));
   LfsDownload download(source_);
-  const std::map<std::string, std::string> lost = QUORATE_TRY(download.Fetch(files));
+  const LfsDownload::Outcome outcome = QUORATE_TRY(download.Fetch(files));
+  Status done = Ok();  // What has arrived is uploaded even so, because the source may have a quota.
   for (const LfsFile& file : files) {
     std::error_code absent;
-    if (const auto reason = lost.find(file.id); reason != lost.end()) {
-      NoteMissing(file, "the source does not have it: " + reason->second);
+    const auto lost = outcome.reasons.find(file.id);
+    if (lost != outcome.reasons.end() && outcome.source_fails) {
+      done = Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
+                                                file.path, lost->second));
+    } else if (lost != outcome.reasons.end()) {
+      NoteMissing(file, fmt::format("the source does not {}: {}",
+                                    DeniesHavingIt(lost->second) ? "have it" : "send it intact",
+                                    lost->second));
     } else if (fs::file_size(download.PathOf(file), absent) != file.size) {
       NoteMissing(file, "its pointer has a wrong size");
     } else {
       QUORATE_TRY(Upload(file, download.PathOf(file)));
     }
   }
-  return Ok();
+  return done;
 }
 
 Status LfsSender::Upload(const LfsFile& file, const fs::path& path) {

@@ -1,0 +1,29 @@
+// Reads what `git lfs fetch` has written to standard error. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::cli {
+
+class LfsComplaints {
+ public:
+  // `errors` is empty after a success.
+  explicit LfsComplaints(std::string_view errors);
+
+  // The lines that name this file, or else all that name no file. URLs lack their query, which may be a credential.
+  std::string About(std::string_view id) const;
+  // Whether git-lfs or the server has failed as a whole, and not only for single files.
+  bool is_general() const { return is_general_; }
+
+ private:
+  std::vector<std::string> of_files_;
+  std::vector<std::string> others_;
+  bool is_general_ = false;
+};
+
+// Whether a complaint says that the server does not have the file.
+bool DeniesHavingIt(std::string_view complaint);
+
+}  // namespace quorate::cli

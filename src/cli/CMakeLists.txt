@@ -30,6 +30,7 @@ quorate_module(cli
     hook_command_line.h
     hook_commands.h
     import/address.h
+    import/broken_tips.h
     import/destination.h
     import/git_folder.h
     import/history_scan.h
@@ -82,6 +83,7 @@ quorate_module(cli
     hook_command_line.cc
     hook_commands.cc
     import/address.cc
+    import/broken_tips.cc
     import/destination.cc
     import/git_folder.cc
     import/history_scan.cc

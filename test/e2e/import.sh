@@ -86,6 +86,13 @@ test_expect_success 'a branch whose object is in a damaged file is missing' '
   truncate --size 40 "$pack" && is_missed "Git reports" && rm "$pack" && is_missed "pack cannot be read" &&
   rm -f "${pack%.pack}.idx" && : >"$loose" && is_missed "is empty"'
 
+test_expect_success 'one flaw of an old commit leaves out exactly its references, after few walks' '
+  make_source deep.git && advance deep.git main && blob=$(git -C deep.git rev-parse main:noise) && loose=deep.git/objects/${blob:0:2}/${blob:2} &&
+  advance deep.git main && for i in {1..20}; do git -C deep.git tag --message "$i" "late$i" main || return 1; done && mv "$loose" aside &&
+  lacks_them() { test_must_fail quorate repo import deep.git >said && same "$(grep --count "missing: .*/\(main\|late[0-9]*\): its history" said)" 21; } &&
+  GIT_TRACE=$PWD/walks lacks_them && (($(grep --count "git rev-list" walks) < 20)) && same "$(git ls-remote --refs "$url/deep.git" | wc -l)" 4 &&
+  : >"$loose" && lacks_them && mv aside "$loose" && quorate repo import deep.git && arrived deep.git deep'
+
 test_expect_success 'links take no names from folders, and repositories inside another are named' '
   make_source home/git/web/shop.git && make_source home/private.git && make_source mounted/far.git &&
   ln --symbolic web home/git/current && ln --symbolic .. home/git/up && ln --symbolic ../../mounted home/git/more &&

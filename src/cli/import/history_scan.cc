@@ -4,43 +4,33 @@
 #include <cstdint>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "cli/git_process.h"
+#include "cli/import/broken_tips.h"
 #include "git/object/lfs_pointer.h"
 #include "git/object/small_blobs.h"
 
 namespace quorate::cli {
 namespace {
 
-using NamedTip = std::pair<std::string, std::string>;
-
-std::string TipLines(std::span<const NamedTip> tips) {
+std::string TipLines(const RefListing& listing) {
   std::string lines;
-  for (const NamedTip& tip : tips) {
-    lines += tip.second + "\n";
+  for (const auto& [name, id] : listing.Tips()) {
+    lines += id + "\n";
   }
   return lines;
 }
 
-std::vector<NamedTip> TipsOf(const RefListing& listing) {
-  std::vector<NamedTip> tips(listing.refs.begin(), listing.refs.end());
-  if (listing.is_detached()) {
-    tips.emplace_back("HEAD", listing.head);
-  }
-  return tips;
-}
-
-Result<HistoryScan> ScanTips(const GitFolder& folder, std::span<const NamedTip> tips) {
-  if (tips.empty()) {
+Result<HistoryScan> ScanRevisions(const GitFolder& folder, const std::string& revisions) {
+  if (revisions.empty()) {
     return HistoryScan();
   }
-  const auto walk = QUORATE_TRY(
-      GitProcess::Start(folder.Call(git::SmallBlobReader::ListArguments(), TipLines(tips))));
+  const auto walk =
+      QUORATE_TRY(GitProcess::Start(folder.Call(git::SmallBlobReader::ListArguments(), revisions)));
   const auto blobs = QUORATE_TRY(
       GitProcess::Start(folder.Call(git::SmallBlobReader::ReadArguments()), walk.get()));
   HistoryScan scan;
@@ -60,36 +50,35 @@ Result<HistoryScan> ScanTips(const GitFolder& folder, std::span<const NamedTip> 
   }
   QUORATE_TRY(blobs->Finish());
   QUORATE_TRY(walk->Finish());
+  if (!reader.unreadable().empty()) {
+    return Error(Code::kInternal, "the file of the blob " + reader.unreadable() + " is damaged");
+  }
   return scan;
-}
-
-// Halves the tips until it has the broken ones.
-void SkipBrokenTips(const GitFolder& folder, std::span<const NamedTip> tips, RefListing& listing) {
-  const Result<std::string> walked =
-      folder.Run({"rev-list", "--objects", "--quiet", "--stdin"}, TipLines(tips));
-  if (walked) {
-    return;
-  }
-  if (tips.size() == 1) {
-    listing.Skip(tips.front().first, "its history is broken: " + walked.error().message(),
-                 /*is_missing=*/true);
-    return;
-  }
-  SkipBrokenTips(folder, tips.first(tips.size() / 2), listing);
-  SkipBrokenTips(folder, tips.subspan(tips.size() / 2), listing);
 }
 
 }  // namespace
 
 Result<HistoryScan> ScanHistory(const GitFolder& folder, RefListing& listing) {
-  const std::vector<NamedTip> tips = TipsOf(listing);
-  Result<HistoryScan> scan = ScanTips(folder, tips);
-  if (scan) {
-    return scan;
+  const CheckRevisions are_present = [&folder](const std::string& revisions) -> Status {
+    QUORATE_TRY(folder.Run({"rev-list", "--objects", "--quiet", "--stdin"}, revisions));
+    return Ok();
+  };
+  // Costs more, but also finds a blob whose file is damaged.
+  const CheckRevisions are_readable = [&folder](const std::string& revisions) -> Status {
+    QUORATE_TRY(ScanRevisions(folder, revisions));
+    return Ok();
+  };
+  Result<HistoryScan> scan = ScanRevisions(folder, TipLines(listing));
+  for (const CheckRevisions* const check : {&are_present, &are_readable}) {
+    if (scan) {
+      break;
+    }
+    SkipBrokenTips(folder, *check, listing);
+    if (const std::string rest = TipLines(listing); !rest.empty()) {
+      scan = ScanRevisions(folder, rest);
+    }
   }
-  SkipBrokenTips(folder, tips, listing);
-  const std::vector<NamedTip> whole = TipsOf(listing);
-  return whole.size() == tips.size() || whole.empty() ? std::move(scan) : ScanTips(folder, whole);
+  return scan;
 }
 
 }  // namespace quorate::cli

@@ -202,6 +202,14 @@ Result<std::string> ReadHeadOf(const GitFolder& folder) {
 
 }  // namespace
 
+RefIds RefListing::Tips() const {
+  RefIds tips = refs;
+  if (is_detached()) {
+    tips.emplace("HEAD", head);
+  }
+  return tips;
+}
+
 void RefListing::Skip(const std::string& name, std::string reason, bool is_missing) {
   skipped[name] = {.reason = std::move(reason), .is_missing = is_missing};
   refs.erase(name);

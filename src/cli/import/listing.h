@@ -30,6 +30,8 @@ struct RefListing {
   std::vector<std::string> symbolic{};  // Among `refs`.
 
   bool is_detached() const { return !head.empty() && !head.starts_with(kSymbolicPrefix); }
+  // The references, and a detached HEAD.
+  RefIds Tips() const;
   // `name` may be HEAD.
   void Skip(const std::string& name, std::string reason, bool is_missing);
 };

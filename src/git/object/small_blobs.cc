@@ -37,7 +37,8 @@ Result<bool> SmallBlobReader::TakeBlob(std::string_view& rest) {
     return false;
   }
   const std::string_view line = rest.substr(0, end);
-  if (line.find(' ') == line.rfind(' ')) {  // "ID missing", for which `git rev-list` fails.
+  if (line.find(' ') == line.rfind(' ')) {  // "ID missing"
+    unreadable_ = line.substr(0, line.find(' '));
     rest.remove_prefix(end + 1);
     return true;
   }

@@ -23,12 +23,15 @@ class SmallBlobReader {
 
   // Takes the next output of the second process. Fails like `on_blob`.
   Status Feed(std::string_view piece);
+  // The id of a blob that Git could not read, or "". The first process fails only if its file is absent.
+  const std::string& unreadable() const { return unreadable_; }
 
  private:
   Result<bool> TakeBlob(std::string_view& rest);
 
   OnBlob on_blob_;
   std::string held_;
+  std::string unreadable_;
 };
 
 }  // namespace quorate::git

@@ -67,6 +67,7 @@ quorate_module(git
     protocol/protocol.h
     protocol/push_report.h
     protocol/push_request.h
+    default_branch.h
     ref_name.h
     repository_name.h
     rules/held_refs.h
@@ -128,6 +129,7 @@ quorate_module(git
     protocol/protocol.cc
     protocol/push_report.cc
     protocol/push_request.cc
+    default_branch.cc
     ref_name.cc
     repository_name.cc
     rules/hidden_refs.cc
@@ -165,6 +167,7 @@ quorate_module(git
     protocol/sideband_notice_test.cc
     protocol/push_report_test.cc
     protocol/push_request_test.cc
+    default_branch_test.cc
     ref_name_test.cc
     repository_name_test.cc
     rules/hidden_refs_test.cc

@@ -226,7 +226,6 @@ quorate_module(service
     lfs/upload_space_test.cc
     admission/concurrency_limiter_test.cc
     admission/admission_test.cc
-    push/default_branch_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc
     push/transaction_name_test.cc

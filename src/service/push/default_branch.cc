@@ -1,19 +1,6 @@
 #include "service/push/default_branch.h"
 
-#include <algorithm>
-
 namespace quorate::service {
-
-std::optional<std::string> ChooseDefaultBranch(const std::vector<std::string_view>& pushed) {
-  for (const std::string_view usual : {"refs/heads/main", "refs/heads/master"}) {
-    if (std::ranges::find(pushed, usual) != pushed.end()) {
-      return std::string(usual);
-    }
-  }
-  const auto first = std::ranges::find_if(
-      pushed, [](std::string_view name) { return name.starts_with("refs/heads/"); });
-  return first == pushed.end() ? std::nullopt : std::optional(std::string(*first));
-}
 
 Result<bool> HasBranches(const txn::Snapshot& snapshot, RepositoryId repository) {
   bool any = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "git/default_branch.h"
 #include "git/protocol/push_report.h"
 #include "git/ref_name.h"
 #include "service/push/default_branch.h"
@@ -224,7 +225,7 @@ std::optional<std::string> PushValidator::ChooseBranch() const {
       pushed.push_back(request_.commands[i].ref);
     }
   }
-  return ChooseDefaultBranch(pushed);
+  return git::ChooseDefaultBranch(pushed);
 }
 
 bool PushValidator::DeletesHead() const {

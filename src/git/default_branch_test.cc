@@ -1,8 +1,8 @@
-#include "service/push/default_branch.h"
+#include "git/default_branch.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::service {
+namespace quorate::git {
 namespace {
 
 TEST(DefaultBranchTest, TheUsualNamesComeFirst) {
@@ -19,4 +19,4 @@ TEST(DefaultBranchTest, ElseItIsTheFirstBranch) {
 }
 
 }  // namespace
-}  // namespace quorate::service
+}  // namespace quorate::git

@@ -93,6 +93,13 @@ test_expect_success 'one flaw of an old commit leaves out exactly its references
   GIT_TRACE=$PWD/walks lacks_them && (($(grep --count "git rev-list" walks) < 20)) && same "$(git ls-remote --refs "$url/deep.git" | wc -l)" 4 &&
   : >"$loose" && lacks_them && mv aside "$loose" && quorate repo import deep.git && arrived deep.git deep'
 
+test_expect_success 'a HEAD without its branch is replaced, and named' '
+  make_source old/astray.git && git -C old/astray.git branch --quiet -D main && git -C old/astray.git symbolic-ref HEAD refs/heads/gone &&
+  printf "old/astray.git\tastray1\n%s\tastray2\n" "$old/astray.git" >list && quorate repo import --list list >said &&
+  same "$(grep --count "left out: reference HEAD: .* refs/heads/trunk" said)" 2 &&
+  same "$(remote_ref astray1 HEAD) $(remote_ref astray2 HEAD)" "$(git -C old/astray.git rev-parse trunk trunk | xargs)" &&
+  quorate repo import --list list >said && same "$(grep --count " unchanged " said)" 2'
+
 test_expect_success 'links take no names from folders, and repositories inside another are named' '
   make_source home/git/web/shop.git && make_source home/private.git && make_source mounted/far.git &&
   ln --symbolic web home/git/current && ln --symbolic .. home/git/up && ln --symbolic ../../mounted home/git/more &&

@@ -2,7 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
+#include <tuple>
+
+#include "git/default_branch.h"
 
 namespace quorate::cli {
 namespace {
@@ -19,6 +23,29 @@ void PlanRef(const std::string& name, const std::string& id, const StoredReposit
   } else {
     (id.empty() ? plan.only_here : plan.refused).push_back(name);
   }
+}
+
+// Whether HEAD would name a branch after the import. A broken one counts: it is reported, and a later run may bring it.
+bool HasBranchOf(const std::string& head, const RefListing& source) {
+  const std::string branch =
+      head.starts_with(kSymbolicPrefix) ? head.substr(kSymbolicPrefix.size()) : "";
+  return source.refs.contains(branch) || source.skipped.contains(branch);
+}
+
+// With a HEAD that names no branch, clones would have no files.
+std::string ChooseHead(const RefListing& source, const StoredRepository& stored) {
+  std::vector<std::string_view> names;
+  names.reserve(source.refs.size());
+  for (const auto& [name, id] : source.refs) {
+    names.emplace_back(name);
+  }
+  // An earlier release has copied it. A repeated import must not fail for that difference.
+  const bool was_copied = stored.head == source.head &&
+                          !stored.refs.contains(source.head.substr(kSymbolicPrefix.size()));
+  const bool stays = stored.head_changed_here ||
+                     (!stored.is_new() && (was_copied || HasBranchOf(stored.head, source)));
+  return stays ? stored.head
+               : std::string(kSymbolicPrefix) + git::ChooseDefaultBranch(names).value_or("");
 }
 
 // The name of a reference that keeps the plan from being a mere addition; empty if there is none.
@@ -39,9 +66,15 @@ std::string FirstDifference(const ImportPlan& plan) {
 
 }  // namespace
 
+bool HasDanglingHead(const RefListing& source) {
+  const auto first = source.refs.lower_bound("refs/heads/");
+  return source.head.starts_with(kSymbolicPrefix) && !HasBranchOf(source.head, source) &&
+         first != source.refs.end() && first->first.starts_with("refs/heads/");
+}
+
 ImportPlan PlanImport(const RefListing& source, const StoredRepository& stored) {
-  ImportPlan plan;
-  if (!source.head.empty() && source.head != stored.head) {
+  ImportPlan plan{.head = HasDanglingHead(source) ? ChooseHead(source, stored) : source.head};
+  if (!plan.head.empty() && plan.head != stored.head) {
     plan.moves_head = !stored.head_changed_here;
     if (stored.head_changed_here) {
       plan.refused.emplace_back("HEAD");

@@ -43,6 +43,7 @@ struct RefMove {
 
 struct ImportPlan {
   std::vector<RefMove> moves{};
+  std::string head{};  // As RefListing::head. Differs from that if the source lacks its branch.
   bool moves_head = false;
   std::vector<std::string>
       refused{};  // They differ from the source, and were changed here. HEAD may be among them.
@@ -57,6 +58,9 @@ inline constexpr std::string_view kStepCarrier = "refs/import/step";
 inline bool IsCarrier(std::string_view name) {
   return name == kHeadCarrier || name == kStepCarrier;
 }
+
+// Whether the source has branches, but not the one that its HEAD names.
+bool HasDanglingHead(const RefListing& source);
 
 // What makes the server equal to the source, except for what was changed here.
 ImportPlan PlanImport(const RefListing& source, const StoredRepository& stored);

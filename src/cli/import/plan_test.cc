@@ -54,6 +54,19 @@ TEST(ImportPlanTest, AHeadThatWasChangedHereStays) {
   EXPECT_THAT(plan.refused, ElementsAre("HEAD"));
 }
 
+TEST(ImportPlanTest, ADanglingHeadGetsABranchAndKeepsIt) {
+  const RefListing source{.refs = {{"refs/heads/a", "1"}, {"refs/heads/master", "1"}},
+                          .head = kMainHead};
+  EXPECT_EQ(PlanImport(source, {}).head, "ref: refs/heads/master");
+  StoredRepository stored = StoredWith(Import::kFinished, {{"refs/heads/main", {"1", false}}});
+  EXPECT_EQ(PlanImport(source, stored).head, "ref: refs/heads/master");
+  stored.head = "ref: refs/heads/a";
+  EXPECT_FALSE(PlanImport(source, stored).moves_head);
+  stored.head = "ref: refs/heads/own";
+  stored.head_changed_here = true;
+  EXPECT_THAT(PlanImport(source, stored).refused, ElementsAre());
+}
+
 TEST(ImportPlanTest, TheCarrierOfADetachedHeadGoesOnceHeadHasMoved) {
   const std::string carrier(kHeadCarrier);
   StoredRepository stored = StoredWith(Import::kUnfinished, {});

@@ -194,7 +194,7 @@ Status RepositoryImport::SendAll(const ImportPlan& plan) {
     stored_ = QUORATE_TRY(destination_.Read());
     return Ok();
   }
-  stored_ = QUORATE_TRY(destination_.Finish(stored_.head_changed_here ? "" : source_.listing.head));
+  stored_ = QUORATE_TRY(destination_.Finish(stored_.head_changed_here ? "" : plan.head));
   // The former default branch, or the carrier of a detached HEAD.
   if (std::vector<RefMove> rest = PlanImport(source_.listing, stored_).moves; !rest.empty()) {
     QUORATE_TRY(SendRefs(std::move(rest)));
@@ -228,6 +228,14 @@ Status RepositoryImport::Compare() {
 }
 
 void RepositoryImport::NoteLeftOut(const ImportPlan& plan) {
+  if (HasDanglingHead(source_.listing)) {
+    report_.left_out.push_back(
+        {.kind = Omission::Kind::kReference,
+         .name = "HEAD",
+         .reason = fmt::format("the source lacks its branch {}; here it is '{}', which `quorate "
+                               "repo set --default-branch` changes",
+                               source_.listing.head.substr(kSymbolicPrefix.size()), plan.head)});
+  }
   for (const auto& [name, skipped] : source_.listing.skipped) {
     NoteRef(name, skipped.reason, skipped.is_missing);
   }

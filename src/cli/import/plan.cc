@@ -97,6 +97,13 @@ ImportPlan PlanImport(const RefListing& source, const StoredRepository& stored) 
   return plan;
 }
 
+void SortForSending(std::vector<RefMove>& moves, const std::string& head) {
+  std::ranges::stable_sort(moves, {}, [&head](const RefMove& move) {
+    return std::tuple(!move.new_id.empty(), head != std::string(kSymbolicPrefix) + move.name,
+                      !move.name.starts_with("refs/heads/"), !move.name.starts_with("refs/tags/"));
+  });
+}
+
 Status CheckPlan(const ImportPlan& plan, const RefListing& source, const StoredRepository& stored,
                  bool update) {
   if (stored.is_new()) {

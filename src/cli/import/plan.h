@@ -65,6 +65,10 @@ bool HasDanglingHead(const RefListing& source);
 // What makes the server equal to the source, except for what was changed here.
 ImportPlan PlanImport(const RefListing& source, const StoredRepository& stored);
 
+// Deletions come first, because they make space for new names. The branch of `head` has most of the history. Other branches
+// and tags precede the rest, such as refs/pull/, so that an interrupted import has what people need.
+void SortForSending(std::vector<RefMove>& moves, const std::string& head);
+
 // Whether the plan may be carried out. Without `update`, a repository that is in use only gets what it lacks.
 Status CheckPlan(const ImportPlan& plan, const RefListing& source, const StoredRepository& stored,
                  bool update);

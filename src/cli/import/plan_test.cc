@@ -67,6 +67,17 @@ TEST(ImportPlanTest, ADanglingHeadGetsABranchAndKeepsIt) {
   EXPECT_THAT(PlanImport(source, stored).refused, ElementsAre());
 }
 
+TEST(ImportPlanTest, BranchesAndTagsAreSentBeforeOtherReferences) {
+  const std::vector<RefMove> sorted = {{"refs/z/gone", "1", ""},
+                                       {"refs/heads/main", "", "1"},
+                                       {"refs/heads/a", "", "1"},
+                                       {"refs/tags/v1", "", "1"},
+                                       {"refs/pull/1/head", "", "1"}};
+  std::vector<RefMove> moves(sorted.rbegin(), sorted.rend());
+  SortForSending(moves, kMainHead);
+  EXPECT_EQ(moves, sorted);
+}
+
 TEST(ImportPlanTest, TheCarrierOfADetachedHeadGoesOnceHeadHasMoved) {
   const std::string carrier(kHeadCarrier);
   StoredRepository stored = StoredWith(Import::kUnfinished, {});

@@ -56,12 +56,7 @@ Result<Destination::Refusals> RefSender::Send(std::vector<RefMove> moves,
   if (leftover != moves.end()) {
     moves.erase(leftover);
   }
-  // Deletions make space for new names. The default branch has most of the history, and the others then need little.
-  const auto rank = [this](const RefMove& move) {
-    return std::pair(!move.new_id.empty(),
-                     source_.listing.head != std::string(kSymbolicPrefix) + move.name);
-  };
-  std::ranges::stable_sort(moves, {}, rank);
+  SortForSending(moves, source_.listing.head);
   for (std::span<const RefMove> left = moves; !left.empty();) {
     const bool deletes = left.front().new_id.empty();
     const auto end =

@@ -86,7 +86,8 @@ Result<StoredRepository> Destination::Describe(std::string_view method, const st
                           .import = ImportNamed(Text(page, "state")),
                           .format = Text(page, "object_format"),
                           .head = PercentDecodeLeniently(Text(page, "head")),
-                          .head_changed_here = page.value("head_changed_here", true)};
+                          .head_changed_here = page.value("head_changed_here", true),
+                          .warning = page.value("warning", "")};
   AddStoredRefs(page, stored);
   while (!page.at("next").is_null()) {
     const std::string next =

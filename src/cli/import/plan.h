@@ -26,6 +26,7 @@ struct StoredRepository {
   std::string head{};
   bool head_changed_here = false;
   std::map<std::string, Ref> refs{};
+  std::string warning{};  // About its name, after a creation.
 
   // The first import has not begun, or not ended.
   bool is_new() const {

@@ -50,16 +50,20 @@ Json ReportJson(const ImportReport& report) {
           {"lfs_files_sent", report.lfs_files_sent},
           {"bytes_sent", report.bytes_sent},
           {"left_out", std::move(left_out)},
+          {"warning", report.warning.empty() ? Json() : Json(EscapeControls(report.warning))},
           {"error", report.error.empty() ? Json() : Json(EscapeControls(report.error))}};
 }
 
 void PrintDetails(const ImportReport& report) {
-  if (report.error.empty() && report.left_out.empty()) {
+  if (report.error.empty() && report.warning.empty() && report.left_out.empty()) {
     return;
   }
   Print("\n{} from {}\n", report.name, report.source);
   if (!report.error.empty()) {
     Print("  error: {}\n", report.error);
+  }
+  if (!report.warning.empty()) {
+    Print("  warning: {}\n", report.warning);
   }
   for (const Omission& one : report.left_out) {
     Print("  {}: {} {}: {}\n", one.is_missing ? "missing" : "left out", WordsOf(one.kind).in_table,

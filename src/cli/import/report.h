@@ -37,6 +37,7 @@ struct ImportReport {
   std::uint64_t bytes_sent = 0;
   std::vector<Omission> left_out{};
   std::string error{};
+  std::string warning{};
 
   bool is_complete() const;
   // imported, updated, unchanged, incomplete or failed. After a dry run the first two begin with "would be".

@@ -163,6 +163,7 @@ Status RepositoryImport::Open() {
     return Error(Code::kUnavailable, opened.error().message());  // The first request may still run.
   }
   stored_ = QUORATE_TRY(std::move(opened));
+  report_.warning = stored_.warning;
   return Ok();
 }
 

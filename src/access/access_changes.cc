@@ -47,18 +47,6 @@ Status Remove(txn::Transaction& transaction, std::string key) {
   return transaction.StageKey(std::move(key), std::nullopt, std::nullopt);
 }
 
-// Users, groups and the two other subjects of grants share their names.
-Status CheckFree(txn::Transaction& transaction, const std::string& name) {
-  if (name == kAnonymous || name == kAuthenticated || name == "quorate" || git::IsKeyword(name)) {
-    return Error(Code::kAlreadyExists, fmt::format("the name {} is reserved", name));
-  }
-  if (QUORATE_TRY(Has(transaction, UserKey(name))) ||
-      QUORATE_TRY(Has(transaction, GroupKey(name)))) {
-    return Error(Code::kAlreadyExists, fmt::format("the name {} is in use", name));
-  }
-  return Ok();
-}
-
 Result<User> FindUser(txn::Transaction& transaction, const std::string& name) {
   const auto value = QUORATE_TRY(transaction.FindKey(UserKey(name).Encode()));
   if (!value) {
@@ -193,6 +181,18 @@ Status CheckScript(std::string_view text) {
 
 }  // namespace
 
+// Users, groups and the two other subjects of grants share their names.
+Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name) {
+  if (name == kAnonymous || name == kAuthenticated || name == "quorate" || git::IsKeyword(name)) {
+    return Error(Code::kAlreadyExists, fmt::format("the name {} is reserved", name));
+  }
+  if (QUORATE_TRY(Has(transaction, UserKey(name))) ||
+      QUORATE_TRY(Has(transaction, GroupKey(name)))) {
+    return Error(Code::kAlreadyExists, fmt::format("the name {} is in use", name));
+  }
+  return Ok();
+}
+
 // The table decides, and the transaction reads the records behind that decision. If one of them
 // changes before the commit, the caller is checked again.
 void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
@@ -258,7 +258,7 @@ Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
     token = MakeToken(random_);
   }
   const Status created = Run([&](txn::Transaction& transaction) -> Status {
-    QUORATE_TRY(CheckFree(transaction, name));
+    QUORATE_TRY(CheckNameIsFree(transaction, name));
     const auto users = QUORATE_TRY(
         FindKeys(transaction, KeyPrefix(Key::Kind::kUser), [](const Key&) { return true; }));
     if (users.empty() && (!user.administrator || token.empty())) {
@@ -307,7 +307,7 @@ Status AccessChanges::DeleteUser(std::string_view user) {
 Status AccessChanges::CreateGroup(std::string_view group) {
   const std::string name = QUORATE_TRY(ParseName(group));
   return Run([&](txn::Transaction& transaction) -> Status {
-    QUORATE_TRY(CheckFree(transaction, name));
+    QUORATE_TRY(CheckNameIsFree(transaction, name));
     return Put(transaction, GroupKey(name), EncodeTime(clock_.WallUnix().count()));
   });
 }
@@ -408,6 +408,20 @@ Status AccessChanges::RevokeToken(std::string_view user, std::string_view name) 
     }
     return Missing("token", fmt::format("{} of {}", wanted, owner));
   });
+}
+
+Result<std::string> AccessChanges::StartSession(const Session& session,
+                                                const std::vector<std::string>& displaced) {
+  std::string secret = MakeSecret(random_);
+  const Status started = Run([&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(RemoveAll(transaction, displaced));
+    return Put(transaction, KeyOfSession(secret), Encode(session));
+  });
+  return started ? Result<std::string>(std::move(secret)) : started.error();
+}
+
+Status AccessChanges::EndSession(const std::string& key) {
+  return Run([&key](txn::Transaction& transaction) { return Remove(transaction, key); });
 }
 
 Status AccessChanges::AddKey(std::string_view user, std::string_view name, std::string_view line) {

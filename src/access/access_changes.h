@@ -43,6 +43,9 @@ struct NewToken {
   std::int64_t expires_unix = 0;  // 0: never.
 };
 
+// kAlreadyExists: a user or a group has this name, or it is reserved.
+Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name);
+
 class AccessChanges {
  public:
   // `by` is the actor of the transactions. All references outlive it.
@@ -82,6 +85,12 @@ class AccessChanges {
   // Returns the token, which nobody can ask for again.
   Result<std::string> CreateToken(const NewToken& token);
   Status RevokeToken(std::string_view user, std::string_view name);
+
+  // Returns the secret for the cookie. Removes the sessions with the keys in `displaced`.
+  Result<std::string> StartSession(const Session& session,
+                                   const std::vector<std::string>& displaced);
+  // Ok, too, if it has ended already.
+  Status EndSession(const std::string& key);
 
   // `line` is a public key as ssh-keygen writes it. kAlreadyExists also if another user has the key.
   Status AddKey(std::string_view user, std::string_view name, std::string_view line);

@@ -44,7 +44,8 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
   for (const Key::Kind kind :
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
-        Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors}) {
+        Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors,
+        Key::Kind::kSession}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -159,6 +160,16 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
     case Key::Kind::kMirrors:
       SetMirrors(parsed.first, value);
       break;
+    case Key::Kind::kSession:
+      SetSession(key, value);
+      break;
+  }
+}
+
+void AccessTable::SetSession(const std::string& key, const std::optional<std::string>& value) {
+  sessions_.erase(key);
+  if (const Result<Session> session = DecodeSession(value.value_or("")); value && session) {
+    sessions_.emplace(key, *session);
   }
 }
 
@@ -327,6 +338,53 @@ Result<Caller> AccessTable::OwnerOfToken(const std::string& key) {
                 .record = key};
 }
 
+std::optional<Session> AccessTable::FindLiveSession(const std::string& key) const {
+  const MutexLock lock(mutex_);
+  const auto found = sessions_.find(key);
+  if (found == sessions_.end() || found->second.expires_unix <= Now()) {
+    return std::nullopt;
+  }
+  const Session& session = found->second;
+  const auto user = users_.find(session.user);
+  return user != users_.end() &&
+                 IsSameCreation(user->second.created_unix_micros, session.user_created_unix_micros)
+             ? std::optional(session)
+             : std::nullopt;
+}
+
+Result<Caller> AccessTable::AuthenticateSession(std::string_view secret) {
+  std::string key = KeyOfSession(secret).Encode();
+  const std::optional<Session> session = FindLiveSession(key);
+  if (!session) {
+    return Error(Code::kInvalidArgument, "the session has ended");
+  }
+  Caller caller{.user = session->user, .credential = session->job, .is_job = !session->job.empty()};
+  if (!session->token.empty()) {
+    caller = QUORATE_TRY(OwnerOfToken(session->token));
+  }
+  caller.session = std::move(key);
+  return caller;
+}
+
+std::vector<std::string> AccessTable::SessionsDisplacedBy(const Session& added) const {
+  constexpr std::size_t kExpiredAtOnce = 100;
+  const std::int64_t now = Now();
+  std::vector<std::string> keys;
+  std::multimap<std::int64_t, std::string> siblings;  // By expiry.
+  const MutexLock lock(mutex_);
+  for (const auto& [key, session] : sessions_) {
+    if (session.expires_unix <= now && keys.size() < kExpiredAtOnce) {
+      keys.push_back(key);
+    } else if (session.user == added.user && session.token == added.token) {
+      siblings.emplace(session.expires_unix, key);
+    }
+  }
+  for (; siblings.size() >= kSessionsMax; siblings.erase(siblings.begin())) {
+    keys.push_back(siblings.begin()->second);
+  }
+  return keys;
+}
+
 Status AccessTable::CheckStillValid(const Caller& caller) const {
   const MutexLock lock(mutex_);
   if (caller.unrestricted) {
@@ -336,7 +394,8 @@ Status AccessTable::CheckStillValid(const Caller& caller) const {
   }
   const bool has_record =
       caller.record.empty() || tokens_.contains(caller.record) || ssh_keys_.contains(caller.record);
-  return has_record && users_.contains(caller.user)
+  const bool has_session = caller.session.empty() || sessions_.contains(caller.session);
+  return has_record && has_session && users_.contains(caller.user)
              ? Ok()
              : Status(Error(Code::kUnauthenticated, "the credential is unknown or was revoked"));
 }
@@ -348,6 +407,9 @@ std::vector<std::string> AccessTable::RecordsOf(const Caller& caller) const {
   std::vector<std::string> keys = {Key{.kind = Key::Kind::kUser, .first = caller.user}.Encode()};
   if (!caller.record.empty()) {
     keys.push_back(caller.record);
+  }
+  if (!caller.session.empty()) {
+    keys.push_back(caller.session);
   }
   const MutexLock lock(mutex_);
   if (const auto user = users_.find(caller.user);

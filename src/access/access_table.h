@@ -36,6 +36,7 @@ struct Mirror;
 
 inline constexpr std::size_t kGrantsMax = 1'000'000;
 inline constexpr std::size_t kWebhooksMax = 10'000;
+inline constexpr std::size_t kSessionsMax = 50;  // Of one token, and of one user without a token.
 // The repositories of GitLab's storage NAME are below gitlab/NAME/.
 inline constexpr std::string_view kStoragesPrefix = "gitlab/";
 
@@ -55,7 +56,8 @@ struct Caller {
   bool over_ssh = false;
   // Has connected to the administrator's socket, and so has an account on this machine.
   bool on_socket = false;
-  std::string record{};  // The key of the credential in the meta partition, if it has one.
+  std::string record{};   // The key of the credential in the meta partition, if it has one.
+  std::string session{};  // The key of the session that stands for the credential, if any.
 
   // As the history of a repository names it.
   std::string ToString() const { return credential.empty() ? user : user + "/" + credential; }
@@ -107,6 +109,11 @@ class AccessTable {
 
   // The same for a job that is this robot. `job` is its name in the history of repositories.
   Result<Caller> FindRobot(std::string_view name, std::string job) const;
+
+  // The same for a browser, by the secret in its cookie. Does not call CheckCurrent().
+  Result<Caller> AuthenticateSession(std::string_view secret);
+  // The keys to remove when `added` begins: some expired sessions, and those beyond kSessionsMax that end first.
+  std::vector<std::string> SessionsDisplacedBy(const Session& added) const;
 
   // kUnauthenticated: the caller's credential or user is gone, or the server has got its first user.
   Status CheckStillValid(const Caller& caller) const;
@@ -201,6 +208,8 @@ class AccessTable {
 
   void Set(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
+  void SetSession(const std::string& key, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
   void SetQuota(const std::string& scope, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetMirrors(const std::string& repository, const std::optional<std::string>& value)
@@ -218,6 +227,7 @@ class AccessTable {
   bool Has(const git::RefProtection::Holder& holder) const QUORATE_REQUIRES(mutex_);
   Status CheckUsable() const { return allows_unconfirmed_ ? Ok() : CheckCurrent(); }
   Result<Caller> OwnerOfToken(const std::string& key);
+  std::optional<Session> FindLiveSession(const std::string& key) const;
   std::string NearestName(std::string_view name) const;
   std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
 
@@ -241,6 +251,7 @@ class AccessTable {
   std::size_t grant_count_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<std::string, Token, std::less<>> tokens_ QUORATE_GUARDED_BY(mutex_);     // By key.
   std::map<std::string, SshKey, std::less<>> ssh_keys_ QUORATE_GUARDED_BY(mutex_);  // By key.
+  std::map<std::string, Session> sessions_ QUORATE_GUARDED_BY(mutex_);              // By key.
   std::map<std::string, Webhook> webhooks_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const Script>> scripts_
       QUORATE_GUARDED_BY(mutex_);  // By event and scope.

@@ -11,9 +11,9 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 12> kPrefixes = {
-    "user/",    "group/", "member/",  "grant/",       "token/", "ssh-key/",
-    "webhook/", "hook/",  "storage/", "former-name/", "quota/", "mirrors/"};
+constexpr std::array<std::string_view, 13> kPrefixes = {
+    "user/", "group/",   "member/",      "grant/", "token/",   "ssh-key/",       "webhook/",
+    "hook/", "storage/", "former-name/", "quota/", "mirrors/", "secret/session/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;
@@ -91,6 +91,10 @@ Key KeyOfToken(std::string_view token) {
   return {.kind = Key::Kind::kToken, .first = Sha256(token).ToHex()};
 }
 
+Key KeyOfSession(std::string_view secret) {
+  return {.kind = Key::Kind::kSession, .first = Sha256(secret).ToHex()};
+}
+
 Key KeyOfFormerName(std::string_view name) {
   return {.kind = Key::Kind::kFormerName, .first = std::string(name)};
 }
@@ -104,14 +108,42 @@ std::string Encode(const User& user) {
   record.set_robot(user.robot);
   record.set_administrator(user.administrator);
   SetCreation(user.created_unix_micros, record);
+  record.set_issuer(user.issuer);
+  record.set_subject(user.subject);
+  for (const std::string& group : user.provided_groups) {
+    record.add_provided_groups(group);
+  }
   return record.SerializeAsString();
 }
 
 Result<User> DecodeUser(std::string_view bytes) {
   const auto record = QUORATE_TRY(Parse<proto::User>(bytes, "user"));
-  return User{.robot = record.robot(),
-              .administrator = record.administrator(),
-              .created_unix_micros = CreationOf(record)};
+  return User{
+      .robot = record.robot(),
+      .administrator = record.administrator(),
+      .created_unix_micros = CreationOf(record),
+      .issuer = record.issuer(),
+      .subject = record.subject(),
+      .provided_groups = {record.provided_groups().begin(), record.provided_groups().end()}};
+}
+
+std::string Encode(const Session& session) {
+  proto::BrowserSession record;
+  record.set_user(session.user);
+  record.set_user_created_unix_micros(session.user_created_unix_micros);
+  record.set_token(session.token);
+  record.set_job(session.job);
+  record.set_expires_unix(session.expires_unix);
+  return record.SerializeAsString();
+}
+
+Result<Session> DecodeSession(std::string_view bytes) {
+  const auto record = QUORATE_TRY(Parse<proto::BrowserSession>(bytes, "session"));
+  return Session{.user = record.user(),
+                 .user_created_unix_micros = record.user_created_unix_micros(),
+                 .token = record.token(),
+                 .job = record.job(),
+                 .expires_unix = record.expires_unix()};
 }
 
 bool IsSameCreation(std::int64_t unix_micros, std::int64_t other) {

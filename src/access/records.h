@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/names.h"
 #include "base/result.h"
@@ -15,6 +16,19 @@ struct User {
   bool robot = false;
   bool administrator = false;
   std::int64_t created_unix_micros = 0;
+  // Of a person who signs in through a provider; otherwise empty.
+  std::string issuer{};
+  std::string subject{};
+  std::vector<std::string> provided_groups{};  // The memberships that the last sign-in gave.
+};
+
+// A browser that is signed in. Without `token` and `job`, a provider has authenticated the user.
+struct Session {
+  std::string user{};
+  std::int64_t user_created_unix_micros = 0;
+  std::string token{};  // The key of the token that it stands for.
+  std::string job{};    // The name of the job whose identity token it stands for.
+  std::int64_t expires_unix = 0;
 };
 
 // Whether two times are those of one creation. Earlier releases stored whole seconds, and drop the rest when they
@@ -68,7 +82,7 @@ struct Quota {
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
 // "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE",
-// "mirrors/REPOSITORY"
+// "mirrors/REPOSITORY", "secret/session/SHA-256"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -83,6 +97,7 @@ struct Key {
     kFormerName,  // Of a repository. The value is its present name.
     kQuota,
     kMirrors,
+    kSession,
   };
   Kind kind;
   std::string first;     // What the key names first.
@@ -97,11 +112,13 @@ std::string KeyPrefix(Key::Kind kind, std::string_view first = {});
 
 // Of the token itself.
 Key KeyOfToken(std::string_view token);
+Key KeyOfSession(std::string_view secret);
 Key KeyOfFormerName(std::string_view name);
 Key KeyOfQuota(std::string_view scope);
 
 std::string Encode(const User& user);
 std::string Encode(const Token& token);
+std::string Encode(const Session& session);
 std::string Encode(const SshKey& key);
 std::string Encode(const Webhook& webhook);
 std::string Encode(const Script& script);
@@ -112,6 +129,7 @@ std::string EncodeTime(std::int64_t created_unix_micros);  // Of a group or a me
 // kCorruption
 Result<User> DecodeUser(std::string_view bytes);
 Result<Token> DecodeToken(std::string_view bytes);
+Result<Session> DecodeSession(std::string_view bytes);
 Result<SshKey> DecodeSshKey(std::string_view bytes);
 Result<Webhook> DecodeWebhook(std::string_view bytes);
 Result<Script> DecodeScript(std::string_view bytes);

@@ -24,11 +24,16 @@ std::string CheckOf(std::string_view text) {
 
 }  // namespace
 
-std::string MakeToken(env::Random& random) {
-  std::string token(kPrefix);
+std::string MakeSecret(env::Random& random) {
+  std::string secret;
   for (std::size_t i = 0; i < kRandomDigits; ++i) {
-    token.push_back(kDigits[random.Next() % kDigits.size()]);
+    secret.push_back(kDigits[random.Next() % kDigits.size()]);
   }
+  return secret;
+}
+
+std::string MakeToken(env::Random& random) {
+  const std::string token = std::string(kPrefix) + MakeSecret(random);
   return token + CheckOf(token);
 }
 

@@ -13,6 +13,8 @@
 
 namespace quorate::access {
 
+// 32 random letters and digits.
+std::string MakeSecret(env::Random& random);
 std::string MakeToken(env::Random& random);
 // Whether it has the form of a token, and its CRC.
 bool IsToken(std::string_view text);

@@ -15,6 +15,7 @@ struct Credential {
   enum class Kind : std::uint8_t {
     kNone,
     kToken,         // Of this server, or the identity token of a job.
+    kSession,       // The secret in a browser's cookie.
     kSshKey,        // The SHA-256 of a key that sshd has checked, in hexadecimal.
     kTrustedName,   // A user whom a trusted proxy has authenticated.
     kLocalAccount,  // An account on the administrator's socket.

@@ -24,7 +24,8 @@ class Scripts;
 }
 namespace quorate::oidc {
 class Issuers;
-}
+class Provider;
+}  // namespace quorate::oidc
 
 namespace quorate::service {
 
@@ -33,6 +34,7 @@ struct Services;
 struct ServiceOptions {
   bool users_required = false;  // Until there is a user, only clients on this machine are served.
   bool create_on_push = false;
+  std::chrono::seconds session_lifetime = std::chrono::days(14);  // After a sign-in with a token.
   // The most that is read of the pack of a refused push, so that its client gets the reason.
   std::uint64_t refused_pack_bytes_max = 64 << 20;
 
@@ -81,6 +83,7 @@ struct ServiceDeps {
   env::StrandPool& queries = git;     // Its tasks wait for the disk, but for no process or node.
   env::StrandPool& lfs_bytes = git;   // Hashes, writes and reads LFS files.
   env::StrandPool& lfs_waits = commands;  // For transfers of LFS files that wait for other nodes.
+  oidc::Provider* provider = nullptr;     // Null: people sign in with tokens only.
 };
 
 // Safe from any thread. Destroy it after the last request has ended, and before its pools stop.

@@ -21,6 +21,7 @@ inline constexpr std::uint32_t kVersionOfEarlyVotes   = 4;  // A new group votes
 inline constexpr std::uint32_t kVersionOfQuotas       = 4;  // Quotas; the counter of a repository's bytes.
 inline constexpr std::uint32_t kVersionOfReadReplicas = 4;  // The roles of nodes; missed purges.
 inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the leases of those that push.
+inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bound to an OpenID Connect provider.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.

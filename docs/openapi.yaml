@@ -930,7 +930,26 @@ paths:
           description: OK
           content:
             application/json:
-              schema: {type: object, properties: {user: {type: string, nullable: true}, token: {type: string, nullable: true}, administrator: {type: boolean}}}
+              schema: {type: object, properties: {user: {type: string, nullable: true}, token: {type: string, nullable: true}, administrator: {type: boolean}, session: {type: boolean}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/session:
+    post:
+      operationId: createSession
+      tags: [access]
+      summary: Exchange the caller's token for a session cookie
+      responses:
+        '201':
+          description: Created
+          content: {application/json: {schema: {type: object, properties: {user: {type: string}, expires_unix: {type: integer}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteSession
+      tags: [access]
+      summary: End the session of the cookie
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, properties: {nodes_not_told: {type: array, items: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users:
     get:

@@ -35,13 +35,16 @@ quorate_module(http
     api/quota_api.h
     api/repositories_api.h
     api/script_api.h
+    api/session_api.h
     api/storage_api.h
     api/text_api.h
     api/usage_api.h
     api/webhook_api.h
     api/write_api.h
     api/write_request.h
+    common/cookies.h
     common/error_map.h
+    common/browser_site.h
     common/client_address.h
     common/forward.h
     common/forwarded_caller.h
@@ -51,6 +54,7 @@ quorate_module(http
     common/json_answers.h
     common/json_request.h
     common/kept_connections.h
+    common/notice.h
     common/relay.h
     common/request.h
     common/server_url.h
@@ -111,13 +115,16 @@ quorate_module(http
     api/quota_api.cc
     api/repositories_api.cc
     api/script_api.cc
+    api/session_api.cc
     api/storage_api.cc
     api/text_api.cc
     api/usage_api.cc
     api/webhook_api.cc
     api/write_api.cc
     api/write_request.cc
+    common/cookies.cc
     common/error_map.cc
+    common/browser_site.cc
     common/client_address.cc
     common/forward.cc
     common/forwarded_caller.cc
@@ -126,6 +133,7 @@ quorate_module(http
     common/json_answers.cc
     common/json_request.cc
     common/kept_connections.cc
+    common/notice.cc
     common/relay.cc
     common/request.cc
     common/server_url.cc

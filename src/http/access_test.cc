@@ -211,7 +211,7 @@ TEST_F(AccessTest, WordsWithAMeaningAreNoNames) {
 
 TEST_F(AccessTest, SaysWhoIsAsking) {
   EXPECT_EQ(As(bob_, "GET", "/api/v1/whoami"),
-            "200 {\"user\":\"bob\",\"token\":\"ci\",\"administrator\":false}\n");
+            "200 {\"user\":\"bob\",\"token\":\"ci\",\"administrator\":false,\"session\":false}\n");
   EXPECT_EQ(Json("GET", "/api/v1/whoami").substr(0, 3), "401") << "so that `quorate` asks Git";
 }
 

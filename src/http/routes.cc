@@ -15,6 +15,7 @@
 #include "http/api/quota_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
+#include "http/api/session_api.h"
 #include "http/api/storage_api.h"
 #include "http/api/text_api.h"
 #include "http/api/usage_api.h"
@@ -118,6 +119,8 @@ std::span<const Route> Routes() {
     {"DELETE", "/api/v1/repositories/{repository}", kDelete, kAnywhere, &RemoveRepository},
 
     {"GET",    "/api/v1/whoami", kShowOwn, kWithoutMajority, &ShowCaller},
+    {"POST",   "/api/v1/session", kShowOwn, kHere, &CreateSession},
+    {"DELETE", "/api/v1/session", kListRepositories, kHere, &DeleteSession},  // Also after the session has ended.
     {"GET",    "/api/v1/users", kManageUsers, kWithoutMajority, &ListUsers},
     {"POST",   "/api/v1/users", kManageUsers, kHere, &CreateUser, kJson, 201},
     {"PATCH",  "/api/v1/users/{user}", kManageUsers, kHere, &ChangeUser, kJson},

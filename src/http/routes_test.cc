@@ -49,7 +49,8 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kNothing, "/",
       {"GET ", "GET -/page.css", "GET -/page.js", "GET -/browse.js", "GET -/account.js",
        "GET readyz", "GET livez", "GET api/v1/server", "POST api/v1/cluster/init"});
-  add(Need::kNoBadToken, api, {"GET repositories"});
+  add(Need::kNoBadToken, api, {"GET repositories", "DELETE session"});
+  add(Need::kUser, api, {"POST session"});
   add(Need::kUser, "/",
       {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});
   add(Need::kRead, "/{repository}/",

@@ -21,6 +21,7 @@ quorate_module(service
     commands/rename.h
     commands/repository_commands.h
     commands/restoration.h
+    commands/sessions.h
     commands/transact.h
     commands/webhook_commands.h
     config_overlay.h
@@ -128,6 +129,7 @@ quorate_module(service
     commands/rename.cc
     commands/repository_commands.cc
     commands/restoration.cc
+    commands/sessions.cc
     commands/transact.cc
     commands/webhook_commands.cc
     config_overlay.cc

@@ -48,6 +48,12 @@ Awaitable<Status> ConfirmAccess(const Services& services) {
   co_return current ? Ok() : table.CheckCurrent();
 }
 
+Result<access::Caller> FindLastKnownOwner(access::AccessTable& table,
+                                          const Credential& credential) {
+  return credential.kind == Kind::kSession ? table.AuthenticateSession(credential.value)
+                                           : table.AuthenticateUnconfirmed(credential.value);
+}
+
 Result<access::Caller> FindCaller(const Services& services, const Credential& credential) {
   const access::AccessTable& table = services.deps.node.access();
   if (credential.kind == Kind::kSshKey) {
@@ -64,6 +70,11 @@ Result<access::Caller> FindCaller(const Services& services, const Credential& cr
   if (credential.kind == Kind::kNone) {
     return access::Caller();
   }
+  if (credential.kind == Kind::kSession) {  // A browser whose session has ended is anonymous.
+    Result<access::Caller> owner =
+        services.deps.node.access().AuthenticateSession(credential.value);
+    return owner ? *std::move(owner) : access::Caller();
+  }
   return credential.kind == Kind::kTrustedName ? table.FindAuthenticated(credential.value)
                                                : OwnerOfToken(services, credential.value);
 }
@@ -77,9 +88,11 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
     co_return local;
   }
   const access::AccessTable& table = services.deps.node.access();
-  if (credential.is_for_monitoring && credential.kind == Kind::kToken && !table.CheckCurrent()) {
+  if (credential.is_for_monitoring &&
+      (credential.kind == Kind::kToken || credential.kind == Kind::kSession) &&
+      !table.CheckCurrent()) {
     if (Result<access::Caller> known =
-            services.deps.node.access().AuthenticateUnconfirmed(credential.value)) {
+            FindLastKnownOwner(services.deps.node.access(), credential)) {
       co_return known;
     }
   }

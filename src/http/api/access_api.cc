@@ -86,7 +86,8 @@ Result<Json> ShowCaller(Request& request) {
   const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
   return Json{{"user", text(caller.user)},
               {"token", text(caller.credential)},
-              {"administrator", request.Allows(service::Action::kManageUsers, "")}};
+              {"administrator", request.Allows(service::Action::kManageUsers, "")},
+              {"session", !caller.session.empty()}};
 }
 
 Result<Json> ListUsers(Request& request) {

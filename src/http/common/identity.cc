@@ -7,7 +7,9 @@
 #include "base/host_port.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
+#include "http/common/browser_site.h"
 #include "http/common/client_address.h"
+#include "http/common/cookies.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
 #include "http/common/stale_answers.h"
@@ -33,29 +35,25 @@ bool IsLoopback(const std::string& address) {
   return address == "socket" || HostPort{.host = address}.IsLoopback();
 }
 
-// A proxy knows browsers by their cookies, which they also send when a page of another site makes the request.
-bool IsFromOtherSite(const RequestHead& head) {
-  const std::string_view site = head.Find("Sec-Fetch-Site");
-  const std::string_view origin = head.Find("Origin");
-  const std::size_t host = origin.find("://");
-  return (!site.empty() && site != "same-origin" && site != "none") ||
-         (!origin.empty() &&
-          (host == std::string_view::npos || origin.substr(host + 3) != head.Find("Host")));
-}
-
 // Whom a trusted proxy has authenticated; empty: nobody.
 std::string_view UserOfProxy(const HttpOptions& options, const Exchange& exchange) {
   const std::string& address = exchange.peer().address;
   const auto has_sender = [&address](const NetworkRange& range) { return range.Contains(address); };
   const RequestHead& head = exchange.head();
-  // Of two values one is the client's own.
+  // Of two values one is the client's own. A proxy knows browsers by cookies, which they also send for other sites.
   return options.proxy_header.empty() || !std::ranges::any_of(options.proxies, has_sender) ||
-                 head.Repeats(options.proxy_header) || IsFromOtherSite(head)
+                 head.Repeats(options.proxy_header) || SiteOf(options, head) == Site::kOther
              ? std::string_view()
              : head.Find(options.proxy_header);
 }
 
-service::Credential CredentialOf(const HttpOptions& options, const Exchange& exchange) {
+std::string SessionSecretOf(const Frontend& frontend, const RequestHead& head) {
+  return head.Find("Cookie").empty() || SiteOf(frontend.options, head) != Site::kOwn
+             ? ""
+             : Cookies(frontend, head).Find(kSessionCookie);
+}
+
+service::Credential CredentialOf(const Frontend& frontend, const Exchange& exchange) {
   using Kind = service::Credential::Kind;
   const net::Peer& peer = exchange.peer();
   if (peer.is_ssh) {
@@ -67,7 +65,13 @@ service::Credential CredentialOf(const HttpOptions& options, const Exchange& exc
   if (!peer.account.empty()) {
     return {.kind = Kind::kLocalAccount};
   }
-  const std::string_view user = UserOfProxy(options, exchange);
+  const std::string_view user = UserOfProxy(frontend.options, exchange);
+  std::string secret = SessionSecretOf(frontend, exchange.head());
+  // A session that has ended must not hide the user of the proxy.
+  if (!secret.empty() &&
+      (user.empty() || frontend.services.deps.node.access().AuthenticateSession(secret))) {
+    return {.kind = Kind::kSession, .value = std::move(secret)};
+  }
   return {.kind = user.empty() ? Kind::kNone : Kind::kTrustedName, .value = std::string(user)};
 }
 
@@ -162,7 +166,7 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
     co_return co_await IdentifyForwarded(frontend, exchange, repository);
   }
   const net::Peer& peer = exchange.peer();
-  service::Credential credential = CredentialOf(frontend.options, exchange);
+  service::Credential credential = CredentialOf(frontend, exchange);
   credential.from_this_machine = IsLoopback(peer.address);
   credential.may_be_stale = MayBeStale(exchange.head(), action);
   credential.is_for_monitoring =

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "http/common/browser_site.h"
 #include "http/common/error_map.h"
+#include "http/common/notice.h"
 
 namespace quorate::http {
 
@@ -22,6 +24,9 @@ Awaitable<void> SendText(Exchange& exchange, unsigned status, std::string_view t
 }
 
 Awaitable<void> SendError(Exchange& exchange, const Error& error) {
+  if (error.code() == Code::kUnauthenticated && IsBrowserLoad(exchange.head())) {
+    co_return co_await SendSignInNeeded(exchange);
+  }
   const HttpError mapped = HttpErrorOf(error);
   ResponseHead head = PlainTextHead(mapped.status);
   if (mapped.retry_after_seconds > 0) {

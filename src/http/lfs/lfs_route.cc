@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/common/no_local_replica.h"
+#include "http/common/browser_site.h"
 #include "http/common/error_map.h"
 #include "http/common/forward.h"
 #include "http/common/stale_answers.h"
@@ -70,7 +71,7 @@ Awaitable<void> SendLfsError(Exchange& exchange, const Error& error) {
     mapped.status = 429;
     exchange.response().AddHeader("Retry-After", std::to_string(mapped.retry_after_seconds));
   }
-  if (error.code() == Code::kUnauthenticated) {
+  if (error.code() == Code::kUnauthenticated && !IsBrowserLoad(exchange.head())) {
     exchange.response().AddHeader("LFS-Authenticate", "Basic realm=\"Quorate\"");
     exchange.response().AddHeader("WWW-Authenticate", "Basic realm=\"Quorate\"");
   }

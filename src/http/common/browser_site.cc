@@ -1,0 +1,63 @@
+#include "http/common/browser_site.h"
+
+#include <cstddef>
+#include <string_view>
+
+#include "http/common/server_url.h"
+#include "http/transport/uri.h"
+
+namespace quorate::http {
+namespace {
+
+// "host:port", or "" if it is no URL.
+std::string_view AuthorityOfUrl(std::string_view url) {
+  const std::size_t scheme = url.find("://");
+  const std::string_view rest = scheme == std::string_view::npos ? "" : url.substr(scheme + 3);
+  return rest.substr(0, rest.find('/'));
+}
+
+bool HasAuthority(std::string_view url, std::string_view authority) {
+  return !authority.empty() && EqualsIgnoringCase(AuthorityOfUrl(url), authority);
+}
+
+// A page cannot change this header for another origin without a permission that this server never gives.
+bool HasAgentOfBrowser(const RequestHead& head) {
+  return head.Find("User-Agent").starts_with("Mozilla/");
+}
+
+bool IsOwnUrl(const HttpOptions& options, const RequestHead& head, std::string_view url) {
+  if (!url.starts_with("https://") && UsesHttps(options, head)) {
+    return false;
+  }
+  return HasAuthority(url, head.Find("Host")) || HasAuthority(url, AuthorityOfUrl(options.url));
+}
+
+}  // namespace
+
+Site SiteOf(const HttpOptions& options, const RequestHead& head) {
+  if (const std::string_view site = head.Find("Sec-Fetch-Site"); !site.empty()) {
+    return site == "same-origin" || site == "none" ? Site::kOwn : Site::kOther;
+  }
+  for (const std::string_view header : {"Origin", "Referer"}) {
+    if (const std::string_view url = head.Find(header); !url.empty()) {
+      return IsOwnUrl(options, head, url) ? Site::kOwn : Site::kOther;
+    }
+  }
+  return HasAgentOfBrowser(head) ? Site::kHidden : Site::kOwn;
+}
+
+bool UsesHttps(const HttpOptions& options, const RequestHead& head) {
+  return RequestedUrl(options, head).starts_with("https://") ||
+         (options.url.starts_with("https://") && HasAuthority(options.url, head.Find("Host")));
+}
+
+// Some people give Git the User-Agent of a browser, so that alone does not count.
+bool IsBrowserLoad(const RequestHead& head) {
+  const std::string_view accepted = head.Find("Accept");
+  return !head.Find("Sec-Fetch-Dest").empty() ||
+         (HasAgentOfBrowser(head) &&
+          (accepted.starts_with("text/html") || accepted.starts_with("image/") ||
+           !head.Find("Referer").empty()));
+}
+
+}  // namespace quorate::http

@@ -1,0 +1,77 @@
+#include "service/commands/sessions.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "access/access_changes.h"
+#include "oidc/issuer.h"
+#include "oidc/signed_token.h"
+#include "txn/blocking.h"
+
+namespace quorate::service {
+namespace {
+
+std::int64_t SessionClock(const Services& services) {
+  return services.deps.clock.WallUnix() / std::chrono::seconds(1);
+}
+
+Result<NewSession> StoreSession(const Services& services, const access::Session& session,
+                                const std::string& actor, std::string_view method) {
+  cluster::Node& node = services.deps.node;
+  std::string secret = QUORATE_TRY(
+      node.ChangeAccess(actor).StartSession(session, node.access().SessionsDisplacedBy(session)));
+  services.deps.logger.Info("signed in", {{"by", actor}, {"with", method}});
+  node.ShareAccess();
+  return NewSession{.secret = std::move(secret),
+                    .user = session.user,
+                    .lifetime = std::chrono::seconds(session.expires_unix - SessionClock(services)),
+                    .expires_unix = session.expires_unix};
+}
+
+// When the token ends, or `latest` if that is earlier.
+Result<std::int64_t> EndOfToken(const access::Caller& caller, std::string_view token,
+                                std::int64_t latest) {
+  if (!caller.is_job) {
+    return caller.expires_unix == 0 ? latest : std::min(latest, caller.expires_unix);
+  }
+  const oidc::SignedToken parsed = QUORATE_TRY(oidc::ParseSignedToken(token));
+  return static_cast<std::int64_t>(std::min(parsed.claims.value("exp", 0.0) + oidc::kLeewaySeconds,
+                                            static_cast<double>(latest)));
+}
+
+}  // namespace
+
+Result<NewSession> SignInWithToken(const Services& services, const access::Caller& caller,
+                                   std::string_view token) {
+  const std::optional<access::User> user = services.deps.node.access().FindUser(caller.user);
+  if (token.empty() || !user || caller.over_ssh || (caller.record.empty() && !caller.is_job)) {
+    return Error(Code::kInvalidArgument,
+                 "a session needs the token of a user in the header Authorization");
+  }
+  const std::int64_t end = QUORATE_TRY(EndOfToken(
+      caller, token, SessionClock(services) + services.options.session_lifetime.count()));
+  const access::Session session{.user = caller.user,
+                                .user_created_unix_micros = user->created_unix_micros,
+                                .token = caller.record,
+                                .job = caller.is_job ? caller.credential : "",
+                                .expires_unix = end};
+  return StoreSession(services, session, caller.ToString(), "token");
+}
+
+Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view secret) {
+  cluster::Node& node = services.deps.node;
+  if (!secret.empty()) {
+    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));  // This node may not know the session yet.
+  }
+  const Result<access::Caller> caller = node.access().AuthenticateSession(secret);
+  if (!caller) {
+    return std::vector<NodeId>();
+  }
+  const std::string actor = caller->ToString();
+  QUORATE_TRY(node.ChangeAccess(actor).EndSession(caller->session));
+  services.deps.logger.Info("signed out", {{"by", actor}});
+  return node.ShareAccess();
+}
+
+}  // namespace quorate::service

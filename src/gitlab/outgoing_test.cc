@@ -87,6 +87,14 @@ TEST_F(OutgoingTest, AnArchiveLoadsAllLfsFilesOverOneConnection) {
   EXPECT_EQ(https_.connections(), 1);
 }
 
+TEST_F(OutgoingTest, AnArchiveNamesItsTag) {
+  Commit("main", "files",
+         {{"d/.gitattributes", "version export-subst\n"},
+          {"d/version", "is $Format:%(describe:tags=true)$"}});
+  git_.Output({"tag", "v1", "main"});
+  EXPECT_THAT(ArchiveWithLfs().data(), ::testing::HasSubstr("is v1-1-g"));
+}
+
 TEST_F(OutgoingTest, AnArchiveFailsWithTheDownloadOfAnLfsFile) {
   Commit("main", "files", {{"1.bin", Pointer('a')}, {"2.bin", Pointer('f')}});
   EXPECT_THAT(ArchiveWithLfs().verdict(), ::testing::HasSubstr("status 500"));

@@ -182,6 +182,8 @@ quorate_module(http
     common/json_request_test.cc
     common/relay_test.cc
     consumers_test.cc
+    download/download_headers_test.cc
+    download/download_path_test.cc
     fetch_failure_test.cc
     first_push_test.cc
     git/http_path_test.cc

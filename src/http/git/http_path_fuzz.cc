@@ -1,5 +1,5 @@
 // For any input, ParseGitTarget() returns only valid repository names, and they stay below the
-// root.
+// root. ParseDownloadPath() returns a name that begins the path.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "git/repository_name.h"
+#include "http/download/download_path.h"
 #include "http/git/http_path.h"
 
 // NOLINTNEXTLINE(readability-identifier-naming)
@@ -23,6 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     QUORATE_CHECK(framed.find('\0') == std::string::npos);
     QUORATE_CHECK(framed.find('\\') == std::string::npos);
     QUORATE_CHECK(!found->repository.ends_with(".git"));
+  }
+  if (const auto download = quorate::http::ParseDownloadPath(target)) {
+    QUORATE_CHECK(target.find(download->repository) <= 1 && target.ends_with(download->rest));
   }
   return 0;
 }

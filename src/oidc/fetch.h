@@ -4,11 +4,18 @@
 #include <string>
 
 #include "base/result.h"
+#include "http_client/http_client.h"
 
 namespace quorate::oidc {
 
 // Checks the certificate of the server: with the authorities in `ca_file`, or with those of the machine if it is empty.
-// Follows no redirect. Blocks, for five seconds at most. kUnavailable: it got no good answer.
+// Follows no redirect. Blocks, for five seconds at most. kUnavailable: it got no answer.
+// `on_loopback`: the issuer has a URL with http:// on this machine. No proxy is used then.
+Result<http_client::Response> Send(const http_client::Request& request, const std::string& ca_file,
+                                   bool on_loopback);
+// kUnavailable unless the status is 200.
+Result<std::string> BodyOf(const std::string& url, Result<http_client::Response> response);
+// Both, for a GET over HTTPS.
 Result<std::string> Fetch(const std::string& url, const std::string& ca_file);
 
 }  // namespace quorate::oidc

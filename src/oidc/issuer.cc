@@ -86,8 +86,8 @@ std::string NameOfJob(const Json& claims) {
   return name;
 }
 
-Result<Job> ValidateClaims(const IssuerOptions& options, const Json& claims,
-                           std::int64_t now_unix) {
+Status CheckTimeAndAudience(const Json& claims, const std::string& audience,
+                            std::int64_t now_unix) {
   const auto now = static_cast<double>(now_unix);
   const std::optional<double> expires = TimeOf(claims, "exp");
   if (!expires || *expires + kLeewaySeconds <= now) {
@@ -98,10 +98,15 @@ Result<Job> ValidateClaims(const IssuerOptions& options, const Json& claims,
       return Refused("the identity token is not valid yet; are the clocks right?");
     }
   }
-  if (!IsFor(claims, options.audience)) {
-    return Refused(
-        fmt::format("the identity token does not have the audience {}", options.audience));
+  if (!IsFor(claims, audience)) {
+    return Refused(fmt::format("the identity token does not have the audience {}", audience));
   }
+  return Ok();
+}
+
+Result<Job> ValidateClaims(const IssuerOptions& options, const Json& claims,
+                           std::int64_t now_unix) {
+  QUORATE_TRY(CheckTimeAndAudience(claims, options.audience, now_unix));
   for (const RobotRule& rule : options.robots) {
     if (std::ranges::all_of(rule.claims, [&claims](const auto& wanted) {
           return Matches(claims, wanted.first, wanted.second);

@@ -37,6 +37,9 @@ struct Job {
   std::string name;  // From the claim "sub", such as "repo:acme/tool:ref:refs/heads/main".
 };
 
+// kInvalidArgument: the token is not valid at this time, or not meant for `audience`.
+Status CheckTimeAndAudience(const nlohmann::json& claims, const std::string& audience,
+                            std::int64_t now_unix);
 // Reads the claims of a token whose signature is right. kInvalidArgument says why it does not count.
 Result<Job> ValidateClaims(const IssuerOptions& options, const nlohmann::json& claims,
                            std::int64_t now_unix);

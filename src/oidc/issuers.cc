@@ -61,24 +61,36 @@ void Issuers::Authenticate(std::string_view text, Done done) {
     Answer(token.error(), std::move(done));
     return;
   }
-  const std::string name = TextOf(token->claims, "iss");
+  Verify(*std::move(token),
+         [this, done = std::move(done)](const Result<SignedToken>& verified) mutable {
+           Answer(verified ? FindRobot(*verified) : verified.error(), std::move(done));
+         });
+}
+
+Issuers::Issuer* Issuers::FindIssuer(const SignedToken& token) const {
+  const std::string name = TextOf(token.claims, "iss");
   const auto found = std::ranges::find_if(
       issuers_, [&name](const auto& issuer) { return issuer->options.issuer == name; });
-  if (found == issuers_.end()) {
+  return found == issuers_.end() ? nullptr : found->get();
+}
+
+void Issuers::Verify(SignedToken token, Verified done) {
+  Issuer* const found = FindIssuer(token);
+  if (found == nullptr) {
     const Error unknown(
         Code::kInvalidArgument,
         fmt::format("this server does not know the issuer '{}' of the identity token",
-                    Printable(name)));
+                    Printable(TextOf(token.claims, "iss"))));
     refusals_.Add(RefusalLog::Cause::kIssuer, unknown);
-    Answer(unknown, std::move(done));
+    std::move(done)(unknown);
     return;
   }
-  Issuer& issuer = **found;
-  if (const auto keys = KeysOf(issuer); keys != nullptr && keys->HasKeyFor(*token)) {
-    Answer(Validate(issuer, *keys, *token), std::move(done));
+  Issuer& issuer = *found;
+  if (const auto keys = KeysOf(issuer); keys != nullptr && keys->HasKeyFor(token)) {
+    std::move(done)(VerifyWith(issuer, *keys, std::move(token)));
     return;
   }
-  strand_->Post([this, &issuer, waiting = Waiting{*std::move(token), std::move(done)}]() mutable {
+  strand_->Post([this, &issuer, waiting = Waiting{std::move(token), std::move(done)}]() mutable {
     Wait(issuer, std::move(waiting));
   });
 }
@@ -88,14 +100,21 @@ void Issuers::Answer(Result<access::Caller> result, Done done) {
   std::move(done)(std::move(result));
 }
 
-Result<access::Caller> Issuers::Validate(const Issuer& issuer, const KeySet& keys,
-                                         const SignedToken& token) {
+Result<SignedToken> Issuers::VerifyWith(const Issuer& issuer, const KeySet& keys,
+                                        SignedToken token) {
   if (!keys.Verify(token)) {
     Error forged(Code::kInvalidArgument,
                  fmt::format("the identity token is not signed by {}", issuer.options.issuer));
     refusals_.Add(RefusalLog::Cause::kSignature, forged, issuer.options.issuer);
     return forged;
   }
+  return token;
+}
+
+Result<access::Caller> Issuers::FindRobot(const SignedToken& token) {
+  const Issuer* const found = FindIssuer(token);
+  QUORATE_CHECK(found != nullptr);
+  const Issuer& issuer = *found;
   const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
   const Result<Job> job = ValidateClaims(issuer.options, token.claims, now);
   Result<access::Caller> robot =
@@ -108,16 +127,16 @@ Result<access::Caller> Issuers::Validate(const Issuer& issuer, const KeySet& key
   return robot;
 }
 
-// Validates with the keys that there are. Runs on strand_. Git forgets a token that is refused for good. An unknown key is
+// Verifies with the keys that there are. Runs on strand_. Git forgets a token that is refused for good. An unknown key is
 // therefore a reason for that only after a read that has not found it.
-Result<access::Caller> Issuers::ValidateNow(Issuer& issuer, const SignedToken& token) {
+Result<SignedToken> Issuers::VerifyNow(Issuer& issuer, SignedToken token) {
   const std::shared_ptr<const KeySet> keys = KeysOf(issuer);
   if (keys == nullptr || (!keys->HasKeyFor(token) && !issuer.missing.contains(token.key_id))) {
     return Error(
         Code::kUnavailable,
         fmt::format("the keys of {} could not be read just now; try again", issuer.options.issuer));
   }
-  return Validate(issuer, *keys, token);
+  return VerifyWith(issuer, *keys, std::move(token));
 }
 
 void Issuers::Wait(Issuer& issuer, Waiting waiting) {
@@ -125,7 +144,7 @@ void Issuers::Wait(Issuer& issuer, Waiting waiting) {
   const bool may_read = issuer.reading || deps_.clock.Monotonic() >= issuer.not_before;
   if ((keys != nullptr && keys->HasKeyFor(waiting.token)) || !may_read ||
       issuer.waiting.size() == kWaitingMax) {
-    Answer(ValidateNow(issuer, waiting.token), std::move(waiting.done));
+    std::move(waiting.done)(VerifyNow(issuer, std::move(waiting.token)));
     return;
   }
   issuer.waiting.push_back(std::move(waiting));
@@ -142,7 +161,7 @@ void Issuers::Wait(Issuer& issuer, Waiting waiting) {
 void Issuers::AnswerWaiting(Issuer& issuer) {
   issuer.timeout.reset();
   for (Waiting& waiting : std::exchange(issuer.waiting, {})) {
-    Answer(ValidateNow(issuer, waiting.token), std::move(waiting.done));
+    std::move(waiting.done)(VerifyNow(issuer, std::move(waiting.token)));
   }
 }
 
@@ -172,14 +191,19 @@ Result<KeySet> Issuers::Read(const IssuerOptions& options) const {
   if (!options.keys_file.empty()) {
     return KeySet::Parse(QUORATE_TRY(deps_.files.ReadFile(options.keys_file)));
   }
+  const nlohmann::json json = QUORATE_TRY(Discover(options));
+  return KeySet::Parse(QUORATE_TRY(deps_.fetch(TextOf(json, "jwks_uri"), options.ca_file)));
+}
+
+Result<nlohmann::json> Issuers::Discover(const IssuerOptions& options) const {
   const std::string url = DiscoveryUrl(options.issuer);
   const std::string text = QUORATE_TRY(deps_.fetch(url, options.ca_file));
-  const auto json = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  auto json = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
   if (!json.is_object() || TextOf(json, "issuer") != options.issuer) {
     return Error(Code::kInvalidArgument,
                  fmt::format("{} does not describe the issuer {}", url, options.issuer));
   }
-  return KeySet::Parse(QUORATE_TRY(deps_.fetch(TextOf(json, "jwks_uri"), options.ca_file)));
+  return Result<nlohmann::json>(std::move(json));
 }
 
 void Issuers::OnRead(Issuer& issuer, Result<KeySet> keys) {

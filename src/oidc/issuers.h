@@ -51,7 +51,7 @@ class Issuers {
   };
   using Done = Callback<Result<access::Caller>>;
 
-  // REQUIRES: CheckIssuer() accepts the options, and no two have the same issuer.
+  // REQUIRES: no two options have the same issuer. For Authenticate(), CheckIssuer() accepts them.
   Issuers(std::vector<IssuerOptions> options, Deps deps);
   ~Issuers();
 
@@ -65,11 +65,17 @@ class Issuers {
   //   kInvalidArgument   the token does not count; the message says why
   //   kUnavailable       its key is unknown, and the keys of its issuer could not be read just now
   void Authenticate(std::string_view token, Done done);
+  // The same, but checks only the issuer and the signature.
+  using Verified = Callback<Result<SignedToken>>;
+  void Verify(SignedToken token, Verified done);
+
+  // Reads the document with which an issuer describes itself. Blocks.
+  Result<nlohmann::json> Discover(const IssuerOptions& options) const;
 
  private:
   struct Waiting {
     SignedToken token;
-    Done done;
+    Verified done;
   };
   struct Issuer {
     explicit Issuer(IssuerOptions given) : options(std::move(given)) {}
@@ -89,9 +95,10 @@ class Issuers {
   };
 
   static std::shared_ptr<const KeySet> KeysOf(Issuer& issuer);
-  Result<access::Caller> Validate(const Issuer& issuer, const KeySet& keys,
-                                  const SignedToken& token);
-  Result<access::Caller> ValidateNow(Issuer& issuer, const SignedToken& token);
+  Issuer* FindIssuer(const SignedToken& token) const;
+  Result<access::Caller> FindRobot(const SignedToken& token);
+  Result<SignedToken> VerifyWith(const Issuer& issuer, const KeySet& keys, SignedToken token);
+  Result<SignedToken> VerifyNow(Issuer& issuer, SignedToken token);
   void Answer(Result<access::Caller> result, Done done);
   void Wait(Issuer& issuer, Waiting waiting);
   void AnswerWaiting(Issuer& issuer);

@@ -137,9 +137,16 @@ bool IsSignedToken(std::string_view text) {
   return text.starts_with("eyJ") && std::ranges::count(text, '.') == 2;
 }
 
-Result<SignedToken> ParseSignedToken(std::string_view text) {
-  if (text.size() > kTokenBytesMax) {
-    return Malformed(fmt::format("is longer than {} bytes", kTokenBytesMax));
+std::string Base64Url(std::string_view bytes) {
+  std::string text = Base64Encode(bytes);
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text.substr(0, text.find('='));
+}
+
+Result<SignedToken> ParseSignedToken(std::string_view text, std::size_t bytes_max) {
+  if (text.size() > bytes_max) {
+    return Malformed(fmt::format("is longer than {} bytes", bytes_max));
   }
   const std::size_t first = text.find('.');
   const std::size_t second = text.rfind('.');

@@ -33,7 +33,10 @@ struct SignedToken {
 // Whether it looks like a token of this kind, and not like one of access/tokens.h.
 bool IsSignedToken(std::string_view text);
 // kInvalidArgument: it is too long, malformed, or has another algorithm.
-Result<SignedToken> ParseSignedToken(std::string_view text);
+Result<SignedToken> ParseSignedToken(std::string_view text, std::size_t bytes_max = kTokenBytesMax);
+
+// Base64 with '-' and '_', and without padding.
+std::string Base64Url(std::string_view bytes);
 
 // A member that is text; empty: it is missing, or something else.
 std::string TextOf(const nlohmann::json& object, const char* member);

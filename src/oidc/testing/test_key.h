@@ -17,20 +17,9 @@
 #include <vector>
 
 #include "base/check.h"
+#include "oidc/signed_token.h"
 
 namespace quorate::oidc {
-
-// As RFC 7515 wants it: with '-' and '_', and without padding.
-inline std::string Base64Url(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text.substr(0, text.find('='));
-}
 
 class TestKey {
  public:

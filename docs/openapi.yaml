@@ -272,7 +272,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}, url: {type: string}}}}}
+          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}, url: {type: string}, provider: {type: object, nullable: true, properties: {name: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/refs:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -951,6 +951,29 @@ paths:
           description: OK
           content: {application/json: {schema: {type: object, properties: {nodes_not_told: {type: array, items: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/session/provider:
+    get:
+      operationId: beginProviderSignIn
+      tags: [access]
+      summary: Send a browser to the OpenID Connect provider
+      security: []
+      parameters:
+        - {name: view, in: query, schema: {type: string}}
+      responses:
+        '303': {description: To the provider}
+        default: {description: A page with the reason, content: {text/html: {}}}
+  /api/v1/session/callback:
+    get:
+      operationId: finishProviderSignIn
+      tags: [access]
+      summary: Receive a browser from the provider
+      security: []
+      parameters:
+        - {name: state, in: query, schema: {type: string}}
+        - {name: code, in: query, schema: {type: string}}
+      responses:
+        '303': {description: To the view with a session cookie}
+        default: {description: A page with the reason, content: {text/html: {}}}
   /api/v1/users:
     get:
       operationId: listUsers

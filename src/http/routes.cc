@@ -12,6 +12,7 @@
 #include "http/api/import_api.h"
 #include "http/api/lfs_api.h"
 #include "http/api/mirror_api.h"
+#include "http/api/provider_api.h"
 #include "http/api/quota_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
@@ -121,6 +122,8 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/whoami", kShowOwn, kWithoutMajority, &ShowCaller},
     {"POST",   "/api/v1/session", kShowOwn, kHere, &CreateSession},
     {"DELETE", "/api/v1/session", kListRepositories, kHere, &DeleteSession},  // Also after the session has ended.
+    {"GET",    "/api/v1/session/provider", kProbe, kHere, &BeginProviderSignIn},
+    {"GET",    "/api/v1/session/callback", kProbe, kHere, &FinishProviderSignIn},
     {"GET",    "/api/v1/users", kManageUsers, kWithoutMajority, &ListUsers},
     {"POST",   "/api/v1/users", kManageUsers, kHere, &CreateUser, kJson, 201},
     {"PATCH",  "/api/v1/users/{user}", kManageUsers, kHere, &ChangeUser, kJson},

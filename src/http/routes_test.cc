@@ -51,6 +51,7 @@ std::map<std::string, Expectation> Expectations() {
        "GET readyz", "GET livez", "GET api/v1/server", "POST api/v1/cluster/init"});
   add(Need::kNoBadToken, api, {"GET repositories", "DELETE session"});
   add(Need::kUser, api, {"POST session"});
+  add(Need::kNothing, api, {"GET session/provider", "GET session/callback"});
   add(Need::kUser, "/",
       {"GET metrics", "GET api/v1/whoami", "GET api/v1/grants", "GET api/v1/webhooks"});
   add(Need::kRead, "/{repository}/",

@@ -38,10 +38,12 @@ quorate_module(server
     restart.h
     restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
     scrape_metrics.h
+    secret_file.h
     serve.h
     serve_command_line.h
     server.h
     stop_notice.h
+    sign_in_options.h
     stop_signals.h
     stopped_node.h
     trial_process.h
@@ -71,9 +73,11 @@ quorate_module(server
     restart.cc
     restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc
     scrape_metrics.cc
+    secret_file.cc
     serve.cc
     serve_command_line.cc
     server.cc
+    sign_in_options.cc
     stop_signals.cc
     trial_process.cc
     unused_directory.cc

@@ -17,19 +17,21 @@
 #include "server/config_error.h"
 #include "server/gitlab_options.h"
 #include "server/oidc_config.h"
+#include "server/sign_in_options.h"
 
 namespace quorate::server {
 namespace {
 
 using TextField = std::string Config::*;
 using TextList = std::vector<std::string> Config::*;
+using TextMap = std::multimap<std::string, std::string> Config::*;
 using Number = std::int64_t Config::*;
 using Switch = bool Config::*;
 using Levels = std::vector<git::FsckChange> Config::*;
 
 struct Key {
   std::string_view name;
-  std::variant<TextField, TextList, Number, Switch, Levels> field;
+  std::variant<TextField, TextList, TextMap, Number, Switch, Levels> field;
   std::int64_t min = 0;  // For a number.
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
 };
@@ -66,6 +68,19 @@ const std::vector<Key>& Keys() {
       {"tls.key", &Config::tls_key},
       {"auth.proxy_header", &Config::proxy_header},
       {"auth.proxy_from", &Config::proxy_from},
+      {"auth.session_lifetime", &Config::session_lifetime},
+      {"sign_in.issuer", &Config::sign_in_issuer},
+      {"sign_in.name", &Config::sign_in_name},
+      {"sign_in.client_id", &Config::sign_in_client_id},
+      {"sign_in.client_secret_file", &Config::sign_in_client_secret_file},
+      {"sign_in.ca_file", &Config::sign_in_ca_file},
+      {"sign_in.scopes", &Config::sign_in_scopes},
+      {"sign_in.user_claim", &Config::sign_in_user_claim},
+      {"sign_in.groups_claim", &Config::sign_in_groups_claim},
+      {"sign_in.session_lifetime", &Config::sign_in_session_lifetime},
+      {"sign_in.groups", &Config::sign_in_groups},
+      {"sign_in.allow_groups", &Config::sign_in_allow_groups},
+      {"sign_in.adopt_users", &Config::sign_in_adopt_users},
       {"ssh.socket", &Config::ssh_socket},
       {"ssh.account", &Config::ssh_account},
       {"gitlab.listen", &Config::gitlab_listen},
@@ -200,6 +215,9 @@ class Loader {
     if (const TextList* list = std::get_if<TextList>(&key->field)) {
       return LoadTexts(path, node, config_.*(*list));
     }
+    if (const TextMap* map = std::get_if<TextMap>(&key->field)) {
+      return LoadMap(path, node, config_.*(*map));
+    }
     if (const Switch* flag = std::get_if<Switch>(&key->field)) {
       return Assign(path, node, "true or false", node.value_exact<bool>(), config_.*(*flag));
     }
@@ -224,6 +242,25 @@ class Loader {
     for (const toml::node& item : *node.as_array()) {
       QUORATE_TRY(Assign(path, item, "a list of strings", item.value_exact<std::string>(),
                          texts.emplace_back()));
+    }
+    return Ok();
+  }
+
+  // { <name> = "<text>", <name> = ["<text>", ...], ... }
+  Status LoadMap(const std::string& path, const toml::node& node,
+                 std::multimap<std::string, std::string>& map) const {
+    const toml::table* const table = node.as_table();
+    if (table == nullptr) {
+      return Complain(node, fmt::format("{} must be a table", path));
+    }
+    for (const auto& [name, value] : *table) {
+      std::vector<std::string> texts = {value.value_or(std::string())};
+      if (!value.is_string()) {
+        QUORATE_TRY(LoadTexts(fmt::format("{}.{}", path, name.str()), value, texts));
+      }
+      for (std::string& text : texts) {
+        map.emplace(name.str(), std::move(text));
+      }
     }
     return Ok();
   }
@@ -413,6 +450,7 @@ Status CheckConfig(const Config& config) {
                  fmt::format("limits.memory_bytes must be 0, or at least {}", kMemoryBudgetMin));
   }
   QUORATE_TRY(CheckGitLabConfig(config));
+  QUORATE_TRY(CheckSignInConfig(config));
   if (config.tls_certificate.empty() != config.tls_key.empty()) {
     return Error(Code::kInvalidArgument,
                  "TLS needs both --tls-cert and --tls-key (tls.certificate and tls.key in the "

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,6 +61,7 @@ struct Config {
 
   // [auth]
   std::string proxies;  // ADDRESS[/BITS][,...]
+  std::string session_lifetime = "14d";
   std::string proxy_header;
   std::string proxy_from;  // ADDRESS[/BITS][,...]
 
@@ -97,6 +99,20 @@ struct Config {
   std::int64_t backup_rehearsal_interval_ms = 30 * 86'400'000LL;
   std::int64_t backup_trial_bytes_per_second = 16 << 20;
   std::string backup_scratch;  // Empty: in the data directory.
+
+  // [sign_in]
+  std::string sign_in_issuer;
+  std::string sign_in_name;
+  std::string sign_in_client_id;
+  std::string sign_in_client_secret_file;
+  std::string sign_in_ca_file;
+  std::string sign_in_scopes = "openid profile email";
+  std::string sign_in_user_claim = "preferred_username";
+  std::string sign_in_groups_claim = "groups";
+  std::string sign_in_session_lifetime = "12h";
+  std::multimap<std::string, std::string> sign_in_groups;
+  std::vector<std::string> sign_in_allow_groups;
+  std::vector<std::string> sign_in_adopt_users;
 
   // [[oidc]]
   std::vector<oidc::IssuerOptions> issuers;

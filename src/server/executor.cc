@@ -37,6 +37,7 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kOutbox, {"outbox", gitlab::GitLabServer::kOutboxThreads}},
       {Tasks::kOidc, {"oidc", 1, kNeverBlocks}},  // verifies tokens
       {Tasks::kOidcKeys, {"oidc-keys", 2}},       // reads the keys of issuers
+      {Tasks::kSignIn, {"sign-in", 8}},           // waits for the OpenID Connect provider
   };
   for (const auto& [tasks, options] : table) {
     classes_.try_emplace(tasks, options, metrics);

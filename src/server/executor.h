@@ -35,6 +35,7 @@ enum class Tasks : std::uint8_t {
   kOutbox,
   kOidc,
   kOidcKeys,
+  kSignIn,
 };
 
 // Up to half of these threads open partitions. After a crash, opening a partition installs its

@@ -20,6 +20,7 @@
 #include "gitlab/rails_route.h"
 #include "gitlab/signing/signing_key.h"
 #include "gitlab/token.h"
+#include "server/secret_file.h"
 
 namespace quorate::server {
 namespace {
@@ -48,26 +49,6 @@ Status CheckSocketIsFree(const std::string& path) {
       (errno == ENOENT || errno == ECONNREFUSED);
   ::close(probe);
   return is_free ? Ok() : refuse("it is in use, perhaps by Gitaly");
-}
-
-Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string_view key,
-                                             const std::string& path, std::size_t count_max) {
-  Result<std::string> text = files.ReadFile(path);
-  if (!text) {
-    return std::move(text).error().Wrap(key);
-  }
-  if (text->find('\0') != std::string::npos) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{}: {} is not plain text; save it as UTF-8, not UTF-16", key, path));
-  }
-  std::vector<std::string> secrets = gitlab::ParseSecrets(*text);
-  if (secrets.empty() || secrets.size() > count_max) {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("{}: {} must have {}", key, path,
-                    count_max == 1 ? "one line" : "one line, or two while the token changes"));
-  }
-  return secrets;
 }
 
 Result<std::shared_ptr<const gitlab::SigningKey>> ReadSigningKey(env::FileSystem& files,

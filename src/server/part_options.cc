@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "archive/write/expiry.h"
+#include "base/time_span.h"
 #include "env/posix/resources.h"
 #include "git/command.h"
 #include "server/local_node.h"
@@ -118,6 +119,7 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.archive_keep = QUORATE_TRY(archive::ParseKeep(config.backup_keep));
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
   options.users_required = !config.tls_certificate.empty() && !config.insecure;
+  options.session_lifetime = QUORATE_TRY(ParseShortTimeSpan(config.session_lifetime));
   options.create_on_push = config.create_on_push;
   const MemoryPlan memory = PlanMemory(config, env::UsableMemoryBytes());
   options.processors = static_cast<std::size_t>(Threads(config));

@@ -27,6 +27,7 @@
 #include "server/private_directory.h"
 #include "server/recover.h"
 #include "server/restart.h"
+#include "server/sign_in_options.h"
 #include "server/trial_process.h"
 #include "server/unused_directory.h"
 #include "server/version.h"
@@ -88,7 +89,7 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   server->http_options_.peer_address = config.peer;  // Its port may have been chosen just now.
   QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
-  server->StartIssuers();
+  QUORATE_TRY(server->StartIssuers());
   QUORATE_TRY(server->StartServices());
   QUORATE_TRY(server->StartHttp());
   QUORATE_TRY(server->StartGitLab());
@@ -238,43 +239,59 @@ void Server::StartWorkers() {
   });
 }
 
-void Server::StartIssuers() {
-  if (config_.issuers.empty()) {
-    return;
+Status Server::StartIssuers() {
+  if (config_.issuers.empty() && config_.sign_in_issuer.empty()) {
+    return Ok();
   }
   const auto find_robot = [this](const std::string& robot, const std::string& job) {
     return node_->access().FindRobot(robot, job);
   };
-  issuers_.emplace(config_.issuers, oidc::Issuers::Deps{.pool = executor_[Tasks::kOidc],
-                                                        .reading = executor_[Tasks::kOidcKeys],
-                                                        .timers = timers_,
-                                                        .clock = deps_.clock,
-                                                        .files = files_,
-                                                        .logger = deps_.logger,
-                                                        .metrics = metrics_,
-                                                        .find_robot = find_robot,
-                                                        .fetch = oidc::Fetch});
-  issuers_->Start();
-  OnStop("issuers", [this] { executor_.Stop({Tasks::kOidcKeys, Tasks::kOidc}); });
+  const oidc::Issuers::Deps keys{.pool = executor_[Tasks::kOidc],
+                                 .reading = executor_[Tasks::kOidcKeys],
+                                 .timers = timers_,
+                                 .clock = deps_.clock,
+                                 .files = files_,
+                                 .logger = deps_.logger,
+                                 .metrics = metrics_,
+                                 .find_robot = find_robot,
+                                 .fetch = oidc::Fetch};
+  OnStop("issuers", [this] { executor_.Stop({Tasks::kSignIn, Tasks::kOidcKeys, Tasks::kOidc}); });
+  if (!config_.issuers.empty()) {
+    issuers_.emplace(config_.issuers, keys).Start();
+  }
+  return config_.sign_in_issuer.empty() ? Ok() : StartProvider(keys);
+}
+
+Status Server::StartProvider(const oidc::Issuers::Deps& keys) {
+  oidc::ProviderOptions options = QUORATE_TRY(ProviderOptionsOf(config_, files_));
+  const auto send = [this](const http_client::Request& request) {
+    return oidc::Send(request, config_.sign_in_ca_file,
+                      config_.sign_in_issuer.starts_with("http://"));
+  };
+  const oidc::Provider::Deps deps{
+      .keys = keys, .calls = executor_[Tasks::kSignIn], .random = random_, .send = send};
+  provider_.emplace(std::move(options), deps).Start();
+  return Ok();
 }
 
 Status Server::StartServices() {
-  layer_ = QUORATE_TRY(
-      service::ServiceLayer::Open(service_options_, {.node = *node_,
-                                                     .git = executor_[Tasks::kGit],
-                                                     .cache = executor_[Tasks::kCache],
-                                                     .commands = executor_[Tasks::kCommands],
-                                                     .timers = timers_,
-                                                     .children = children_,
-                                                     .files = files_,
-                                                     .clock = deps_.clock,
-                                                     .logger = deps_.logger,
-                                                     .metrics = metrics_,
-                                                     .scripts = &*scripts_,
-                                                     .issuers = issuers_ ? &*issuers_ : nullptr,
-                                                     .queries = executor_[Tasks::kQueries],
-                                                     .lfs_bytes = executor_[Tasks::kLfsBytes],
-                                                     .lfs_waits = executor_[Tasks::kLfsWaits]}));
+  layer_ = QUORATE_TRY(service::ServiceLayer::Open(
+      service_options_, {.node = *node_,
+                         .git = executor_[Tasks::kGit],
+                         .cache = executor_[Tasks::kCache],
+                         .commands = executor_[Tasks::kCommands],
+                         .timers = timers_,
+                         .children = children_,
+                         .files = files_,
+                         .clock = deps_.clock,
+                         .logger = deps_.logger,
+                         .metrics = metrics_,
+                         .scripts = &*scripts_,
+                         .issuers = issuers_ ? &*issuers_ : nullptr,
+                         .queries = executor_[Tasks::kQueries],
+                         .lfs_bytes = executor_[Tasks::kLfsBytes],
+                         .lfs_waits = executor_[Tasks::kLfsWaits],
+                         .provider = provider_ ? &*provider_ : nullptr}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }

@@ -39,6 +39,7 @@
 #include "mirror/mirrors.h"
 #include "net/port_prober.h"
 #include "oidc/issuers.h"
+#include "oidc/provider.h"
 #include "server/certificate_expiry.h"
 #include "server/config.h"
 #include "server/executor.h"
@@ -102,7 +103,8 @@ class Server {
   void StopWaiting();
   bool MayBeMistake() const;
   void StartWorkers();
-  void StartIssuers();
+  Status StartIssuers();
+  Status StartProvider(const oidc::Issuers::Deps& keys);
   Status StartServices();
   Status StartHttp();
   Status StartGitLab();
@@ -149,6 +151,7 @@ class Server {
   std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<oidc::Issuers> issuers_;
+  std::optional<oidc::Provider> provider_;
   std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<http::HttpServer> http_;
   bool http_has_stopped_ = false;

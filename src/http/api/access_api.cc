@@ -30,6 +30,8 @@ Json UserJson(const AccessTable::UserEntry& entry) {
   return {{"name", entry.name},
           {"robot", entry.user.robot},
           {"administrator", entry.user.administrator},
+          {"issuer", entry.user.issuer.empty() ? Json() : Json(entry.user.issuer)},
+          {"subject", entry.user.subject.empty() ? Json() : Json(entry.user.subject)},
           {"groups", entry.groups},
           {"created_unix", entry.user.created_unix_micros / 1'000'000}};
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "http/api/provider_api.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
 #include "net/hop.h"
@@ -56,7 +57,8 @@ Result<Json> ShowServer(Request& request) {
   return Json{{"version", service::kAgent.substr(service::kAgent.find('/') + 1)},
               {"ssh", !request.frontend.options.ssh_socket.empty()},
               {"has_users", request.node().access().has_users()},
-              {"url", request.frontend.options.url}};
+              {"url", request.frontend.options.url},
+              {"provider", ProviderJson(request)}};
 }
 
 }  // namespace quorate::http

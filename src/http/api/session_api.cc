@@ -27,13 +27,13 @@ service::CallerPool SessionThreads(const Request& request, Exchange& exchange) {
   return request.services.admission.Threads(service::ThreadsFor::kCommands, exchange.client());
 }
 
+}  // namespace
+
 void SetSessionCookie(const Request& request, Exchange& exchange,
                       const service::NewSession& session) {
   Cookies(request.frontend, exchange.head())
       .Set(exchange.response(), kSessionCookie, session.secret, session.lifetime, "Strict");
 }
-
-}  // namespace
 
 Awaitable<void> CreateSession(Request& request, Exchange& exchange) {
   if (const Status own = CheckOwnSite(request, exchange); !own) {

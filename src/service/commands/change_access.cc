@@ -13,13 +13,18 @@ Result<std::vector<NodeId>> ChangeAccess(
   access::AccessChanges changes = node.ChangeAccess(context.actor);
   changes.OnBehalfOf(node.access(), context.caller, authorize);
   const Status made = make(changes);
-  if (made || made.error().code() == Code::kOutcomeUnknown) {
-    services.deps.logger.Info("access changed", {{"by", context.actor},
-                                                 {"change", change.what},
-                                                 {"outcome", made ? "committed" : "unknown"}});
-  }
+  LogAccessChange(services, context.actor, change.what, made);
   QUORATE_TRY(made);
   return node.ShareAccess();
+}
+
+void LogAccessChange(const Services& services, const std::string& by, const std::string& what,
+                     const Status& made) {
+  if (made || made.error().code() == Code::kOutcomeUnknown) {
+    services.deps.logger.Info(
+        "access changed",
+        {{"by", by}, {"change", what}, {"outcome", made ? "committed" : "unknown"}});
+  }
 }
 
 }  // namespace quorate::service

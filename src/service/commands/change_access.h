@@ -28,4 +28,8 @@ Result<std::vector<NodeId>> ChangeAccess(const Services& services, const Request
                                          const AccessChange& change,
                                          const std::function<Status(access::AccessChanges&)>& make);
 
+// Writes the event "access changed", unless `made` says that nothing was done.
+void LogAccessChange(const Services& services, const std::string& by, const std::string& what,
+                     const Status& made);
+
 }  // namespace quorate::service

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "access/access_changes.h"
+#include "cluster/common/versions.h"
 #include "oidc/issuer.h"
 #include "oidc/signed_token.h"
+#include "service/commands/change_access.h"
 #include "txn/blocking.h"
 
 namespace quorate::service {
@@ -40,6 +42,25 @@ Result<std::int64_t> EndOfToken(const access::Caller& caller, std::string_view t
                                             static_cast<double>(latest)));
 }
 
+Result<access::StagedPerson> CommitPerson(const Services& services, const access::Person& person) {
+  cluster::Node& node = services.deps.node;
+  if (person.is_allowed) {
+    QUORATE_TRY(node.RequireVersion(cluster::kVersionOfProviders));
+  }
+  access::StagedPerson staged;
+  const Status made =
+      node.ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
+        staged = QUORATE_TRY(
+            access::StagePerson(transaction, person, services.deps.clock.WallUnix().count()));
+        return Ok();
+      });
+  for (const std::string& change : staged.changes) {
+    LogAccessChange(services, person.issuer, change, made);
+  }
+  QUORATE_TRY(made);
+  return staged;
+}
+
 }  // namespace
 
 Result<NewSession> SignInWithToken(const Services& services, const access::Caller& caller,
@@ -57,6 +78,20 @@ Result<NewSession> SignInWithToken(const Services& services, const access::Calle
                                 .job = caller.is_job ? caller.credential : "",
                                 .expires_unix = end};
   return StoreSession(services, session, caller.ToString(), "token");
+}
+
+Result<NewSession> SignInPerson(const Services& services, const access::Person& person,
+                                std::chrono::seconds lifetime) {
+  const access::StagedPerson staged = QUORATE_TRY(CommitPerson(services, person));
+  if (!person.is_allowed) {
+    return Error(Code::kPermissionDenied, person.name +
+                                              " is in no group that may use this server "
+                                              "(sign_in.allow_groups); ask an administrator");
+  }
+  const access::Session session{.user = staged.user,
+                                .user_created_unix_micros = staged.created_unix_micros,
+                                .expires_unix = SessionClock(services) + lifetime.count()};
+  return StoreSession(services, session, staged.user, "provider");
 }
 
 Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view secret) {

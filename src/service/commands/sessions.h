@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/people.h"
 #include "base/result.h"
 #include "service/services.h"
 
@@ -24,6 +25,11 @@ struct NewSession {
 // `token` has authenticated `caller`. kInvalidArgument: it is empty, so that a session cannot renew itself.
 Result<NewSession> SignInWithToken(const Services& services, const access::Caller& caller,
                                    std::string_view token);
+
+// Also updates the person's user and groups. Fails like access::StagePerson() and Node::RequireVersion(), and with
+// kPermissionDenied if the person is not allowed.
+Result<NewSession> SignInPerson(const Services& services, const access::Person& person,
+                                std::chrono::seconds lifetime);
 
 // Returns the nodes that could not be told. Ok, too, if there is no such session.
 Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view secret);

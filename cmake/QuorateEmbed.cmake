@@ -1,18 +1,41 @@
-# cmake -DOUTPUT=page_files.h -DNAMESPACE=ns -DFILES="kName=file;..." -P QuorateEmbed.cmake
-# Writes a header with the contents of text files, and a digest of them all as kPageDigest.
-set(text "// Made from the files beside src/http/page/index.html.\n#pragma once\n\n#include <string_view>\n\nnamespace ${NAMESPACE} {\n\n")
-set(all "")
-foreach(pair ${FILES})
-  string(REGEX MATCH "^([^=]+)=(.*)$" _ "${pair}")
-  set(name ${CMAKE_MATCH_1})
-  file(READ ${CMAKE_MATCH_2} content HEX)
-  string(APPEND all ${content})
-  # Compilers limit the length of one literal, but not that of an array.
-  string(REGEX REPLACE "(..)" "0x\\1," bytes "${content}")
-  string(APPEND text "inline constexpr unsigned char ${name}Bytes[] = {${bytes}};\n")
-  string(APPEND text "inline const std::string_view ${name}(reinterpret_cast<const char*>(${name}Bytes), sizeof(${name}Bytes));\n\n")
-endforeach()
-string(SHA256 digest "${all}")
+# cmake -DPAGE=src/http/page -DHIGHLIGHT_JS=highlight.min.js -DOUTPUT=page_files.cc -P QuorateEmbed.cmake
+# Defines the constants of http/page_files.h.
+set(definitions "")
+
+# embed(NAME PATTERN...): joins the files. A string literal compiles much faster than an array of numbers.
+function(embed name)
+  set(joined "")
+  foreach(pattern ${ARGN})
+    file(GLOB files ${pattern})
+    if(NOT files)
+      message(FATAL_ERROR "no file matches ${pattern}")
+    endif()
+    foreach(file ${files})
+      file(READ ${file} content)
+      string(APPEND joined "${content}\n")
+    endforeach()
+  endforeach()
+  string(APPEND definitions "constexpr std::string_view ${name} = R\"quorate_page(${joined})quorate_page\"sv;\n\n")
+  set(definitions "${definitions}" PARENT_SCOPE)
+endfunction()
+
+embed(kPageHtml ${PAGE}/index.html)
+embed(kPageCss ${PAGE}/style/*.css)
+embed(kPageJs ${PAGE}/common/*.js ${PAGE}/server/*.js)
+embed(kBrowseJs ${PAGE}/browse/*.js)
+embed(kAccountJs ${PAGE}/account/*.js)
+embed(kHighlightJs ${HIGHLIGHT_JS} ${PAGE}/worker/*.js)
+
+string(SHA256 digest "${definitions}")
 string(SUBSTRING ${digest} 0 12 digest)
-string(APPEND text "inline constexpr const char* kPageDigest = \"${digest}\";\n\n}  // namespace ${NAMESPACE}\n")
-file(WRITE ${OUTPUT} "${text}")
+file(WRITE ${OUTPUT} "// Made by cmake/QuorateEmbed.cmake.
+#include \"http/page_files.h\"
+
+namespace quorate::http {
+
+using namespace std::string_view_literals;
+
+${definitions}constexpr std::string_view kPageDigest = \"${digest}\";
+
+}  // namespace quorate::http
+")

@@ -263,6 +263,13 @@ paths:
       summary: A file of the page
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /-/highlight.js:
+    get:
+      operationId: showHighlightJs
+      tags: [server]
+      summary: A file of the page
+      security: []
+      responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /api/v1/server:
     get:
       operationId: showServer

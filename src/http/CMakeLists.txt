@@ -5,14 +5,14 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 # The page for browsers becomes part of the program.
-set(page ${CMAKE_CURRENT_SOURCE_DIR}/page)
-set(page_header ${CMAKE_CURRENT_BINARY_DIR}/made/http/page_files.h)
-add_custom_command(OUTPUT ${page_header}
-  COMMAND ${CMAKE_COMMAND} -DOUTPUT=${page_header} -DNAMESPACE=quorate::http
-          "-DFILES=kPageHtml=${page}/index.html;kPageCss=${page}/page.css;kPageJs=${page}/page.js;kBrowseJs=${page}/browse.js;kAccountJs=${page}/account.js"
-          -P ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
-  DEPENDS ${page}/index.html ${page}/page.css ${page}/page.js ${page}/browse.js ${page}/account.js
-          ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
+find_file(QUORATE_HIGHLIGHT_JS highlight.min.js PATHS /usr/share/javascript/highlight.js REQUIRED
+  DOC "highlight.js with its languages, from the package libjs-highlight.js")
+file(GLOB_RECURSE page_files CONFIGURE_DEPENDS page/*.html page/*.css page/*.js)
+set(page_source ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+add_custom_command(OUTPUT ${page_source}
+  COMMAND ${CMAKE_COMMAND} -DPAGE=${CMAKE_CURRENT_SOURCE_DIR}/page -DHIGHLIGHT_JS=${QUORATE_HIGHLIGHT_JS}
+          -DOUTPUT=${page_source} -P ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
+  DEPENDS ${page_files} ${QUORATE_HIGHLIGHT_JS} ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
   VERBATIM)
 
 quorate_module(http
@@ -83,6 +83,7 @@ quorate_module(http
     lfs/lock_routes.h
     lfs/transfer_routes.h
     page.h
+    page_files.h
     route_match.h
     routes.h
     server.h
@@ -212,10 +213,8 @@ quorate_module(http
   PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt Boost::headers OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 
-target_sources(quorate_http PRIVATE ${page_header})
-add_custom_target(quorate_page DEPENDS ${page_header})
-add_dependencies(quorate_generated quorate_page)
-target_include_directories(quorate_http PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/made)
+target_sources(quorate_http PRIVATE ${page_source})
+set_source_files_properties(${page_source} PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS -Wno-overlength-strings)
 
 quorate_testing(http
   HEADERS testing/access_world.h testing/raw_client.h testing/server_world.h

@@ -30,6 +30,14 @@ TEST_F(PageTest, IsSentOnceToEachBrowser) {
   EXPECT_EQ(Status(Request("GET", "/", "If-None-Match: " + tag + "\r\n")), "304");
 }
 
+TEST_F(PageTest, IsCompressedOnlyForClientsThatAcceptIt) {
+  const std::string plain = Request("GET", "/-/highlight.js");
+  const std::string packed = Request("GET", "/-/highlight.js", "Accept-Encoding: gzip\r\n");
+  EXPECT_THAT(Body(plain), HasSubstr("registerLanguage"));
+  EXPECT_THAT(packed, HasSubstr("Content-Encoding: gzip\r\n"));
+  EXPECT_LT(packed.size(), plain.size() / 2);
+}
+
 TEST_F(PageTest, ABrowserWithTheUrlOfARepositoryFindsItsPage) {
   const std::string html = "Accept: text/html,*/*\r\n";
   EXPECT_THAT(Request("GET", "/group/pro%20ject.git", html),

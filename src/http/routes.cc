@@ -73,6 +73,7 @@ std::span<const Route> Routes() {
     {"GET",    "/-/page.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/browse.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/account.js", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/-/highlight.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/api/v1/server", kProbe, kWithoutMajority, &ShowServer},
 
     // No name has a component that ends with ".git", so these cannot hide a repository.

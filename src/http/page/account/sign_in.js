@@ -1,0 +1,24 @@
+// The form for signing in. It stands in place of the view that the address names, which appears afterwards.
+'use strict';
+
+function providerButton({name}) {
+  const href = `api/v1/session/provider?view=${encodeURIComponent(location.hash.slice(1))}`;
+  return buttonLink(href, span('cut', `Sign in with ${name}`), {class: 'button primary', 'data-focus': true});
+}
+
+async function signInView() {
+  const {provider} = await ask('server').catch(() => ({}));
+  const field = element(
+      'input', {id: 'token', type: 'password', autocomplete: 'current-password', required: true, 'data-focus': true});
+  const byToken = submitting('Sign in', labelled('Token', field), () => {
+    field.select();
+    return signIn(field.value.trim().replace(/[^ -~]/g, '?'));  // A header takes only ASCII.
+  });
+  byToken.querySelector('button').classList.toggle('primary', !provider);
+  const {title, content} = titled(
+      'Sign in',
+      provider && [providerButton(provider), element('p', {class: 'faint or'}, 'or')],
+      byToken,
+      div('faint', 'Use the token that Git takes as the password.'));
+  return {title, content: div('box sign-in', content)};
+}

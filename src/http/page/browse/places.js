@@ -1,0 +1,91 @@
+// Places in a repository, and the links and routes to them.
+//
+// A place is {name, rev, path}. Its `rev` and `path` stay escaped, because they are bytes that need not be UTF-8.
+'use strict';
+
+// The place also gets `base`, for a comparison, and the decoded `options` of its view.
+function parsePlace({name, query}) {
+  // Anyone can write an address, and it must not add parameters to a request.
+  const value = (key) => (query.match(new RegExp(`(?:^|&)${key}=([^&]*)`))?.[1] ?? '')
+                             .replace(/[^\w%/.~-]+/g, encodeURIComponent)
+                             .replace(/%2F/gi, '/');
+  const path = value('path').replace(/^\/+|\/+$/g, '');
+  return {name, rev: value('rev') || 'HEAD', path, base: value('base'), options: new URLSearchParams(query)};
+}
+
+// Adds what every answer reports: the repository's present name, and the branch of HEAD.
+function located(place, {repository = place.name, head}) {
+  return {...place, name: repository, head, formerName: repository === place.name ? null : place.name};
+}
+
+function escapedPath(text) {
+  return text.split('/').map(encodeURIComponent).join('/');
+}
+
+function repositoryLink(name, view = 'repository') {
+  return `#/${view}/${encodeURIComponent(name)}`;
+}
+
+function placeLink(view, {name, rev, path}, more = '') {
+  // A name that ends like a link to a line must not be taken for one.
+  return `${repositoryLink(name, view)}?rev=${rev}${path ? `&path=${path}` : ''}${more}`.replace(/%23L/g, '%23%4C');
+}
+
+function topLink({name, rev}) {
+  return rev === 'HEAD' ? repositoryLink(name) : placeLink('tree', {name, rev});
+}
+
+function entryLink(place, type, path) {
+  return placeLink(type === 'folder' ? 'tree' : 'file', {...place, path});
+}
+
+function commitLink(name, id) {
+  return element('a', {class: 'id', href: placeLink('commit', {name, rev: id})}, shortId(id));
+}
+
+function subjectLink(name, {id, subject}) {
+  const href = placeLink('commit', {name, rev: id});
+  return element('a', {class: 'subject cut', href, title: subject}, subject || '(no subject)');
+}
+
+function placeRoute(resource, {name, rev, path}, more = '') {
+  return `${repositoryPath(name)}.git/${resource}?rev=${rev}&path=${path ?? ''}${more}`;
+}
+
+// The URL of a download takes a reference or an id, but no expression such as "main~2".
+function forDownload(place, commit) {
+  const rev = place.rev === 'HEAD' && place.head ? escapedPath(place.head) : place.rev;
+  return {...place, rev: /^[\w./-]+$/.test(rev) ? rev : commit};
+}
+
+function rawUrl({name, rev, path}) {
+  return `./${escapedPath(name)}.git/raw/${rev}/${path}`;
+}
+
+function archiveUrl(place, format) {
+  if (place.path) {
+    return `./api/v1/${placeRoute('archive', place, `&format=${format}&lfs=true`)}`;
+  }
+  return `./${escapedPath(place.name)}.git/archive/${place.rev}.${format}`;
+}
+
+function shortReference(reference) {
+  return reference.replace(/^refs\/(heads|tags)\//, '');
+}
+
+function fullRevision({rev, head}) {
+  return rev === 'HEAD' && head ? head : unescaped(rev);
+}
+
+function revisionName(place) {
+  return shortReference(fullRevision(place)).replace(/^[0-9a-f]{40,}/, shortId);
+}
+
+function revisionIcon(revision) {
+  return icon(revision.startsWith('refs/tags/') ? 'tag' : /^[0-9a-f]{7,}\b/.test(revision) ? 'commit' : 'branch');
+}
+
+// "src/tax.py at main"
+function placeTitle(place) {
+  return place.path ? `${unescaped(place.path)} at ${revisionName(place)}` : revisionName(place);
+}

@@ -1,0 +1,71 @@
+// Requests to the JSON API. All URLs are relative, because a proxy may serve the page below a path.
+'use strict';
+
+class Refused extends Error {
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+// The function that awaits this does not continue.
+function never() {
+  return new Promise(() => {});
+}
+
+// A GET ends with its view and then never returns, so that it cannot change the next view. A write goes on.
+async function ask(path, {method, body, headers, signal = method ? undefined : visit.signal} = {}) {
+  const options = {
+    method,
+    signal,
+    body: body && JSON.stringify(body),
+    headers: {
+      ...tabCredential(),
+      ...headers,
+      ...body &&
+          {
+            'Content-Type': 'application/json'
+          }
+    },
+    credentials: 'same-origin',
+  };
+  const answer = await fetch(`api/v1/${path}`, options).catch(() => null);
+  const json = await answer?.json().catch(() => null);
+  if (!method && signal?.aborted) {
+    return never();
+  }
+  if (answer?.ok === false) {
+    throw new Refused(answer.status, json?.error?.message ?? `The server answered ${answer.status}.`);
+  }
+  if (!json) {
+    throw new Refused(0, 'The server does not answer.');
+  }
+  if (answer.headers.has('Quorate-Stale')) {
+    visit.cache.staleSince = new Date(Date.now() - 1000 * answer.headers.get('Quorate-Stale'));
+    showStale();
+  }
+  return json;
+}
+
+// Like ask(), but Back gets the same answer without a request. Callers must not change it.
+async function read(path, signal) {
+  const {answers} = visit.cache;
+  const answer = answers.get(path) ?? await ask(path, {signal});
+  return keepRecent(answers, path, answer, kAnswersCached);
+}
+
+function showStale() {
+  const line = document.getElementById('stale');
+  const since = visit.cache.staleSince?.toLocaleString();
+  line.hidden = !since;
+  fill(line, since && `This data may be stale: the server has had no majority since ${since}.`);
+}
+
+function repositoryPath(name) {
+  return `repositories/${encodeURIComponent(name)}`;
+}
+
+// For Promise.catch(): turns a refusal with this status into null.
+function nullIf(status) {
+  return (error) => error.status === status ? null : Promise.reject(error);
+}

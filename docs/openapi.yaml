@@ -1990,6 +1990,8 @@ components:
       properties:
         name: {type: string}
         robot: {type: boolean}
+        issuer: {type: string, nullable: true}
+        subject: {type: string, nullable: true}
         administrator: {type: boolean}
         groups: {type: array, items: {type: string}}
         created_unix: {type: integer}

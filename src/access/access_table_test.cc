@@ -50,6 +50,30 @@ class AccessTableTest : public ::testing::Test {
   Lsn lsn_{100};
 };
 
+TEST_F(AccessTableTest, ASessionEndsWithItsLifetime) {
+  AddUser("ann");
+  const std::int64_t now = world_.env().WallUnix() / std::chrono::seconds(1);
+  const Session session{.user = "ann", .expires_unix = now + 60};
+  Set(KeyOfSession("s"), Encode(session));
+  EXPECT_TRUE(table_.AuthenticateSession("s"));
+  EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty());
+  world_.env().Advance(std::chrono::seconds(60));
+  EXPECT_FALSE(table_.AuthenticateSession("s"));
+  EXPECT_THAT(table_.SessionsDisplacedBy({.user = "bob"}),
+              ::testing::ElementsAre(KeyOfSession("s").Encode()));
+}
+
+TEST_F(AccessTableTest, ASessionBeyondTheLimitDisplacesOnlyTheOldestOfItsToken) {
+  Session session{.user = "ann", .token = "token/1", .expires_unix = kYear2100};
+  for (std::size_t i = 0; i < kSessionsMax; ++i, ++session.expires_unix) {
+    EXPECT_TRUE(table_.SessionsDisplacedBy(session).empty());
+    Set(KeyOfSession(std::to_string(i)), Encode(session));
+  }
+  EXPECT_THAT(table_.SessionsDisplacedBy(session),
+              ::testing::ElementsAre(KeyOfSession("0").Encode()));
+  EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "ann", .token = "token/2"}).empty());
+}
+
 TEST_F(AccessTableTest, AFormerNameHasTheGrantsAndScriptsOfThePresentOne) {
   AddUser("ann");
   AddUser("bob");

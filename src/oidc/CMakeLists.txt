@@ -5,7 +5,7 @@ find_package(nlohmann_json REQUIRED)
 quorate_module(oidc
   HEADERS fetch.h issuer.h issuers.h person_claims.h provider.h provider_options.h refusal_log.h signed_token.h
   SOURCES fetch.cc issuer.cc issuers.cc person_claims.cc provider.cc refusal_log.cc signed_token.cc
-  TESTS issuers_test.cc signed_token_test.cc
+  TESTS issuers_test.cc provider_test.cc signed_token_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client access
   EXTERNAL OpenSSL::Crypto nlohmann_json::nlohmann_json

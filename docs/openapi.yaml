@@ -767,7 +767,7 @@ paths:
       summary: Make a fork
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/rename:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -788,6 +788,7 @@ paths:
                 properties:
                   name: {type: string}
                   from: {type: string}
+                  warning: {type: string}
                   gains: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
                   losses: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
                   hooks_begun: {type: array, items: {type: string}}
@@ -1642,6 +1643,7 @@ components:
         state: {type: string, enum: [none, unfinished, finished]}
         object_format: {$ref: '#/components/schemas/ObjectFormat'}
         head: {type: string}
+        warning: {type: string}
         head_changed_here: {type: boolean}
         refs: {type: array, items: {type: object, properties: {ref: {type: string}, id: {type: string, nullable: true}, changed_here: {type: boolean}}}}
         next: {type: string, nullable: true}
@@ -1668,7 +1670,7 @@ components:
     TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
     RefValue: {type: string, nullable: true, description: 'An object id, or "ref: NAME". Null if the reference does not exist'}
-    Repository: {type: object, properties: {name: {type: string}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
+    Repository: {type: object, properties: {name: {type: string}, warning: {type: string}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
     RepositoryDetails:
       type: object
       properties:
@@ -1949,6 +1951,7 @@ components:
         content: {type: string}
         content_base64: {type: string, format: byte}
         executable: {type: boolean}
+        keep_folder: {type: boolean, default: false}
         old_blob: {$ref: '#/components/schemas/IdOrNull'}
     NewCommit:
       allOf:
@@ -1958,6 +1961,7 @@ components:
           properties:
             start: {type: string}
             start_escaped: {type: string}
+            apply_attributes: {type: boolean, default: false}
             files: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/FileAction'}}
     NewMerge:
       description: Needs source or source_escaped

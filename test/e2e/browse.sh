@@ -101,11 +101,69 @@ test_expect_success 'no cached page shows a purged file' '
   "$QUORATE" repo purge "$name" "$(git -C "$w" rev-parse leak:password)" --server "$url" &&
   same "$(status_of "blame?path=password&$at")" 404'
 
+# member ROUTE NAME...: these members of the answer, with a comma between them
+member() { get "$1" | each "[','.join(str(j.get(key)).strip() for key in '${*:2}'.split())]"; }
+publish() { git -C "$w" add --ignore-removal . && git -C "$w" commit --quiet --message "$1" && git -C "$w" push --quiet "$url/$name.git" HEAD; }
+# Half of the letter 上 is a newline to Git.
+write_texts() {
+  mkdir -p "$w/texts" && printf 'a\r\n%s\r\nz' "$1" | iconv --from-code UTF-8 --to-code WINDOWS-1252 >"$w/texts/windows-1252" &&
+    for code in utf-16le utf-16be utf-8-bom; do
+      printf '\357\273\277a\r\n上%s\r\nz' "$1" | iconv --from-code UTF-8 --to-code "${code%-bom}" >"$w/texts/$code" || return
+    done
+}
+
+test_expect_success 'text, diff, blame and search decode alike' '
+  write_texts ö && publish before && write_texts ä€ && publish after &&
+  for code in windows-1252 utf-16le utf-16be utf-8-bom; do
+    same "$(member "text?path=texts/$code" encoding text cut | sed "s/上//" | tr "\r\n" RN)" "$code,aRNä€RNz,FalseN" &&
+    get "diff?path=texts/$code&utf16=true" | grep "ö.*ä€" &&
+    same "$(get "blame?path=texts/$code" | each "(j[\"commits\"][r[\"commit\"]][\"subject\"] + \":\" + l.strip() for r in j[\"runs\"] for l in r[\"lines\"])" | sed "s/上//" | xargs)" \
+      "before:a after:ä€ before:z" || return
+  done &&
+  same "$(pages "search?q=%C3%84&path=texts&limit=3" "(f[\"lines\"][0][\"number\"] for f in j[\"files\"])" | xargs)" "2 2 2 2" &&
+  same "$(get diff | each "(f[\"binary\"] or f[\"windows_1252_lines\"] for f in j[\"files\"])" | xargs)" "True True [] [2, 3]" &&
+  same "$(member "text?path=src/numbers&bytes=2" text cut) $(member "text?path=src/deep/noise" text size)" "1,True None,3000000"'
+
+test_expect_success 'a folder has its README, and Markdown beyond a limit stays text' '
+  same "$(member markdown path html text)" None,None,None &&
+  echo "![a](b.png)<script>c</script>" >"$w/src/about.md" && ln -s src/about.md "$w/ReadMe.md" && echo "<b>" >"$w/texts/README" &&
+  printf ">%.0s" {1..200} >"$w/deep.md" && cp "$w/long" "$w/long.md" && publish documents &&
+  same "$(member markdown path html text)" "src/about.md,<p><img alt=\"a\" data-path=\"src/b.png\"></p>,None" &&
+  same "$(member "markdown?path=texts" html text problem)" "None,<b>,None" &&
+  member "markdown?path=deep.md" html problem text | grep "^None,.*too deeply.,>>>" &&
+  member "markdown?path=long.md" html cut problem | grep "^None,True,.*larger than 1 MiB"'
+
+test_expect_success 'links, submodules and LFS pointers say what they stand for' '
+  git config --file "$w/.gitmodules" submodule.a.b.path src/lib && git config --file "$w/.gitmodules" submodule.a.b.url ../lib.git &&
+  mkdir "$w/src/lib" && git -C "$w" update-index --add --cacheinfo "160000,$(git -C "$w" rev-parse main),src/lib" &&
+  oid=$(echo large | sha256sum | cut -c1-64) &&
+  echo large | curl --silent --fail --request PUT --data-binary @- "$url/$name.git/info/lfs/objects/$oid" &&
+  printf "version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize 6\n" "$oid" >"$w/src/pointer" && publish kinds &&
+  same "$(member "text?path=link" type target_path target_type) $(member "text?path=src/lib" url)" "link,src/numbers,file ../lib.git" &&
+  same "$(get "tree?path=src&details=true" | each "(e[\"lfs\"][\"oid\"] for e in j[\"entries\"] if \"lfs\" in e)")" "$oid"'
+
+test_expect_success 'a history follows renames, page by page' '
+  git -C "$w" mv src/numbers counted && echo more >>"$w/counted" && publish moved &&
+  same "$(pages "commits?path=counted&follow=true&limit=1" "(c[\"id\"] + \" \" + c[\"path\"] for c in j[\"commits\"])" | xargs)" \
+    "$(git -C "$w" log --follow --format=%H --name-only counted | xargs)" &&
+  same "$(get "commits?follow=true" | each "(c[\"id\"] for c in j[\"commits\"])")" "$(git -C "$w" rev-list main)"'
+
+test_expect_success 'a branch is found by a part of its name, and compared from the merge base' '
+  git -C "$w" checkout --quiet -b my-Idea main~1 && touch "$w/one" "$w/two" && publish idea && git -C "$w" checkout --quiet main &&
+  same "$(pages "refs?prefix=refs/heads/&filter=iDE&limit=1" "(r[\"ref\"] for r in j[\"refs\"])" | xargs)" "refs/heads/my-Idea refs/heads/side" &&
+  same "$(member "refs?prefix=refs/heads/&filter=heads" refs next)" "[],None" &&
+  same "$(pages "diff?base=main&rev=my-Idea&merge_base=true&patches=false&limit=1" "(f.get(\"patch\", f[\"new\"][\"path\"]) for f in j[\"files\"])" | xargs)" "one two"'
+
+test_expect_success 'an answer has the present name and the default branch' '
+  "$QUORATE" repo rename team/sha1/tree team/renamed --server "$url" &&
+  same "$(name=team/sha1/tree member tree repository head)" team/renamed,refs/heads/main'
+
 test_expect_success 'mistakes are named' '
   for route in "tree?rev=none" "tree?rev=main:src" "tree?path=none" "archive?path=none" "diff?base=--all"; do
     same "$route $(status_of "$route")" "$route 404" || return
   done &&
-  for route in "tree?path=../x" "tree?path=%zz" "tree?path=link" "file?path=src" "blame?path=src/deep/noise" "archive?format=rar" "commits?cursor=x" "refs?limit=0"; do
+  for route in "tree?path=../x" "tree?path=%zz" "tree?path=link" "file?path=src" "blame?path=src/deep/noise" "archive?format=rar" "commits?cursor=x" "refs?limit=0" \
+    search "search?q=%FF" "search?q=a%0Ab" "search?q=a&in=x" "diff?merge_base=true" "commits?follow=yes"; do
     same "$route $(status_of "$route")" "$route 400" && grep invalid_argument "$work/body" || return
   done &&
   same "$(status_of tree --request POST)" 405 &&
@@ -123,6 +181,9 @@ test_expect_success 'what only a hidden reference reaches cannot be guessed' '
     same "$(status_of "tree?rev=$rev" "${bob[@]}") $(status_of "tree?rev=$rev" "${ann[@]}")" "404 200" || return
   done &&
   same "$(status_of "tree?rev=$(git -C "$w" rev-parse --short main~1)" "${bob[@]}") $(status_of "tree?rev=$id" "${bob[@]}")" "200 200" &&
+  for route in text markdown search; do
+    same "$(status_of "$route?q=a&rev=refs/private/x" "${bob[@]}") $(status_of "$route?q=a&rev=refs/private/x" "${ann[@]}")" "404 200" || return
+  done &&
   config uploadpack.allowAnySHA1InWant false "${ann[@]}" &&
   same "$(status_of "tree?rev=$id" "${bob[@]}") $(status_of "tree?cursor=$id.0" "${bob[@]}")" "404 404"'
 

@@ -3,7 +3,7 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
 # Only their libraries: their flags for the compiler would differ from those of the precompiled headers.
-pkg_check_modules(text REQUIRED gumbo md4c-html re2)
+pkg_check_modules(text REQUIRED gumbo libcmark-gfm re2)
 
 quorate_module(query
   HEADERS

@@ -1,7 +1,8 @@
 #include "query/markdown.h"
 
+#include <cmark-gfm-core-extensions.h>
+#include <cmark-gfm.h>
 #include <fmt/format.h>
-#include <md4c-html.h>
 
 #include "query/repo.h"
 #include "query/safe_html.h"
@@ -37,18 +38,30 @@ std::string TakeFrontMatter(std::string_view& text) {
   return "";
 }
 
-void AppendRendered(const MD_CHAR* piece, MD_SIZE size, void* output) {
-  auto& html = *static_cast<std::string*>(output);
-  html.append(piece, html.size() <= kHtmlBytesMax ? size : 0);
+// The result has the HTML and the links of the text unchecked. A failed allocation ends the process.
+std::string RenderWithCmark(std::string_view text) {
+  constexpr int kOptions = CMARK_OPT_UNSAFE | CMARK_OPT_FOOTNOTES;
+  cmark_gfm_core_extensions_ensure_registered();
+  cmark_parser* const parser = cmark_parser_new(kOptions);
+  for (const char* const name : {"table", "strikethrough", "autolink", "tasklist"}) {
+    cmark_parser_attach_syntax_extension(parser, cmark_find_syntax_extension(name));
+  }
+  cmark_parser_feed(parser, text.data(), text.size());
+  cmark_node* const document = cmark_parser_finish(parser);
+  char* const rendered = cmark_render_html(document, kOptions, nullptr);
+  std::string html = rendered;
+  cmark_get_default_mem_allocator()->free(rendered);
+  cmark_node_free(document);
+  cmark_parser_free(parser);
+  return html;
 }
 
 }  // namespace
 
 std::optional<std::string> MarkdownToHtml(std::string_view text, std::string_view folder) {
   std::string html = TakeFrontMatter(text);
-  const int failed = md_html(text.data(), static_cast<MD_SIZE>(text.size()), AppendRendered, &html,
-                             MD_DIALECT_GITHUB, 0);
-  return failed != 0 || html.size() > kHtmlBytesMax ? std::nullopt : MakeHtmlSafe(html, folder);
+  html += RenderWithCmark(text);
+  return html.size() > kHtmlBytesMax ? std::nullopt : MakeHtmlSafe(html, folder);
 }
 
 }  // namespace quorate::query

@@ -1,4 +1,4 @@
-// Renders GitHub's dialect of Markdown with md4c.
+// Renders GitHub's dialect of Markdown with cmark-gfm.
 #pragma once
 
 #include <optional>

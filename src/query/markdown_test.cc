@@ -19,9 +19,10 @@ TEST(MarkdownTest, HasTheExtensionsOfGitHub) {
             R"(<tbody><tr><td align="right"><del>b</del></td></tr></tbody></table>)");
   EXPECT_EQ(
       Rendered("- [x] a"),
-      R"(<ul><li class="task-list-item"><input type="checkbox" disabled checked>a</li></ul>)");
+      R"(<ul><li class="task-list-item"><input type="checkbox" disabled checked> a</li></ul>)");
   EXPECT_EQ(Rendered("```rust,ignore\n<b>\n```"),
             R"(<pre><code class="language-rust">&lt;b&gt;</code></pre>)");
+  EXPECT_NE(Rendered("a[^1]\n\n[^1]: b").find(R"(<li id="user-content-fn-1">)"), std::string::npos);
   EXPECT_EQ(Rendered(""), "");
 }
 

@@ -54,6 +54,17 @@ std::string TargetAttributes(const LinkTarget& target) {
          HtmlAttribute("data-fragment", target.fragment);
 }
 
+std::string_view ClassOfElement(const GumboElement& element) {
+  if (element.tag == GUMBO_TAG_LI && element.children.length > 0) {
+    const auto& first = *static_cast<const GumboNode*>(element.children.data[0]);
+    const bool is_task = first.type == GUMBO_NODE_ELEMENT && first.v.element.tag == GUMBO_TAG_INPUT;
+    return is_task ? "task-list-item" : "";
+  }
+  const std::string_view given = HtmlAttributeOf(element, "class");
+  const bool is_language = element.tag == GUMBO_TAG_CODE && given.starts_with("language-");
+  return is_language ? given.substr(0, given.find_first_of(" \t\n\f\r,{")) : "";
+}
+
 std::string KeptAttributes(const GumboElement& element) {
   std::string text;
   for (const void* const item : std::span(element.attributes.data, element.attributes.length)) {
@@ -62,11 +73,7 @@ std::string KeptAttributes(const GumboElement& element) {
       text += fmt::format(" {}=\"{}\"", attribute.name, EscapeHtml(attribute.value));
     }
   }
-  std::string_view kind = HtmlAttributeOf(element, "class");
-  kind = kind.substr(0, kind.find_first_of(" \t\n\f\r,{"));
-  const bool is_known = (element.tag == GUMBO_TAG_CODE && kind.starts_with("language-")) ||
-                        (element.tag == GUMBO_TAG_LI && kind == "task-list-item");
-  return text + HtmlAttribute("class", is_known ? kind : "");
+  return text + HtmlAttribute("class", ClassOfElement(element));
 }
 
 // Prose such as "git tag <title>" would hide the rest of the document. Such a tag without an end becomes text.

@@ -36,6 +36,7 @@ quorate_e2e(lfs SCRIPT lfs.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_cluster SCRIPT lfs_cluster.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(stale_reads SCRIPT stale_reads.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(oidc SCRIPT oidc.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(sign_in SCRIPT sign_in.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(ssh SCRIPT ssh.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(ssh_crowded SCRIPT ssh.sh ARGUMENTS 200 LABEL ${slow_unless_sanitized} TIMEOUT 600)
 set_tests_properties(e2e.ssh_crowded PROPERTIES RUN_SERIAL ON)  # Its 200 clients at once would starve other tests.

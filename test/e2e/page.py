@@ -1,221 +1,390 @@
 #!/usr/bin/env python3
-"""Drives the page in headless Chromium, through chromedriver's own protocol (WebDriver).
+"""Uses the page as a person would, on the server that page.sh has filled.
 
-usage: page.py URL TOKEN FOLDER      puts screenshots into FOLDER
+usage: page.py URL TOKEN [SCENARIO...]
 """
 
 import base64
-import json
 import os
-import re
-import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
 
-ENTER = "\ue007"
-TAB = "\ue004"
-ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # The key that the standard gives references to elements.
+from browser import DOWN, ENTER, ESCAPE, TAB, Browser
 
+URL, TOKEN = sys.argv[1:3]
 
-class Browser:
-    def __init__(self, profile):
-        self.driver = subprocess.Popen(["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        port = next(found[1] for line in self.driver.stdout if (found := re.search(r"successfully on port (\d+)", line)))
-        self.base = f"http://127.0.0.1:{port}/session"
-        quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run"]
-        root = ["--no-sandbox"] if os.geteuid() == 0 else []
-        options = {"args": ["--headless=new", "--disable-gpu", f"--user-data-dir={profile}", *quiet, *root]}
-        session = self.post("", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})
-        self.base += "/" + session["sessionId"]
-
-    def post(self, path, body):
-        request = urllib.request.Request(self.base + path, json.dumps(body).encode(), {"Content-Type": "application/json"})
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as answer:
-            return json.load(answer)["value"]
-
-    def run(self, script, *arguments):
-        return self.post("/execute/sync", {"script": script, "args": list(arguments)})
-
-    def command(self, name, **parameters):
-        return self.post("/goog/cdp/execute", {"cmd": name, "params": parameters})
-
-    def open(self, url):
-        self.post("/url", {"url": url})
-
-    def press(self, keys):
-        """Types at whatever has the focus."""
-        focused = self.run("return document.activeElement")
-        self.post(f"/element/{focused[ELEMENT]}/value", {"text": keys})
-
-    def text(self):
-        return self.run("return document.body.innerText")
-
-    def wait_for(self, wanted):
-        for _ in range(200):
-            if wanted in self.text():
-                return
-            time.sleep(0.05)
-        sys.exit(f"the page never shows {wanted!r}, but:\n{self.text()}")
-
-    def click(self, label):
-        """Waits for a link or a button with this text."""
-        script = "const it = [...document.querySelectorAll('a, button')].find((one) => one.textContent === arguments[0]); it?.click(); return !!it"
-        until(lambda: self.run(script, label), f"there is {label!r} to click")
-
-    def resize(self, width, height):
-        self.command("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
-
-    def scheme(self, name):
-        self.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": name}])
-
-    def picture(self, path):
-        with open(path, "wb") as file:
-            file.write(base64.b64decode(self.command("Page.captureScreenshot")["data"]))
-
-    def close(self):
-        """Ends the browser, too. It would outlive the driver."""
-        request = urllib.request.Request(self.base, method="DELETE")
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
-        self.driver.terminate()
-        self.driver.wait()
+# Runs before the page. It records errors, and lets a test hold requests back (`held`) or answer them (`fake`).
+PROBE = """{
+  const fail = (what) => sessionStorage.failures = `${sessionStorage.failures ?? ''} ${what}`;
+  addEventListener('error', (event) => fail(event.error?.stack ?? event.message));
+  addEventListener('unhandledrejection', (event) => fail(event.reason.stack));
+  addEventListener('securitypolicyviolation', ({violatedDirective: rule, blockedURI}) =>
+      (window.parsesInlineCode && rule.endsWith('-attr')) || fail(`${rule} ${blockedURI}`));
+  const real = fetch;
+  const send = async (to, how) => {
+    window.credentials = new Request(to, how).credentials;
+    const answer = window.fake?.(to) ?? await real(to, how);
+    const json = await answer.clone().json().catch(() => ({}));
+    return Object.assign(answer, {json: async () => json});
+  };
+  window.fetch = (to, how) => !window.held ? send(to, how) : new Promise((resolve) => held.push(async () => resolve(await send(to, how))));
+}"""
 
 
-def check(condition, what):
-    if not condition:
-        sys.exit(f"failed: {what}")
+class Page(Browser):
+    def settle(self) -> None:
+        self.wait("visit.shownAddress === currentAddress().base")
+
+    def go(self, view: str, query: str = "", repository: str = "platform%2Fbilling") -> None:
+        self.run("location.hash = arguments[0]", f"#/{view}/{repository}?{query}")
+        self.settle()
+
+    def follow(self, label: str) -> None:
+        self.click(label)
+        self.settle()
+
+    def back(self) -> None:
+        self.run("return new Promise((resolve) => { addEventListener('hashchange', () => resolve()); history.back(); })")
+        self.settle()
+
+    def texts(self, selector: str) -> list[str]:
+        return list(self.value("all(arguments[0]).map((it) => it.textContent)", selector))
+
+    def wait_in_window(self, element: str) -> None:
+        self.wait("((box) => box?.bottom > 0 && box.top < innerHeight)(document.getElementById(arguments[0])?.getBoundingClientRect())", element)
+
+    def enter(self, text: str) -> None:
+        self.paste(text)
+        self.press(ENTER)
+
+    def check_widths(self) -> None:
+        for width in (360, 1100):
+            self.resize(width, 760)
+            overflow = self.value("document.documentElement.scrollWidth - document.documentElement.clientWidth")
+            assert overflow <= 0, f"{self.value('location.hash')} is wider than {width} pixels"
+            assert self.value("all('.id, time').every((it) => it.getClientRects().length < 2)"), "ids and dates take one line"
+
+    def check_download(self) -> None:
+        self.go("file", "path=src/tax.py")
+        with tempfile.TemporaryDirectory() as folder:
+            self.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
+            self.click("Download")
+            self.until(lambda: os.listdir(folder) == ["tax.py"] and os.path.getsize(f"{folder}/tax.py") > 0, "the download")
 
 
-def until(condition, what):
-    for _ in range(600):
-        if condition():
-            return
-        time.sleep(0.05)
-    check(False, what)
+def sign_in(page: Page) -> None:
+    page.open(URL)
+    page.wait("document.activeElement.id === 'token'")
+    page.enter("qrt_wrong")
+    page.wait_for("invalid token")
+    page.run("AbortSignal.timeout = () => undefined")  # A slow disk must not make the page give up on the session.
+    page.enter(TOKEN)
+    page.wait_for("3 of 3 repositories")
+    page.wait_for(" objects")
+    assert page.value("document.cookie") == "" and TOKEN not in page.value("JSON.stringify([sessionStorage, localStorage])")
 
 
-def check_widths(browser):
-    for width in (360, 1100):
-        browser.resize(width, 760)
-        overflow = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
-        check(overflow <= 0, f"nothing of {browser.run('return location.hash')} is wider than {width} pixels")
+def keyboard_leads_to_a_file(page: Page) -> None:
+    page.press("/BILL")
+    page.wait_for("1 of 3 repositories")
+    page.press(TAB + ENTER)
+    page.wait_for("Default branch")
+    page.press("t")
+    page.wait("document.activeElement.placeholder === 'Find a file by name'")
+    page.paste("TAX src")
+    page.wait_for("Found 1 file.")
+    page.press(DOWN + ENTER)
+    page.wait("document.title === 'src/tax.py at main - platform/billing - Quorate'")
+    page.run("one('.skip').focus()")
+    page.press(ENTER)
+    assert page.value("document.activeElement.id + location.hash").startswith("main#/file/"), "skipping stays here"
+    page.press("?")
+    page.wait_for("Make the address permanent")
+    page.press(ENTER)
+    page.wait("!one('dialog').open")
 
 
-def browse(browser, folder):
-    """Begins and ends on the page of the repository."""
-    browser.click("docs/")
-    browser.click("<b>note.html")
-    browser.wait_for('<img src=x onerror="window.ran=1">')
-    check(browser.run("return !window.ran && !document.querySelector('main img, main b')"), "contents and names stay text")
-    browser.click("docs")
-    browser.click("caf\ufffd #1?.txt")
-    browser.wait_for("größer")
-
-    browser.click("HEAD")
-    browser.click("src/")
-    browser.click("tax.py")
-    browser.wait_for("def tax(amount, country):")
-    check_widths(browser)
-    with tempfile.TemporaryDirectory() as downloads:
-        browser.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=downloads)
-        browser.click("Download")
-        until(lambda: os.listdir(downloads) == ["tax.py"] and os.path.getsize(f"{downloads}/tax.py") > 0, "the file is downloaded")
-    browser.click("Blame")
-    browser.wait_for("Compute taxes")
-    check_widths(browser)
-    browser.picture(f"{folder}/blame.png")
-    browser.click("History")
-    browser.wait_for("Subject")
-    browser.run("document.querySelector('tbody a').click()")
-    browser.wait_for("+    return round(amount")
-    check("Invoices showed <long> fractions." in browser.text(), "the message is shown")
-    check_widths(browser)
-    browser.picture(f"{folder}/commit.png")
-    browser.click("Overview")
-    browser.wait_for("ann/first")
+def overview_has_a_readme_whose_links_work(page: Page) -> None:
+    page.go("repository")
+    for text in ("ann/first", "feature/search", "v1.1200", "Round taxes to cents", "latest → docs/rates.md", "vendor @ 1111111111"):
+        page.wait_for(text)
+    assert page.text().count("forced") == 1
+    page.wait("one('.markdown img')?.naturalWidth === 80 && one('.markdown .hljs-keyword')")
+    page.follow("the rates")
+    page.wait_in_window("user-content-france")
+    page.back()
+    page.follow("the sources")
+    assert page.texts(".entries .named a") == ["long.c", "tax.py"]
+    page.back()
+    page.follow("the formula")
+    page.wait("one('.selected')?.id === 'L7'")
 
 
-def manage_credentials(browser, folder):
-    browser.run("window.confirm = () => true")
-    browser.click("Tokens and keys")
-    browser.wait_for("SSH keys")
-    browser.run("document.getElementById('token-name').focus()")
-    browser.press("laptop" + ENTER)
-    browser.wait_for("never shown again")
-    check(browser.run("return document.activeElement.value").startswith("qrt_"), "the new token is ready to copy")
-    check_widths(browser)
-    browser.run("document.getElementById('key-name').value = 'desk'; document.getElementById('key').focus()")
-    browser.press("nonsense" + ENTER)
-    until(lambda: browser.run("return document.querySelector('form:last-child .warning').textContent"), "a wrong key is refused")
-    browser.run("document.getElementById('key').value = ''")
-    browser.press("ssh-ed25519 " + base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + b"k" * 32).decode() + ENTER)
-    browser.wait_for("The key desk was added.")
-    browser.picture(f"{folder}/account.png")
-    browser.click("Remove")
-    browser.wait_for("The key desk is gone.")
-    browser.run("[...document.querySelectorAll('tr')].find((row) => row.cells[0].textContent === 'laptop').querySelector('button').click()")
-    browser.wait_for("The token laptop is gone.")
+def content_never_runs(page: Page) -> None:
+    page.go("tree", "path=docs")
+    page.follow("caf\ufffd #1?.txt")
+    page.wait_for("größer")
+    page.follow("docs")
+    page.follow("<b>note.html")
+    page.wait("one('.hljs-attr')")
+    assert page.texts(".line") == ['<img src=x onerror="window.ran=1">\n'] and not page.texts("main img, main b")
+
+    active = ".markdown :is(script, svg, iframe, form, [onload], [style], [href*='ran='], [src*=far], [data-key], .popup, #stale)"
+    page.go("file", "path=docs/hostile.md")
+    page.wait("one('.markdown img').naturalWidth === 1")
+    assert "The end" in page.text() and not page.texts(active)
+    # The page's own allow-list holds without that of the server.
+    page.follow("Code")
+    source = "".join(page.texts(".line"))
+    page.run("window.parsesInlineCode = true")  # The policy reports even what stays in the inert template.
+    page.run("window.fake = (to) => to.includes('/markdown?') ? Response.json({html: arguments[0]}) : null", source)
+    page.follow("Preview")
+    assert "[second]" in page.text() and not page.texts(active)
+    page.run("window.fake = null")
+
+    page.go("file", "path=docs/logo.svg")
+    page.wait_for("80 × 80")
+    assert not page.value("window.ran")
+    headers = page.value("fetch(one('.picture img').src, {method: 'HEAD'}).then((answer) => Object.fromEntries(answer.headers))")
+    assert "sandbox" in headers["content-security-policy"] and headers["content-disposition"].startswith("attachment")
+    page.open(URL)
 
 
-def main():
-    url, token, folder = sys.argv[1:]
+def back_restores_a_long_folder(page: Page) -> None:
+    page.go("tree", "path=many")
+    page.click("Show more")
+    page.wait("document.activeElement.textContent === 'f200' && all('.entries .subject').length === 300")
+    position = page.run("all('.entries li')[245].scrollIntoView(); return scrollY")
+    page.follow("f250")
+    assert page.value("scrollY") == 0
+    page.back()
+    restored = "Math.abs(scrollY - arguments[0]) < 2 && document.activeElement.textContent === 'f250'"
+    page.wait(restored, position)
+    page.call("/refresh", {})
+    page.wait(restored, position)
+
+
+def lines_have_links(page: Page) -> None:
+    page.go("file", "path=src/tax.py")
+    page.wait("one('#L7 .hljs-keyword')")
+    copied = page.run("getSelection().selectAllChildren(one('.code')); return getSelection().toString()")
+    assert copied.startswith('"""Taxes."""\n\nRATES = {"de": 19, "fr": 20}\n\n\ndef tax(amount, country):\n    return'), copied
+    page.run("one('#L6 a').click(); one('#L3 a').dispatchEvent(new MouseEvent('click', {shiftKey: true, bubbles: true, cancelable: true}))")
+    page.press("y")
+    page.wait("/rev=[0-9a-f]{40}&path=src.tax.py#L3-L6$/.test(location.hash)")
+    page.settle()
+    page.follow("Blame")
+    assert page.value("all('.selected').map((it) => it.id)") == ["L3", "L4", "L5", "L6"]
+    assert page.texts(".origin .subject") == ["Compute taxes", "Round taxes to cents"]
+    page.go("file", "path=README.md#L3")
+    page.wait("one('.selected')?.id === 'L3'")
+    page.follow("Preview")
+    assert page.texts(".markdown h1") == ["Billing"]
+    page.check_download()
+
+
+def long_file_is_usable_before_it_has_colors(page: Page) -> None:
+    page.run("window.post = Worker.prototype.postMessage; Worker.prototype.postMessage = function() { window.stuck = this; }")
+    page.go("file", "path=src/long.c#L15020")
+    page.wait_in_window("L15020")
+    assert page.value("all('.line').length") == 20000 and not page.texts(".hljs-keyword")
+    page.check_widths()
+    page.press("l19990" + ENTER)
+    page.wait_in_window("L19990")
+    # The time limit ends the worker, and the next file gets a new one.
+    page.wait("window.stuck")
+    page.run("const real = setTimeout; setTimeout = (call) => real(call); stuck.onmessage({data: 'started'}); setTimeout = real")
+    page.wait("highlightWorker === null")
+    page.run("Worker.prototype.postMessage = post")
+    page.go("file", "path=src/tax.py")
+    page.wait("one('.hljs-keyword')")
+
+
+def thousands_of_references_can_be_reached(page: Page) -> None:
+    page.go("tags")
+    page.click("Show more")
+    page.wait("all('.references li').length === 200")
+    assert page.texts(".references .choice")[::199] == ["v1.1200", "v1.1001"]
+    page.follow("All references")
+    page.press("/")
+    page.paste("pull/999")
+    page.until(lambda: page.texts(".references .choice") == ["refs/pull/999/head"], "the filter")
+    page.go("tree", "path=src")
+    page.press("w")
+    page.wait_for("v1.1200")
+    page.check_widths()
+    page.press(ESCAPE)
+    assert page.value("document.activeElement.matches('.chooser:not([open]) summary')")
+    page.go("file", "path=src/tax.py")
+    page.press("w")
+    page.wait("document.activeElement.matches('.popup input')")
+    page.enter("v1.7")
+    page.wait("document.title.startsWith('src/tax.py at v1.7 ')")
+
+
+def history_leads_to_diffs(page: Page) -> None:
+    page.go("file-history", "path=src/tax.py")
+    assert page.texts(".subject") == ["Round taxes to cents", "Rename the module", "Compute taxes"] and "as src/vat.py" in page.text()
+    page.follow("Round taxes to cents")
+    assert "+    return round(amount" in page.text() and "Invoices showed <long> fractions." in page.text()
+    page.go("commit", "rev=main~1")
+    page.run("one('summary.box-head').click()")
+    page.click("many/f070")
+    page.wait_in_window("diff-many/f070")
+    page.go("compare", "base=main&rev=feature/search")
+    assert page.texts(".subject") == ["Find invoices"] and page.texts(".changes a") == ["docs/caf\ufffd #1?.txt", "src/find.py"]
+    assert page.texts(".removed.converted .control") == ["\r"], "a change of encoding and of line ends is visible"
+    page.run("one('.checkbox input').click()")
+    page.wait_for("3 changed files")
+
+
+def search_leads_to_a_line(page: Page) -> None:
+    page.go("pushes")
+    page.press("/")
+    page.enter("rates[")
+    page.wait("one('.found mark')?.textContent === 'RATES['")
+    page.run("one('.found mark').click()")
+    page.wait("one('.selected')?.id === 'L7'")
+
+
+def views_take_two_rounds_and_fit_a_phone(page: Page) -> None:
+    views = [
+        "repository?",
+        "tree?path=many",
+        "file?path=README.md",
+        "file?path=latest",
+        "blame?path=src/tax.py",
+        "history?",
+        "file-history?path=src/tax.py",
+        "commit?rev=main~1",
+        "compare?base=main~1",
+        "search?q=wide",
+        "branches?",
+        "tags?",
+        "pushes?",
+        "account?",
+        "cluster?",
+    ]
+    titles = set()
+    for view in views:
+        page.run("window.held = []; addEventListener('hashchange', () => window.left = location.hash, {once: true})")
+        page.run("location.hash = arguments[0]", "#/" + view.replace("?", "/platform%2Fbilling?"))
+        page.wait("window.left === location.hash")
+        for _ in range(2):
+            page.run("return Promise.allSettled(held.splice(0).map((send) => send())).then(() => null)")
+        assert page.value("held.length") == 0 and not page.texts("main[aria-busy], .tabs ~ .warning, .results .warning:not(:empty)"), view
+        page.run("window.held = null")
+        page.check_widths()
+        titles.add(page.value("document.title"))
+    assert len(titles) == len(views) and not any("HEAD" in title or "not " in title.lower() for title in titles), titles
+
+
+def empty_repository_shows_how_to_push(page: Page) -> None:
+    page.go("repository", repository="tools%2Fold")
+    page.wait_for(f"git remote add origin {URL}/tools/empty.git")
+    assert "tools/old was renamed to tools/empty." in page.text()
+    page.check_widths()
+
+
+def credentials_can_be_managed(page: Page) -> None:
+    page.run("window.confirm = () => true")
+    page.follow("Tokens and keys")
+    page.run("one('#token-name').focus()")
+    page.enter("laptop")
+    page.wait_for("never shown again")
+    assert page.value("document.activeElement.value").startswith("qrt_"), "the new token is ready to copy"
+    page.check_widths()
+    page.run("one('#key-name').value = 'desk'; one('#key').focus()")
+    page.enter("nonsense")
+    page.wait("one('form:last-child .warning').textContent")
+    page.run("one('#key').value = ''")
+    page.enter("ssh-ed25519 " + base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + b"k" * 32).decode())
+    page.wait_for("The key desk was added.")
+    page.click("Remove")
+    page.wait_for("The key desk is gone.")
+    page.run("all('tr').find((row) => row.cells[0].textContent === 'laptop').querySelector('button').click()")
+    page.wait_for("The token laptop is gone.")
+
+
+def cluster_is_shown_in_the_dark(page: Page) -> None:
+    light = page.value("getComputedStyle(document.body).backgroundColor")
+    page.scheme("dark")
+    assert light != page.value("getComputedStyle(document.body).backgroundColor")
+    page.follow("Cluster")
+    for text in ("Short of replicas", "Replicas behind", "Pushes that wait"):
+        page.wait_for(text)
+    assert page.value("window.credentials") == "same-origin", "a proxy gets its cookie"
+
+
+def tabs_share_the_session(page: Page) -> None:
+    page.go("file", "path=src/tax.py")
+    page.go("history")
+    first = page.call("/window")
+    page.call("/window", {"handle": page.call("/window/new", {"type": "tab"})["handle"]})
+    page.open(URL + "/platform/billing.git")
+    page.wait_for("Default branch")
+    page.click("Sign out")
+    page.wait("one('#token')")
+    page.call("/window", {"handle": first})
+    page.wait("one('#token')")
+    page.back()
+    assert page.texts("h1") == ["Sign in"], "Back shows nothing of the former user"
+
+
+def token_stays_in_the_tab_without_a_majority(page: Page) -> None:
+    """Begins at the form for signing in."""
+    page.run("""window.fake = (to) => ({
+        'api/v1/session': new Response('', {status: 503}),
+        'api/v1/repositories': Response.json({repositories: []}, {headers: {'Quorate-Stale': 90}}),
+    })[to]""")
+    page.enter(TOKEN)
+    page.wait_for("Sign out")
+    page.follow("Repositories")
+    page.wait_for("This data may be stale")
+    page.check_download()
+    assert "stale" not in page.text()
+    page.click("Sign out")
+    page.wait("one('#token') && !sessionStorage.token")
+
+
+SCENARIOS = [
+    keyboard_leads_to_a_file,
+    overview_has_a_readme_whose_links_work,
+    content_never_runs,
+    back_restores_a_long_folder,
+    lines_have_links,
+    long_file_is_usable_before_it_has_colors,
+    thousands_of_references_can_be_reached,
+    history_leads_to_diffs,
+    search_leads_to_a_line,
+    views_take_two_rounds_and_fit_a_phone,
+    empty_repository_shows_how_to_push,
+    credentials_can_be_managed,
+    cluster_is_shown_in_the_dark,
+    tabs_share_the_session,
+    token_stays_in_the_tab_without_a_majority,
+]
+
+
+def run_scenarios(page: Page, names: list[str]) -> None:
+    page.command("Page.addScriptToEvaluateOnNewDocument", source=PROBE)
+    page.resize(1100, 760)
+    page.scheme("light")
+    by_name = {scenario.__name__: scenario for scenario in SCENARIOS}
+    for scenario in [sign_in, *(by_name[name] for name in names or by_name)]:
+        scenario(page)
+        assert not (failures := page.value("sessionStorage.failures")), f"{scenario.__name__}: {failures}"
+        hosts = page.value("performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")
+        assert set(hosts) <= {URL}, f"a request went to another host: {set(hosts)}"
+
+
+def main() -> None:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
-        browser = Browser(profile)
+        page = Page(profile)
         try:
-            visit(browser, url, token, folder)
+            run_scenarios(page, sys.argv[3:])
         finally:
-            browser.close()
-
-
-def visit(browser, url, token, folder):
-    browser.resize(1100, 760)
-    browser.scheme("light")
-    browser.open(url)
-    browser.wait_for("Sign in")
-    browser.press("qrt_wrong" + ENTER)
-    browser.wait_for("invalid token")
-    browser.press(token + ENTER)
-    browser.wait_for("4 of 4 repositories")
-    browser.wait_for(" objects")
-
-    # By keyboard alone: to the search field, then to the first repository that is found.
-    browser.run("document.getElementById('search').focus()")
-    browser.press("BILL")
-    browser.wait_for("1 of 4 repositories")
-    browser.press(TAB)
-    browser.press(ENTER)
-    browser.wait_for("ann/first")
-    check("feature/search" in browser.text() and "v1.0" in browser.text(), "branches and tags are shown")
-    check(browser.text().count("forced") == 1, "the forced push is marked")
-    browser.wait_for("Round taxes to cents")
-    browser.picture(f"{folder}/repository.png")
-    browse(browser, folder)
-
-    browser.run("document.querySelector('.skip').focus()")
-    browser.press(ENTER)
-    check(browser.run("return document.activeElement.id + location.hash").startswith("main#/repository/"), "skipping stays here")
-
-    check_widths(browser)
-    manage_credentials(browser, folder)
-    light = browser.run("return getComputedStyle(document.body).backgroundColor")
-    browser.scheme("dark")
-    check(light != browser.run("return getComputedStyle(document.body).backgroundColor"), "there is a dark page")
-
-    browser.run("const real = fetch; fetch = (to, how) => { window.sent = new Request(to, how).credentials; return real(to, how); }")
-    browser.open(url + "/#/cluster")
-    browser.wait_for("Short of replicas")
-    check(browser.run("return window.sent") == "same-origin", "a proxy gets its cookie")
-    browser.wait_for("Replicas behind")
-    browser.wait_for("Pushes that wait")
-    browser.picture(f"{folder}/cluster.png")
-    hosts = browser.run("return performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")
-    check(set(hosts) <= {url}, f"no request to another host: {set(hosts)}")
-
-    browser.open(url + "/platform/billing.git")
-    browser.wait_for("Default branch")
-    browser.run("document.getElementById('sign').click()")
-    browser.wait_for("Sign in")
+            page.close()
 
 
 main()

@@ -1,32 +1,27 @@
 #!/usr/bin/env bash
 # The page in headless Chromium: with a keyboard, on a phone's width, in light and dark.
-# usage: page.sh [FOLDER]      puts screenshots there
+# usage: page.sh [SCENARIO...]      only these functions of page.py
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-pictures=${1:-$work}
+# shellcheck disable=SC2034  # The test reads it.
+scenarios=("$@")
 start_server --create-on-push true || exit 1
+git init --quiet --bare "$work/b" && python3 "$source_dir/test/e2e/page_repository.py" | git -C "$work/b" fast-import --quiet || exit 1
+tip=$(git -C "$work/b" rev-parse main)
+{ seq --format "$tip refs/pull/%g/head" 1000; seq --format "$tip refs/tags/v1.%g" 1200; } >"$work/b/packed-refs"
+
 # The server refuses to call itself, so this webhook fails.
 "$QUORATE" webhook add deploy "$url/hook" --scope website --server "$url" >/dev/null || exit 1
 webhook_fails() { "$QUORATE" webhook list website --server "$url" | grep failed >/dev/null; }
-for name in platform/billing platform/gateway tools/deploy website; do
-  git init --quiet "$work/w" && git -C "$work/w" commit --quiet --allow-empty --message first &&
-    git -C "$work/w" push --quiet "$url/$name.git" main main:feature/search main:refs/tags/v1.0 && rm -rf "$work/w" || exit 1
-done
-eventually webhook_fails || exit 1
-"$QUORATE" user create ann --admin --server "$url" >"$work/ann" || exit 1
-git clone --quiet "http://ann:$(sed -n 's/^token: //p' "$work/ann")@${url#http://}/platform/billing.git" "$work/b" &&
-  (cd "$work/b" && test_commit . invoice && git push --quiet origin main main:feature/search &&
-    git push --quiet --force origin main~1:feature/search) || exit 1
-(
-  cd "$work/b" && mkdir src docs && printf '# Billing\n\nWrites invoices.\n' >README.md && echo 'The rates are in src/tax.py.' >docs/rates.md &&
-    printf '<img src=x onerror="window.ran=1">\n' >'docs/<b>note.html' && printf 'gr\366\337er\r\n' >"$(printf 'docs/caf\351 #1?.txt')" &&
-    printf '"""Taxes."""\n\nRATES = {"de": 19, "fr": 20}\n\n\ndef tax(amount, country):\n    return amount * RATES[country] / 100\n' >src/tax.py &&
-    git add . && git commit --quiet --message 'Compute taxes' && sed -i 's|return amount \(.*\)|return round(amount \1, 2)|' src/tax.py &&
-    git commit --quiet --all --message 'Round taxes to cents' --message 'Invoices showed <long> fractions.' && git push --quiet origin main
-) || exit 1
+git -C "$work/b" push --quiet "$url/website.git" main~3:refs/heads/main && eventually webhook_fails || exit 1
+"$QUORATE" repo create tools/old --server "$url" >/dev/null && "$QUORATE" repo rename tools/old tools/empty --server "$url" >/dev/null || exit 1
+git -C "$work/b" push --quiet "$url/platform/billing.git" main main:feature/search 'refs/tags/*' 'refs/pull/*' || exit 1
+
+token=$("$QUORATE" user create ann --admin --server "$url" | sed -n 's/^token: //p')
+git -C "$work/b" push --quiet --force "http://ann:$token@${url#http://}/platform/billing.git" feature/search || exit 1
 
 test_expect_success 'the page works in a browser' '
-  python3 "$source_dir/test/e2e/page.py" "$url" "$(sed -n "s/^token: //p" "$work/ann")" "$pictures"'
+  python3 -B "$source_dir/test/e2e/page.py" "$url" "$token" "${scenarios[@]}"'
 
 test_done

@@ -113,6 +113,7 @@ test_expect_success 'a proxy names the user, if it is trusted' '
   same "$(send --header "X-Remote-User: Ann")" 200 && same "$(send --header "X-Remote-User: nobody")" 401 && same "$(send)" 401 &&
   same "$(send --header "X-Remote-User: ann" --header "Sec-Fetch-Site: cross-site")" 401 &&
   same "$(send --header "X-Remote-User: ann" --header "Origin: https://elsewhere.example")" 401 &&
+  same "$(send --header "X-Remote-User: ann" --referer http://proxy.example/)" 200 &&
   same "$(send --header "X-Remote-User: eve" --header "X-Remote-User: ann")" 401 &&
   same "$(send --header "X-Remote-User: ann" --user any:wrong)" 401 &&
   test_commit b five && git -C b -c http.extraHeader="X-Remote-User: ann" push --quiet "$url/team/tool.git" main &&

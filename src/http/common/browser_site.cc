@@ -46,6 +46,11 @@ Site SiteOf(const HttpOptions& options, const RequestHead& head) {
   return HasAgentOfBrowser(head) ? Site::kHidden : Site::kOwn;
 }
 
+bool DeclaresOtherSite(const HttpOptions& options, const RequestHead& head) {
+  return (!head.Find("Sec-Fetch-Site").empty() || !head.Find("Origin").empty()) &&
+         SiteOf(options, head) == Site::kOther;
+}
+
 bool UsesHttps(const HttpOptions& options, const RequestHead& head) {
   return RequestedUrl(options, head).starts_with("https://") ||
          (options.url.starts_with("https://") && HasAuthority(options.url, head.Find("Host")));

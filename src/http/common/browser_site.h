@@ -15,6 +15,9 @@ enum class Site : std::uint8_t {
 };
 Site SiteOf(const HttpOptions& options, const RequestHead& head);
 
+// Like kOther, but ignores Referer: any site can hide it, and programs send any text in it.
+bool DeclaresOtherSite(const HttpOptions& options, const RequestHead& head);
+
 // Whether the client uses HTTPS, to this server or to a proxy.
 bool UsesHttps(const HttpOptions& options, const RequestHead& head);
 

@@ -42,7 +42,7 @@ std::string_view UserOfProxy(const HttpOptions& options, const Exchange& exchang
   const RequestHead& head = exchange.head();
   // Of two values one is the client's own. A proxy knows browsers by cookies, which they also send for other sites.
   return options.proxy_header.empty() || !std::ranges::any_of(options.proxies, has_sender) ||
-                 head.Repeats(options.proxy_header) || SiteOf(options, head) == Site::kOther
+                 head.Repeats(options.proxy_header) || DeclaresOtherSite(options, head)
              ? std::string_view()
              : head.Find(options.proxy_header);
 }

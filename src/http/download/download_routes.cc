@@ -34,15 +34,6 @@ service::DownloadSource DownloadSourceOf(Browser& browser) {
           .repo = browser.repo()};
 }
 
-Result<bool> DownloadSwitch(const Browser& browser, std::string_view key,
-                            std::string_view fallback) {
-  const std::string value = QUORATE_TRY(browser.Parameter(key, fallback));
-  if (value != "true" && value != "false") {
-    return Error(Code::kInvalidArgument, fmt::format("{} must be true or false", key));
-  }
-  return value == "true";
-}
-
 struct DownloadedFile {
   git::ObjectId commit;
   query::Entry entry;
@@ -156,7 +147,7 @@ Result<ArchiveEnding> ArchiveEndingNamed(const std::string& format) {
 }  // namespace
 
 Status SendFileContent(Browser& browser) {
-  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "false"));
+  const bool with_lfs = QUORATE_TRY(browser.Flag("lfs"));
   const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
   const query::Entry entry = QUORATE_TRY(FileAt(browser, commit));
   const DownloadedFile file = QUORATE_TRY(OpenDownloadedFile(browser, commit, entry, with_lfs));
@@ -167,7 +158,7 @@ Status SendArchive(Browser& browser) {
   constexpr std::size_t kDigits = 10;
   const std::string format = QUORATE_TRY(browser.Parameter("format", "tar.gz"));
   const ArchiveEnding ending = QUORATE_TRY(ArchiveEndingNamed(format));
-  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "false"));
+  const bool with_lfs = QUORATE_TRY(browser.Flag("lfs"));
   const git::ObjectId commit = QUORATE_TRY(browser.Start()).commit;
   const std::string folder = TopFolderOf(browser.request(), commit.ToHex().substr(0, kDigits));
   return SendCommitArchive(browser, {.commit = commit, .folder = folder, .with_lfs = with_lfs},
@@ -176,8 +167,8 @@ Status SendArchive(Browser& browser) {
 
 Status SendRawFile(Browser& browser) {
   const std::vector<std::string>& arguments = browser.request().arguments;
-  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "true"));
-  const bool is_saved = QUORATE_TRY(DownloadSwitch(browser, "download", "false"));
+  const bool with_lfs = QUORATE_TRY(browser.Flag("lfs", /*fallback=*/true));
+  const bool is_saved = QUORATE_TRY(browser.Flag("download"));
   const UrlRevision place = QUORATE_TRY(
       ResolveUrlRevision(browser.repo(), browser.may_name(), arguments.front(), arguments.back()));
   const query::Entry entry = QUORATE_TRY(FileOfUrl(browser.repo(), place));
@@ -197,7 +188,7 @@ Status SendRawFile(Browser& browser) {
 Status SendNamedArchive(Browser& browser) {
   const std::string& revision = browser.request().arguments.front();
   const ArchiveEnding ending = QUORATE_TRY(ArchiveEndingNamed(browser.request().arguments.back()));
-  const bool with_lfs = QUORATE_TRY(DownloadSwitch(browser, "lfs", "true"));
+  const bool with_lfs = QUORATE_TRY(browser.Flag("lfs", /*fallback=*/true));
   const git::ObjectId commit =
       QUORATE_TRY(ResolveUrlRevision(browser.repo(), browser.may_name(), revision, "")).commit;
   const std::string folder = TopFolderOf(browser.request(), revision);

@@ -84,6 +84,14 @@ std::string_view LfsServiceOf(const Route& route) {
   return route.path.substr(route.path.rfind('/') + 1);
 }
 
+// Depends only on the URL, so it reveals no name.
+Awaitable<void> SendErrorOfAmbiguousName(Exchange& exchange, const Error& error) {
+  const Error explained(Code::kNotFound,
+                        error.message() + "; if the name is longer, write .git after it");
+  const Error& sent = error.code() == Code::kNotFound ? explained : error;
+  co_await SendError(exchange, sent);
+}
+
 // One request.
 class Dispatcher {
  public:
@@ -167,6 +175,9 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
 
 Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath download) {
   exchange_.notes().service = "download";
+  if (download.may_have_longer_name) {
+    send_error_ = SendErrorOfAmbiguousName;
+  }
   Result<RouteMatch> match = MatchDownloadRoute(exchange_.head().method(), download);
   if (!match) {
     co_return co_await SendError(exchange_, match.error());

@@ -78,11 +78,12 @@ test_expect_success 'a fork has the same archive' '
   quorate repo fork team/tool ann/tool && get ann/tool/archive/v1.zip | cmp - v1.zip'
 
 test_expect_success 'repositories with raw or archive in their names work, and take no URL of another' '
-  git init --quiet other && test_commit other run && for name in team/archive a/raw/b/c team/tool/raw/v1/run; do
+  git init --quiet other && test_commit other run && for name in team/archive team/archive/old a/raw/b/c team/tool/raw/v1/run; do
     git -C other push --quiet "$url/$name" main && git ls-remote --exit-code "$url/$name" main && get $name.git/raw/main/run | cmp - other/run &&
     same "$(lfs_put "$url/$name" other/run)" 200 && same "$(lfs_get "$url/$name" other/run)" 200 || return 1
   done &&
-  get team/archive/archive/main.tar | tar -xO | cmp - other/run &&
+  get team/archive/archive/main.tar | tar -xO | cmp - other/run && get team/archive/old/archive/main.tar | tar -xO | cmp - other/run &&
+  same "$(status_of a/raw/b/c/raw/main/run)" 404 && grep "write .git" body &&
   get team/tool/raw/v1/run --header "Accept: text/html" | cmp - w/run && same "$(status_of a/raw/b/c --header "Accept: text/html")" 302'
 
 test_expect_success 'a rename changes no byte at the old URLs' '

@@ -10,11 +10,17 @@
 namespace quorate::http {
 namespace {
 
+bool HasDownloadWord(std::string_view text) {
+  return text.find("/raw/") != std::string_view::npos ||
+         text.find("/archive/") != std::string_view::npos;
+}
+
 // Takes the first `name_size` bytes for the name.
 std::optional<DownloadPath> SplitDownloadAt(std::string_view path, std::size_t name_size,
                                             std::string_view suffix = "") {
   DownloadPath parts{.repository = path.substr(0, name_size), .has_suffix = !suffix.empty()};
   path.remove_prefix(name_size + suffix.size());
+  parts.may_have_longer_name = suffix.empty() && HasDownloadWord(path.substr(1));
   const ArchiveEnding* const ending = FindArchiveEnding(path);
   if (git::TakePrefix(path, "/raw/")) {
     parts.revision = query::TakeLine(path, '/');
@@ -23,6 +29,9 @@ std::optional<DownloadPath> SplitDownloadAt(std::string_view path, std::size_t n
     parts.is_archive = true;
     parts.revision = path.substr(0, path.size() - ending->name.size() - 1);
     parts.rest = ending->name;
+    if (suffix.empty() && HasDownloadWord(parts.revision)) {
+      return std::nullopt;  // "team/archive/old/archive/v1.zip" is of "team/archive/old".
+    }
   }
   return parts.repository.empty() || parts.revision.empty() || parts.rest.empty()
              ? std::nullopt

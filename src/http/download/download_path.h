@@ -22,6 +22,7 @@ const ArchiveEnding* FindArchiveEnding(std::string_view file_name);
 struct DownloadPath {
   std::string_view repository;
   bool has_suffix = false;  // ".git" has followed the name, so the path can mean nothing else.
+  bool may_have_longer_name = false;  // "raw" or "archive" comes again.
   bool is_archive = false;
   std::string_view revision{};  // For a file only its first segment.
   std::string_view rest{};      // The other segments, or the ending of the archive.

@@ -30,6 +30,12 @@ TEST(DownloadPathTest, OtherwiseTwoComponentsWinAndThenTheFewest) {
   EXPECT_EQ(DownloadPartsOf("/raw/archive/v1.tgz"), "raw v1 tgz");
 }
 
+TEST(DownloadPathTest, ANameMayHaveAFolderCalledArchive) {
+  EXPECT_EQ(DownloadPartsOf("/a/archive/b/archive/v1.zip"), "a/archive/b v1 zip");
+  EXPECT_EQ(DownloadPartsOf("/a/b/archive/c/raw/main/x.zip"), "a/b/archive/c main x.zip");
+  EXPECT_EQ(DownloadPartsOf("/a.git/archive/b/archive/v1.zip"), "a b/archive/v1 zip");
+}
+
 TEST(DownloadPathTest, EveryPartIsNeeded) {
   for (const char* path : {"", "/", "/a", "/raw/main/x", "//raw/main/x", "/.git/raw/main/x",
                            "/a/raw/main", "/a/raw/main/", "/a/raw//x", "/a/archive/.zip",

@@ -143,14 +143,17 @@ Awaitable<void> Dispatcher::Run() {
 Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   send_error_ = SendError;
   std::variant<GitTarget, TargetRefusal> parsed = ParseGitTarget(exchange_.head().target());
+  const std::optional<DownloadPath> download = ParseDownloadPath(path);
   if (auto* target = std::get_if<GitTarget>(&parsed)) {
     const bool info_refs = target->endpoint == GitTarget::Endpoint::kInfoRefs;
+    if (download && !info_refs && exchange_.head().method() == "GET") {  // Git would use POST.
+      co_return co_await RunDownload(path, *download);
+    }
     exchange_.notes().service =
         (info_refs ? "info/refs " : "") + std::string(target->service_name());
     RouteMatch match = MatchGitRoute(exchange_.head().method(), std::move(*target));
     co_return co_await RunRoute(std::move(match));
   }
-  const std::optional<DownloadPath> download = ParseDownloadPath(path);
   if (download && download->has_suffix) {
     co_return co_await RunDownload(path, *download);
   }
@@ -164,11 +167,13 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1") {
     co_return co_await SendGoImport(request_.frontend, exchange_, path);
   }
-  if (download && !path.ends_with(".git")) {  // Otherwise it is the URL of a repository.
+  if (download && !path.ends_with(".git")) {  // Otherwise a browser means a repository.
     co_return co_await RunDownload(path, *download);
   }
   const bool redirected = co_await RedirectBrowser(exchange_, path);
-  if (!redirected) {
+  if (!redirected && download) {
+    co_await RunDownload(path, *download);
+  } else if (!redirected) {
     co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
   }
 }

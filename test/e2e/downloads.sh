@@ -21,7 +21,7 @@ save() { git -C w add . && git -C w commit --quiet --message "$1"; }
 test_expect_success 'a repository has a release without LFS files, and one with them' '
   TZ=EAST-9 start_member 1 && quorate repo create team/tool && git init --quiet w && mkdir -p w/art "w/${long:40}" &&
   echo "\$Format:%(describe:tags=true) %h %D\$" >w/version && seq 30000 >w/numbers && : >w/empty && ln -s "$long" w/link &&
-  echo "<script>" | tee w/page.html w/logo.png w/logo.svg "w/a+b é" >w/run && chmod +x w/run && save plain && git -C w tag release/0 &&
+  echo "<script>" | tee w/page.html w/logo.png w/logo.svg w/README.git w/git-upload-pack "w/a+b é" >w/run && chmod +x w/run && save plain && git -C w tag release/0 &&
   git -C w lfs track "*.bin" && lfs_commit w art/large.bin 1200000 && lfs_commit w "art/$long.bin" 512 && lfs_commit w "${long:40}/${long:40}.bin" 10 &&
   git -C w cat-file blob HEAD:art/large.bin >w/pointer && echo "version export-subst" >>w/.gitattributes && save lfs &&
   git -C w tag --annotate --message one v1 && test_commit w later && lfs_push w "$url/team/tool.git" --tags'
@@ -62,6 +62,9 @@ test_expect_success 'no branch takes the URL of a tag' '
   for path in raw/none/run raw/v1/none raw/v1/art raw/refs/run archive/none.zip archive/v1.rar; do same "$(status_of team/tool/$path)" 404 || return 1; done &&
   same "$(status_of team/tool/raw/v1/a%00b)" 400'
 
+test_expect_success 'a file may be named like a URL of Git' '
+  get team/tool/raw/v1/README.git | cmp - w/run && get team/tool/raw/v1/git-upload-pack | cmp - w/run'
+
 test_expect_success 'pictures have their type, and nothing runs' '
   for expected in "page.html text/plain inline" "logo.png image/png inline" "logo.svg image/svg+xml attachment" "logo.png?download=true application/octet-stream attachment"; do
     get "team/tool/raw/v1/${expected%% *}" && same "$(header "Content-[TD][a-z]*" | cut -d";" -f1 | xargs)" "${expected#* }" &&
@@ -84,7 +87,8 @@ test_expect_success 'repositories with raw or archive in their names work, and t
   done &&
   get team/archive/archive/main.tar | tar -xO | cmp - other/run && get team/archive/old/archive/main.tar | tar -xO | cmp - other/run &&
   same "$(status_of a/raw/b/c/raw/main/run)" 404 && grep "write .git" body &&
-  get team/tool/raw/v1/run --header "Accept: text/html" | cmp - w/run && same "$(status_of a/raw/b/c --header "Accept: text/html")" 302'
+  get team/tool/raw/v1/run --header "Accept: text/html" | cmp - w/run && same "$(status_of a/raw/b/c --header "Accept: text/html")" 302 &&
+  same "$(status_of team/tool/raw/v1/run.git --header "Accept: text/html")" 302'
 
 test_expect_success 'a rename changes no byte at the old URLs' '
   get "$api/archive?rev=v1" >before && quorate repo rename team/tool team/kit &&

@@ -180,6 +180,9 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
 
 Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath download) {
   exchange_.notes().service = "download";
+  if (!exchange_.head().Find(kForwardedHeader).empty()) {
+    exchange_.response().AddHeader(kDownloadHeader, "1");
+  }
   if (download.may_have_longer_name) {
     send_error_ = SendErrorOfAmbiguousName;
   }

@@ -153,6 +153,11 @@ else
   test_expect_success 'a single node goes back, too' '
     founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
     end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'
+
+  test_expect_success 'a node without a replica forwards a download past the former release' '
+    : >"$work/config" && founder=8 && run 8 "$former" && git -C w push --quiet "$url/tool.git" main &&
+    for n in 9 10 11; do run "$n" "$present" || return; done && url=${url_of[8]} eventually has_voters 3 &&
+    for n in 9 10 11; do same "$(curl --silent "${url_of[$n]}/tool/raw/main/begin")" begin || return; done'
 fi
 
 test_done

@@ -127,6 +127,8 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   }
   if (to_leader_) {
     relay.RequireInAnswer(kTransactionHeader);  // A node of an earlier release has no such route.
+  } else if (exchange_.notes().service == "download") {
+    relay.RequireInAnswer(kDownloadHeader);
   }
   std::vector<Header> headers = HeadersFor(referral);
   Status answered = co_await RunWatched(relay, referral.node, std::move(headers));

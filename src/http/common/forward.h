@@ -14,6 +14,9 @@
 
 namespace quorate::http {
 
+// In each answer to a forwarded download. 7161ae2c lacks the route, and would answer "not found".
+inline constexpr std::string_view kDownloadHeader = "Quorate-Download";
+
 // SendError() or SendJsonError().
 using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 

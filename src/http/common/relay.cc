@@ -254,7 +254,8 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   };
   moved_ = has(kMovedHeader) || (!required_.empty() && !has(required_));
   if (moved_) {
-    co_return NoAnswer(required_.empty() ? "its replica has moved" : "it does not take the write");
+    co_return NoAnswer(required_.empty() ? "its replica has moved"
+                                         : "it does not take such a request");
   }
   for (const auto& field : parser.get()) {
     const std::string_view name = FromBeast(field.name_string());

@@ -29,6 +29,9 @@ std::string WithoutOuterSpace(std::string_view text) {
 
 LinkTarget ResolveDocumentLink(std::string_view link, std::string_view folder) {
   const std::string text = WithoutOuterSpace(link);
+  if (text == "#") {  // HTML gives both the same meaning.
+    return {.fragment = "top"};
+  }
   if (text.starts_with("//")) {
     return {.url = "https:" + text};
   }
@@ -51,6 +54,7 @@ LinkTarget ResolveDocumentLink(std::string_view link, std::string_view folder) {
 
 std::string SlugOfHeading(std::string_view text) {
   static ::locale_t locale = MakeLocaleOfLetters();
+  static const ::wctype_t marks = ::wctype_l("combining", locale);
   std::wstring slug;
   while (!text.empty()) {
     const std::optional<char32_t> point = TakeCodePoint(text);
@@ -58,7 +62,8 @@ std::string SlugOfHeading(std::string_view text) {
       text.remove_prefix(1);
     } else if (*point == ' ' || *point == '-') {
       slug += L'-';
-    } else if (*point == '_' || ::iswalnum_l(*point, locale) != 0) {
+    } else if (*point == '_' || ::iswalnum_l(*point, locale) != 0 ||
+               ::iswctype_l(*point, marks, locale) != 0) {
       slug += static_cast<wchar_t>(::towlower_l(*point, locale));
     }
   }

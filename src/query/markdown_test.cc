@@ -41,6 +41,13 @@ TEST(MarkdownTest, HeadingsHaveUniqueIds) {
   EXPECT_EQ(Rendered("<a name=top></a>"), R"(<p><a id="user-content-top"></a></p>)");
 }
 
+TEST(MarkdownTest, LinksToSectionsFindTheirIds) {
+  EXPECT_EQ(Rendered("<a id=user-content-a></a>[b](#user-content-a)[c](#)"),
+            R"(<p><a id="user-content-a"></a><a data-fragment="a">b</a>)"
+            R"(<a data-fragment="top">c</a></p>)");
+  EXPECT_EQ(Rendered("# e\u0301"), "<h1 id=\"user-content-e\u0301\">e\u0301</h1>");
+}
+
 TEST(MarkdownTest, LinksAreResolvedInTheRepository) {
   EXPECT_EQ(Rendered("[a](<./b c.md?x=1#ü>)"),
             R"(<p><a data-path="docs/b%20c.md" data-fragment="ü">a</a></p>)");

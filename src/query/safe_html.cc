@@ -31,6 +31,11 @@ constexpr std::string_view kKeptAttributes =
 // Keeps the ids of a document apart from those of the page that shows it.
 constexpr std::string_view kContentIdPrefix = "user-content-";
 
+// GitHub has the same prefix, so some documents spell it out.
+std::string_view WithoutContentIdPrefix(std::string_view id) {
+  return id.substr(id.starts_with(kContentIdPrefix) ? kContentIdPrefix.size() : 0);
+}
+
 bool IsListedName(std::string_view list, std::string_view name) {
   return name.find(' ') == std::string_view::npos &&
          list.find(fmt::format(" {} ", name)) != std::string_view::npos;
@@ -51,7 +56,7 @@ std::string TargetAttributes(const LinkTarget& target) {
     return HtmlAttribute("href", target.url) + HtmlAttribute("rel", "nofollow noreferrer");
   }
   return (target.path ? fmt::format(" data-path=\"{}\"", PercentEncode(*target.path, "/")) : "") +
-         HtmlAttribute("data-fragment", target.fragment);
+         HtmlAttribute("data-fragment", WithoutContentIdPrefix(target.fragment));
 }
 
 std::string_view ClassOfElement(const GumboElement& element) {
@@ -159,7 +164,7 @@ class SafeHtmlWriter {
       id = id.empty() ? HtmlAttributeOf(element, "name") : id;
       open_links_ += 1;
     }
-    html_ += IdAttribute(std::string(id));
+    html_ += IdAttribute(id);
     open.id_at = id.empty() && IsListedName(" h1 h2 h3 h4 h5 h6 ", name) ? html_.size() : 0;
     open.text_at = text_.size();
     open.name = IsListedName(" br hr wbr ", name) ? "" : name;
@@ -191,7 +196,8 @@ class SafeHtmlWriter {
   }
 
   // A repeated name gets "-1", "-2" and so on.
-  std::string IdAttribute(const std::string& name) {
+  std::string IdAttribute(std::string_view id) {
+    const std::string name(WithoutContentIdPrefix(id));
     if (name.empty()) {
       return "";
     }

@@ -133,6 +133,7 @@ Awaitable<void> Dispatcher::Run() {
     co_return co_await RunGit(path);
   }
   exchange_.notes().service = is_health ? "health" : IsPageFile(path) ? "page" : "api";
+  ConfirmNewerRead(exchange_);
   Result<RouteMatch> match = MatchRoute(exchange_.head().method(), path, request_.query);
   if (!match) {
     co_return co_await SendJsonError(exchange_, match.error());
@@ -180,9 +181,7 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
 
 Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath download) {
   exchange_.notes().service = "download";
-  if (!exchange_.head().Find(kForwardedHeader).empty()) {
-    exchange_.response().AddHeader(kDownloadHeader, "1");
-  }
+  ConfirmNewerRead(exchange_);
   if (download.may_have_longer_name) {
     send_error_ = SendErrorOfAmbiguousName;
   }

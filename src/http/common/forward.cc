@@ -11,6 +11,7 @@
 #include "http/common/forwarded_caller.h"
 #include "http/common/kept_connections.h"
 #include "http/common/relay.h"
+#include "http/transport/uri.h"
 #include "net/side_tasks.h"
 #include "service/forwarder.h"
 #include "service/push/transaction_name.h"
@@ -23,6 +24,7 @@ constexpr std::chrono::seconds kConnectTimeout(2);
 constexpr std::string_view kIdHeader = "Quorate-Forwarded-Id";
 constexpr std::string_view kAgainHeader = "Quorate-Forwarded-Again";  // After an unknown outcome.
 constexpr std::string_view kLeaderHeader = "Quorate-Forwarded-To-Leader";
+constexpr std::string_view kUnderstoodHeader = "Quorate-Understood";
 // After so many ticks without a sign of life, the other node is given up.
 constexpr std::chrono::seconds kWatchTick(1);
 constexpr int kMissedMax = 5;
@@ -35,6 +37,20 @@ void Count(const service::Services& services, const std::string& outcome) {
       .GetCounter("quorate_http_forwarded_total", "Requests passed on to other nodes, by outcome",
                   {{"outcome", outcome}})
       .Add();
+}
+
+bool IsNewerRead(Exchange& exchange) {
+  if (exchange.notes().service != "api" || exchange.head().method() != "GET") {
+    return exchange.notes().service == "download";
+  }
+  const std::string_view target = exchange.head().target();
+  const std::string_view path = target.substr(0, target.find('?'));
+  const std::string_view query = target.substr(path.size() + (path == target ? 0 : 1));
+  const auto has = [query](std::string_view flag) { return FindQueryValue(query, flag) == "true"; };
+  return path.ends_with(".git/text") || path.ends_with(".git/markdown") ||
+         path.ends_with(".git/search") || has("merge_base") || has("lfs") ||
+         (path.ends_with(".git/commits") && has("follow")) ||
+         (path.ends_with(".git/refs") && !FindQueryValue(query, "filter").value_or("").empty());
 }
 
 bool OnlyReads(Exchange& exchange) {
@@ -127,8 +143,8 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
   }
   if (to_leader_) {
     relay.RequireInAnswer(kTransactionHeader);  // A node of an earlier release has no such route.
-  } else if (exchange_.notes().service == "download") {
-    relay.RequireInAnswer(kDownloadHeader);
+  } else if (IsNewerRead(exchange_)) {
+    relay.RequireInAnswer(kUnderstoodHeader);
   }
   std::vector<Header> headers = HeadersFor(referral);
   Status answered = co_await RunWatched(relay, referral.node, std::move(headers));
@@ -327,6 +343,12 @@ Awaitable<Status> ForwardWith(std::vector<Header> headers, const Frontend& front
     co_await send_failure(exchange, why);
   }
   co_return Ok();
+}
+
+void ConfirmNewerRead(Exchange& exchange) {
+  if (!exchange.head().Find(kForwardedHeader).empty() && IsNewerRead(exchange)) {
+    exchange.response().AddHeader(kUnderstoodHeader, "1");
+  }
 }
 
 }  // namespace quorate::http

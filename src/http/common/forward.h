@@ -14,8 +14,9 @@
 
 namespace quorate::http {
 
-// In each answer to a forwarded download. 7161ae2c lacks the route, and would answer "not found".
-inline constexpr std::string_view kDownloadHeader = "Quorate-Download";
+// 7161ae2c answers some reads with "not found", or ignores their parameters. If such a read was forwarded, this marks
+// the answer. Without the mark, the forwarding node tries another replica.
+void ConfirmNewerRead(Exchange& exchange);
 
 // SendError() or SendJsonError().
 using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);

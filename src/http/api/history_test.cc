@@ -55,6 +55,24 @@ TEST_F(HistoryTest, HiddenReferencesAreShownToAdministratorsOnly) {
   EXPECT_EQ(As(bob_, "GET", path_ + "/log?ref=refs/embargo/fix"), "200 {\"events\":[]}\n");
 }
 
+TEST_F(HistoryTest, EachListedReferenceHasItsLastMove) {
+  const std::string first = Create({"refs/heads/a", "refs/heads/b"});
+  const std::string second = Create({"refs/heads/c"});
+  const std::string body =
+      PushBody({fmt::format("{} {} refs/heads/b", first, kZero)}, "report-status", "");
+  EXPECT_THAT(
+      Request("POST", "/a.git/git-receive-pack",
+              Basic("ann", ann_) + "Content-Type: application/x-git-receive-pack-request\r\n",
+              body),
+      HasSubstr("ok refs/heads/b"));
+  const std::string again = Create({"refs/heads/b"});
+
+  const std::string listed = As(bob_, "GET", path_ + "?refs=3");
+  for (const std::string& id : {first, second, again}) {
+    EXPECT_THAT(listed, HasSubstr(id + R"(","actor":"bob)"));
+  }
+}
+
 TEST_F(HistoryTest, TooManyPushOptionsAreRefusedAndNotShortened) {
   std::vector<std::string> refs(40);
   for (std::size_t i = 0; i < refs.size(); ++i) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -61,23 +62,23 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
 // The first references with their last change. One that an import made may have no change of its own.
 Result<Json> ReferencesJson(const service::RepositoryView& view, const git::HiddenRefs& hidden,
                             std::size_t limit) {
-  std::vector<txn::Ref> refs;
+  Json list = Json::array();
+  std::map<std::string, std::size_t> without_move;  // Indexes into the list.
   QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "refs/", [&](const txn::Ref& ref) {
     if (!hidden.Hides(ref.name)) {
-      refs.push_back(ref);
+      without_move.emplace(ref.name, list.size());
+      list.push_back({{"ref", ref.name}, {"id", RefJson(ref.value)}});
     }
-    return refs.size() < limit;
+    return list.size() < limit;
   }));
-  Json list = Json::array();
-  for (const txn::Ref& ref : refs) {
-    Json json = {{"ref", ref.name}, {"id", RefJson(ref.value)}};
-    const auto events = QUORATE_TRY(view.snapshot.History(view.info.id, ref.name, 1));
-    if (!events.empty()) {
-      json["actor"] = events.front().actor;
-      json["time_unix_micros"] = events.front().time_unix_micros;
+  // The events come newest first.
+  QUORATE_TRY(view.snapshot.ForEachEvent(view.info.id, [&](const txn::RefEvent& event) {
+    if (const auto ref = without_move.extract(event.name)) {
+      list[ref.mapped()]["actor"] = event.actor;
+      list[ref.mapped()]["time_unix_micros"] = event.time_unix_micros;
     }
-    list.push_back(std::move(json));
-  }
+    return !without_move.empty();
+  }));
   return list;
 }
 

@@ -154,10 +154,13 @@ else
     founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
     end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'
 
-  test_expect_success 'a node without a replica forwards a download past the former release' '
+  test_expect_success 'a node without a replica forwards newer reads past the former release' '
     : >"$work/config" && founder=8 && run 8 "$former" && git -C w push --quiet "$url/tool.git" main &&
     for n in 9 10 11; do run "$n" "$present" || return; done && url=${url_of[8]} eventually has_voters 3 &&
-    for n in 9 10 11; do same "$(curl --silent "${url_of[$n]}/tool/raw/main/begin")" begin || return; done'
+    for n in 9 10 11; do
+      api=${url_of[$n]}/api/v1/repositories/tool.git && same "$(curl --silent "${url_of[$n]}/tool/raw/main/begin")" begin &&
+      curl --silent --fail "$api/text?path=begin" && curl --silent "$api/refs?filter=none" | grep -F "\"refs\":[]" || return
+    done'
 fi
 
 test_done

@@ -112,6 +112,9 @@ def overview_has_a_readme_whose_links_work(page: Page) -> None:
     page.wait("one('.markdown img')?.naturalWidth === 80 && one('.markdown .hljs-keyword')")
     page.follow("the rates")
     page.wait_in_window("user-content-france")
+    page.run("location.hash = fragmentLink('top')")
+    page.wait("document.activeElement === main && main.getBoundingClientRect().top > -1")
+    page.back()
     page.back()
     page.follow("the sources")
     assert page.texts(".entries .named a") == ["long.c", "tax.py"]

@@ -79,7 +79,7 @@ function decorateExample(example) {
 
 function findHeading(fragment) {
   const find = (name) => document.getElementById(`user-content-${name}`);
-  return find(fragment) ?? find(fragment.toLowerCase());
+  return find(fragment) ?? find(fragment.toLowerCase()) ?? (fragment === 'top' ? main : null);
 }
 
 // The second argument is an answer of the route `markdown`.

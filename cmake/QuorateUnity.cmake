@@ -1,17 +1,17 @@
-# quorate_unity(<target> [POOL]): with QUORATE_UNITY, several sources of a target compile as one. The compiler then reads their
-# headers once and compiles once what they have in common, which takes half of the processor time. But a change of one file
-# compiles its neighbours again: people who edit one file again and again switch it off. The presets `check` and `lint`
+# quorate_unity(<target>): with QUORATE_UNITY, several sources of a target compile as one group. The compiler then reads their
+# headers once and compiles once what they have in common, which takes a third of the processor time. But a change of one file
+# compiles its whole group again: people who edit one file again and again switch it off. The presets `check` and `lint`
 # compile each file alone, so that they report what it forgets to include.
 #
-# A group has sources of one folder, so a new file leaves the groups of other folders in the compiler's cache. But each group
-# costs about four seconds. So with POOL, the sources of groups that are at most half full form the groups named `pool`.
-# A group that the property UNITY_GROUP chose stays as it is.
+# Each group costs up to ten seconds before its first line, so groups are large. Sources with the property UNITY_GROUP share
+# groups only with those that have the same value.
 #
 # No file may see another's names. Sources that define the same name outside of any class or function, such as a constant, go
 # into different groups, and one that has a constant with the name of a header's constant is compiled alone. Such definitions
 # begin in the first column (clang-format). The groups are chosen when CMake runs: if an edit makes a name ambiguous, run it again.
+# `cmake --log-level=VERBOSE` lists the names that keep sources apart.
 option(QUORATE_UNITY "Compile several sources of a target together" ON)
-set(quorate_unity_files_max 16)
+set(QUORATE_GROUP_SIZE 52 CACHE STRING "The most sources that compile together")
 
 # The names that a file defines or declares, except members.
 function(quorate_names file result)
@@ -57,25 +57,36 @@ function(quorate_add_group target name)
   target_sources(${target} PRIVATE ${group})
 endfunction()
 
-# quorate_group_folder(<target> <name of the folder> <size> <its sources>...)
-# The sources of a group that is not larger than <size> are appended to the caller's list `pool` instead.
-function(quorate_group_folder target folder pooled_max)
+# quorate_are_distinct(<result> <source> <its names> <other names>)
+function(quorate_are_distinct result source names taken)
+  set(free ${names})
+  list(REMOVE_ITEM free ${taken} "")
+  list(REMOVE_ITEM names ${free} "")
+  set(${result} TRUE PARENT_SCOPE)
+  if(names)
+    message(VERBOSE "${CMAKE_CURRENT_SOURCE_DIR}/${source} repeats ${names}")
+    set(${result} FALSE PARENT_SCOPE)
+  endif()
+endfunction()
+
+# quorate_add_groups(<target> <name> <sources>...): each source joins the first group that can take it.
+function(quorate_add_groups target name)
   set(groups 0)
   foreach(source ${ARGN})
     quorate_names(${CMAKE_CURRENT_SOURCE_DIR}/${source} names)
-    set(others ${names})
-    list(REMOVE_ITEM others ${quorate_header_constants} "")
+    quorate_are_distinct(fits ${source} "${names}" "${quorate_header_constants}")
     get_source_file_property(definitions ${source} COMPILE_DEFINITIONS)
-    if(definitions OR NOT "${others}" STREQUAL "${names}")
+    if(definitions OR NOT fits)
       continue()
     endif()
     set(group 0)
     while(group LESS groups)
-      set(others ${names})
-      list(REMOVE_ITEM others ${names_${group}} "")
       list(LENGTH members_${group} size)
-      if("${others}" STREQUAL "${names}" AND size LESS quorate_unity_files_max)
-        break()
+      if(size LESS QUORATE_GROUP_SIZE)
+        quorate_are_distinct(fits ${source} "${names}" "${names_${group}}")
+        if(fits)
+          break()
+        endif()
       endif()
       math(EXPR group "${group} + 1")
     endwhile()
@@ -87,14 +98,8 @@ function(quorate_group_folder target folder pooled_max)
   endforeach()
   while(groups GREATER 0)
     math(EXPR groups "${groups} - 1")
-    list(LENGTH members_${groups} size)
-    if(size GREATER pooled_max)
-      quorate_add_group(${target} ${folder}_${groups} ${members_${groups}})
-    else()
-      list(APPEND pool ${members_${groups}})
-    endif()
+    quorate_add_group(${target} ${name}_${groups} ${members_${groups}})
   endwhile()
-  set(pool ${pool} PARENT_SCOPE)
 endfunction()
 
 function(quorate_unity target)
@@ -103,28 +108,17 @@ function(quorate_unity target)
   endif()
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "[.]cc$")
-  set(folders "")
+  set(kinds "")
   foreach(source ${sources})
-    # Folders below the first level are small, and share the groups of their parent.
-    set(folder top)
-    get_source_file_property(chosen ${source} UNITY_GROUP)
-    if(chosen)
-      set(folder ${chosen})
-      set(is_chosen_${folder} TRUE)
-    elseif(source MATCHES "^([a-z_]+)/")
-      set(folder ${CMAKE_MATCH_1})
+    get_source_file_property(kind ${source} UNITY_GROUP)
+    if(NOT kind)
+      set(kind group)
     endif()
-    list(APPEND folders ${folder})
-    list(APPEND sources_${folder} ${source})
+    list(APPEND kinds ${kind})
+    list(APPEND sources_${kind} ${source})
   endforeach()
-  list(REMOVE_DUPLICATES folders)
-  set(pool "")
-  foreach(folder ${folders})
-    set(pooled_max 0)
-    if("POOL" IN_LIST ARGN AND NOT is_chosen_${folder})
-      math(EXPR pooled_max "${quorate_unity_files_max} / 2")
-    endif()
-    quorate_group_folder(${target} ${folder} ${pooled_max} ${sources_${folder}})
+  list(REMOVE_DUPLICATES kinds)
+  foreach(kind ${kinds})
+    quorate_add_groups(${target} ${kind} ${sources_${kind}})
   endforeach()
-  quorate_group_folder(${target} pool 0 ${pool})
 endfunction()

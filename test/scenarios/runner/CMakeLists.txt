@@ -7,5 +7,6 @@ target_compile_definitions(scenarios_test PRIVATE QUORATE_SCENARIOS="test/scenar
   QUORATE_CONFLICTS_DOCUMENT="docs/conflicts.md")
 target_link_libraries(scenarios_test PRIVATE quorate::sim GTest::gtest)
 quorate_precompile_test(scenarios_test)
+quorate_unity(scenarios_test)
 gtest_discover_tests(scenarios_test TEST_PREFIX txn. WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
                      PROPERTIES LABELS unit TIMEOUT 300 DISCOVERY_TIMEOUT 120)

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kWebhooks = "/api/v1/webhooks";
 
-std::string PathOf(const std::string& name) {
+std::string WebhookPath(const std::string& name) {
   return fmt::format("{}/{}", kWebhooks, PercentEncode(name));
 }
 
@@ -149,7 +149,7 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
 }
 
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments) {
-  QUORATE_TRY(Ask(client, "DELETE", PathOf(arguments.name)));
+  QUORATE_TRY(Ask(client, "DELETE", WebhookPath(arguments.name)));
   Print("removed {}\n", arguments.name);
   return Ok();
 }
@@ -159,10 +159,10 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
   if (arguments.from > 0) {
     request["from"] = arguments.from;
   }
-  QUORATE_TRY(
-      Ask(client, "POST",
-          PathOf(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
-          request.dump()));
+  QUORATE_TRY(Ask(
+      client, "POST",
+      WebhookPath(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
+      request.dump()));
   Print("the next attempt begins now\n");
   return Ok();
 }
@@ -170,7 +170,7 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
 Status WebhookSkip(ApiClient& client, const WebhookArguments& arguments) {
   const Json answer = QUORATE_TRY(
       Ask(client, "POST",
-          PathOf(arguments.name) + "/skip?repository=" + PercentEncode(arguments.repository)));
+          WebhookPath(arguments.name) + "/skip?repository=" + PercentEncode(arguments.repository)));
   Print("skipped one event of entry {}; the next one is sent now\n", Text(answer, "lsn"));
   return Ok();
 }

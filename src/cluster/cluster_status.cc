@@ -17,7 +17,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(2);
+constexpr std::chrono::seconds kStatusTimeout(2);
 constexpr std::size_t kReplicas = 3;
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::uint64_t kSpareBytesLow = 1 << 30;
@@ -361,17 +361,17 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown) {
   const std::string request = EncodeFields(internal::DescribeRequest{.partitions = unknown});
   internal::Answers answers =
-      internal::CallAll(links, nodes, internal::kDescribe, request, kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribe, request, kStatusTimeout);
   internal::Answers archives =
-      internal::CallAll(links, nodes, internal::kDescribeArchive, "", kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribeArchive, "", kStatusTimeout);
   internal::Answers unknown_states =
-      internal::CallAll(links, nodes, internal::kDescribeUnknownArchiveState, "", kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribeUnknownArchiveState, "", kStatusTimeout);
   internal::Answers faults =
-      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kStatusTimeout);
   internal::Answers findings =
-      internal::CallAll(links, nodes, internal::kDescribeFindings, "", kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribeFindings, "", kStatusTimeout);
   internal::Answers processes =
-      internal::CallAll(links, nodes, internal::kDescribeProcess, "", kTimeout);
+      internal::CallAll(links, nodes, internal::kDescribeProcess, "", kStatusTimeout);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();

@@ -13,7 +13,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr std::uint64_t kFreeSpace = std::uint64_t{100} << 30;
+constexpr std::uint64_t kAmpleSpace = std::uint64_t{100} << 30;
 
 class ClusterStatusTest : public testing::Test {
  protected:
@@ -21,7 +21,7 @@ class ClusterStatusTest : public testing::Test {
     for (const NodeId node : {NodeId{1}, NodeId{2}, NodeId{3}}) {
       cluster_.nodes.push_back({.id = node, .http_address = "", .peer_address = "", .alive = true});
       reports_[node] = {
-          .groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kFreeSpace, .joins = true};
+          .groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kAmpleSpace, .joins = true};
     }
     PartitionDescription partition{.id = kPartition};
     partition.voters = {NodeId{1}, NodeId{2}, NodeId{3}};
@@ -127,7 +127,7 @@ TEST_F(ClusterStatusTest, ANodeThatStandsAloneNeedsNoJoin) {
   partition().voters = {NodeId{1}};
   reports_ = {
       {NodeId{1},
-       {.groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kFreeSpace, .joins = false}}};
+       {.groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kAmpleSpace, .joins = false}}};
   EXPECT_THAT(Advice(), IsEmpty());
   EXPECT_EQ(partition().replicas_missing, 0U);
 }

@@ -7,8 +7,6 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
 // Replica 2 stores three entries but its answers are late; then, between two readies of the
 // leader, an empty append to 2 is queued, 2 is reported unreachable (so its next index goes back),
 // and a heartbeat answer makes the leader resend. Returns what the leader believes 2 has.
@@ -41,7 +39,7 @@ Lsn ProvokeResendIntoEmptyAppend(ProbeNet& net) {
 }
 
 TEST(BatchAppendProbe, RawEngineLosesAnAcknowledgedProposal) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) {
+  ProbeNet net({1, 2, 3}, kThreeVoters, [](ModelReplica& r) {
     r.unsafe.batch_append = true;
     r.unsafe.no_check_quorum = true;
   });
@@ -64,7 +62,7 @@ TEST(BatchAppendProbe, RawEngineLosesAnAcknowledgedProposal) {
 }
 
 TEST(BatchAppendProbe, WithoutItTheSameMessagesAreHarmless) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.unsafe.no_check_quorum = true; });
+  ProbeNet net({1, 2, 3}, kThreeVoters, [](ModelReplica& r) { r.unsafe.no_check_quorum = true; });
   const Lsn believed = ProvokeResendIntoEmptyAppend(net);
   EXPECT_LE(believed, net.status(2).last);
 

@@ -6,8 +6,6 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
 // Replica 3 is cut off, misses `count` entries, and the others compact them away.
 void LeaveBehind(ProbeNet& net, int count) {
   net.isolated = {3};
@@ -32,7 +30,7 @@ PeerProgress ProgressOf(ProbeNet& net, std::uint64_t leader, std::uint64_t peer)
 }
 
 TEST(CheckpointProbe, InstalledAfterBeingTemporarilyUnavailable) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   LeaveBehind(net, 50);
   net.at(1).storage.checkpoints_unavailable = 3;
@@ -48,7 +46,7 @@ TEST(CheckpointProbe, InstalledAfterBeingTemporarilyUnavailable) {
 }
 
 TEST(CheckpointProbe, SurvivesARestartRightAfter) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   LeaveBehind(net, 50);
   net.Ticks(12);
@@ -65,7 +63,7 @@ TEST(CheckpointProbe, SurvivesARestartRightAfter) {
 
 // Whether the configuration is joint is kept beside the engine, which may learn it in this way too.
 TEST(CheckpointProbe, BringsAJointConfiguration) {
-  ProbeNet net({1, 2, 3, 4}, kThree);
+  ProbeNet net({1, 2, 3, 4}, kThreeVoters);
   net.Elect(1);
   net.isolated = {3};
   ASSERT_TRUE(net.Change(1, {{.kind = ConfChangeKind::kAddVoter, .replica = ReplicaId{4}}},
@@ -83,7 +81,7 @@ TEST(CheckpointProbe, BringsAJointConfiguration) {
 }
 
 TEST(CheckpointProbe, LostAndReportedIsSentAgain) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   LeaveBehind(net, 30);
   int lost = 0;
@@ -96,7 +94,7 @@ TEST(CheckpointProbe, LostAndReportedIsSentAgain) {
 }
 
 TEST(CheckpointProbe, LostAndNeverReportedLeavesThePeerInSnapshotStateForEver) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   LeaveBehind(net, 50);
   net.report_snapshots = false;
@@ -118,7 +116,7 @@ TEST(CheckpointProbe, LostAndNeverReportedLeavesThePeerInSnapshotStateForEver) {
 }
 
 TEST(CheckpointProbe, FollowerMayAskForOne) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();

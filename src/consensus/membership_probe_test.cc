@@ -6,8 +6,6 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
 Code CodeOf(const Result<Position>& result) {
   return result ? Code::kInternal : result.error().code();
 }
@@ -26,7 +24,7 @@ void JoinLearners(ProbeNet& net) {
 }
 
 TEST(MembershipProbe, NewLearnersCatchUpByCheckpointAndJointEndsByItself) {
-  ProbeNet net({1, 2, 3, 4, 5}, kThree);
+  ProbeNet net({1, 2, 3, 4, 5}, kThreeVoters);
   JoinLearners(net);
 
   EXPECT_FALSE(net.at(1).disk().state.empty());
@@ -38,7 +36,7 @@ TEST(MembershipProbe, NewLearnersCatchUpByCheckpointAndJointEndsByItself) {
 
 // Until it ends, the group needs two majorities.
 TEST(MembershipProbe, JointEndsWithoutWaitingForAHeartbeat) {
-  ProbeNet net({1, 2, 3, 4, 5}, kThree);
+  ProbeNet net({1, 2, 3, 4, 5}, kThreeVoters);
   JoinLearners(net);
 
   ASSERT_TRUE(net.Change(1, {AddVoter(4), Remove(3)}));
@@ -72,7 +70,7 @@ TEST(MembershipProbe, ALearnerThatWantsALeaderDoesNotLead) {
 }
 
 TEST(MembershipProbe, OldLeaderIsReplacedInOneStepAfterHandingOver) {
-  ProbeNet net({1, 2, 3, 4, 5}, kThree);
+  ProbeNet net({1, 2, 3, 4, 5}, kThreeVoters);
   JoinLearners(net);
   const std::vector<ConfChange::Single> replace = {AddVoter(4), AddVoter(5), Remove(1)};
   EXPECT_EQ(CodeOf(net.Change(1, replace)), Code::kConflict) << "the leader would remove itself";
@@ -97,7 +95,7 @@ TEST(MembershipProbe, OldLeaderIsReplacedInOneStepAfterHandingOver) {
 }
 
 TEST(MembershipProbe, ASuccessorCampaignsOnceItHasAppliedAChange) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   net.drop = [](const Envelope& envelope) { return envelope.message.to == ReplicaId{1}; };
   const auto change = net.Change(1, {AddLearner(3)});
@@ -119,7 +117,8 @@ TEST(MembershipProbe, ASuccessorCampaignsOnceItHasAppliedAChange) {
 }
 
 TEST(MembershipProbe, RawEnginePanicsWhenALeaderRemovesItselfWithEntriesInFlight) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.unsafe.allow_remove_leader = true; });
+  ProbeNet net({1, 2, 3}, kThreeVoters,
+               [](ModelReplica& r) { r.unsafe.allow_remove_leader = true; });
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();
@@ -145,7 +144,8 @@ TEST(MembershipProbe, RawEnginePanicsWhenALeaderRemovesItselfWithEntriesInFlight
 }
 
 TEST(MembershipProbe, RawEngineRemovedLeaderBlocksElectionsForEver) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.unsafe.allow_remove_leader = true; });
+  ProbeNet net({1, 2, 3}, kThreeVoters,
+               [](ModelReplica& r) { r.unsafe.allow_remove_leader = true; });
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();
@@ -162,7 +162,7 @@ TEST(MembershipProbe, RawEngineRemovedLeaderBlocksElectionsForEver) {
 
 // 1 proposes to remove 2, and 2 becomes leader before that is applied: nobody removed itself.
 TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeStepsDown) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();
@@ -195,7 +195,7 @@ TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeStepsDown) {
 }
 
 TEST(MembershipProbe, ExplicitJointStaysUntilAnEmptyChange) {
-  ProbeNet net({1, 2, 3, 4}, kThree);
+  ProbeNet net({1, 2, 3, 4}, kThreeVoters);
   net.Elect(1);
   EXPECT_EQ(CodeOf(net.Change(1, {})), Code::kConflict) << "nothing to leave";
   ASSERT_TRUE(net.Change(1, {AddVoter(4)}, ConfTransition::kExplicit));
@@ -213,7 +213,7 @@ TEST(MembershipProbe, ExplicitJointStaysUntilAnEmptyChange) {
 }
 
 TEST(MembershipProbe, EntryThatEndsJointByItselfHasNoData) {
-  ProbeNet net({1, 2, 3, 4, 5}, kThree);
+  ProbeNet net({1, 2, 3, 4, 5}, kThreeVoters);
   std::vector<Entry> changes;
   net.at(2).on_apply = [&](const ModelReplica&, const Entry& entry) {
     if (entry.type != EntryType::kNormal) {
@@ -236,7 +236,7 @@ TEST(MembershipProbe, EntryThatEndsJointByItselfHasNoData) {
 }
 
 TEST(MembershipProbe, RemovingSomebodyUnknownChangesNothing) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
 
   ASSERT_TRUE(net.Change(1, {Remove(9)}));
@@ -251,7 +251,7 @@ TEST(MembershipProbe, RemovingSomebodyUnknownChangesNothing) {
 }
 
 TEST(MembershipProbe, ChangeThatDoesNotFitLeavesTheConfigurationAsItWas) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   const std::string joint = ConfChange{ConfTransition::kExplicit, {AddVoter(4)}, ""}.Encode();
   const auto entered = net.node(1).ApplyConfChange(EntryType::kConfChangeV2, joint);
   ASSERT_TRUE(entered);
@@ -268,7 +268,7 @@ TEST(MembershipProbe, ChangeThatDoesNotFitLeavesTheConfigurationAsItWas) {
 }
 
 TEST(MembershipProbe, TransferToAnUnreachableReplicaEndsAfterOneElectionTimeout) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   net.isolated = {3};
   ASSERT_TRUE(net.Propose(1, "a"));
@@ -285,7 +285,7 @@ TEST(MembershipProbe, TransferToAnUnreachableReplicaEndsAfterOneElectionTimeout)
 }
 
 TEST(MembershipProbe, ProposalsAreNeverForwarded) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   EXPECT_EQ(CodeOf(net.Propose(2, "d")), Code::kNotLeader);
   EXPECT_EQ(net.status(2).leader, ReplicaId{1}) << "the hint";

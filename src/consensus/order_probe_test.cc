@@ -6,9 +6,7 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
-void Nowhere(Envelope) {
+void Nowhere(const Envelope&) {
 }
 
 std::string AppendOf(std::uint64_t from, std::uint64_t to) {
@@ -23,7 +21,7 @@ std::string AppendOf(std::uint64_t from, std::uint64_t to) {
 }
 
 TEST(OrderProbe, RawEnginePanicsWhenAMessageOvertakesItsOnPersist) {
-  ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThree));
+  ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThreeVoters));
   replica.unsafe.no_pre_vote = true;
   ASSERT_TRUE(replica.Start());
   ASSERT_TRUE(replica.node().Step(AppendOf(2, 1)));
@@ -74,7 +72,7 @@ TEST(OrderProbe, RawEnginePanicsOnTimeoutNowAtASoleVoterWithUnsyncedEntries) {
 }
 
 TEST(OrderProbe, AppliedMayNotLeaveItsRange) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();
@@ -89,7 +87,7 @@ TEST(OrderProbe, AppliedMayNotLeaveItsRange) {
 }
 
 TEST(OrderProbe, NothingMayComeBetweenTakeReadyAndAdvanceAppend) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   RawNode& node = net.node(1);
   EXPECT_EQ(node.TakeReady().error().code(), Code::kInvalidArgument) << "nothing is ready";
   EXPECT_EQ(node.AdvanceAppend().error().code(), Code::kInvalidArgument) << "nothing was taken";
@@ -105,7 +103,7 @@ TEST(OrderProbe, NothingMayComeBetweenTakeReadyAndAdvanceAppend) {
 }
 
 TEST(OrderProbe, MessagesForOthersAndOfLocalKindsAreRefused) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   const std::uint64_t term = net.status(1).term.value;
   const auto step = [&](MessageType type, std::uint64_t from, std::uint64_t to) {
@@ -160,7 +158,7 @@ TEST(RestartProbe, CommitBeyondTheLogIsRefused) {
 // --- Sizes ---
 
 TEST(SizeProbe, UncommittedBytesAreBounded) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) {
+  ProbeNet net({1, 2, 3}, kThreeVoters, [](ModelReplica& r) {
     r.options.uncommitted_bytes_max = 5000;
     r.options.message_bytes_max = 1000;
   });
@@ -177,7 +175,8 @@ TEST(SizeProbe, UncommittedBytesAreBounded) {
 }
 
 TEST(SizeProbe, OneEntryIsAlwaysLetIn) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.options.uncommitted_bytes_max = 5000; });
+  ProbeNet net({1, 2, 3}, kThreeVoters,
+               [](ModelReplica& r) { r.options.uncommitted_bytes_max = 5000; });
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, std::string(100'000, 'x')));
   net.Settle();
@@ -186,7 +185,8 @@ TEST(SizeProbe, OneEntryIsAlwaysLetIn) {
 }
 
 TEST(SizeProbe, AppendsAreCutAtMessageBytesMax) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.options.message_bytes_max = 1000; });
+  ProbeNet net({1, 2, 3}, kThreeVoters,
+               [](ModelReplica& r) { r.options.message_bytes_max = 1000; });
   net.Elect(1);
   std::vector<std::string> data(10, std::string(300, 'x'));
   const std::vector<std::string_view> payloads(data.begin(), data.end());

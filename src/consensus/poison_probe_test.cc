@@ -7,8 +7,6 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
 struct Fault {
   StorageFault fault;
   const char* name;
@@ -17,7 +15,7 @@ struct Fault {
 class StorageFaultTest : public ::testing::TestWithParam<Fault> {};
 
 TEST_P(StorageFaultTest, FencesTheLeaderWhileTheOthersGoOn) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   for (int i = 0; i < 5; ++i) {
     ASSERT_TRUE(net.Propose(1, "a"));
@@ -59,7 +57,7 @@ INSTANTIATE_TEST_SUITE_P(Answers, StorageFaultTest,
                          [](const auto& fault) { return fault.param.name; });
 
 TEST(PoisonProbe, ReasonNamesWhatTheStorageSaid) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   net.at(1).storage.fault = StorageFault::kEntriesThrow;
   (void)net.Propose(1, "b");
@@ -71,7 +69,7 @@ TEST(PoisonProbe, ReasonNamesWhatTheStorageSaid) {
 TEST(PoisonProbe, OpenFailsOnAStorageThatFails) {
   for (const StorageFault fault : {StorageFault::kInitialStateFails, StorageFault::kFirstIndexFails,
                                    StorageFault::kLastIndexFails}) {
-    ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThree));
+    ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThreeVoters));
     replica.storage.fault = fault;
     EXPECT_FALSE(replica.Start());
     EXPECT_TRUE(replica.fenced()) << replica.why();
@@ -81,7 +79,7 @@ TEST(PoisonProbe, OpenFailsOnAStorageThatFails) {
 }
 
 TEST(PoisonProbe, FailingCheckpointFencesTheLeader) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   net.isolated = {3};
   for (int i = 0; i < 20; ++i) {
@@ -98,7 +96,7 @@ TEST(PoisonProbe, FailingCheckpointFencesTheLeader) {
 }
 
 TEST(PoisonProbe, PanicFencesOneReplicaAndASecondOneAfterReopenToo) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   const Status panicked = net.node(2).PanicForTest();
   ASSERT_FALSE(panicked);
@@ -146,7 +144,7 @@ TEST(PoisonProbe, EveryCallOfAFencedReplicaFails) {
 
 // A peer lies, or our disk lost what it had synced: this is the fence that is wanted.
 TEST(PoisonProbe, HeartbeatWithACommitBeyondTheLogFences) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   const WireMessage heartbeat{.type = MessageType::kHeartbeat,
                               .from = 1,
@@ -158,7 +156,7 @@ TEST(PoisonProbe, HeartbeatWithACommitBeyondTheLogFences) {
 }
 
 TEST(PoisonProbe, BytesThatAreNoMessageAreRefused) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   EXPECT_EQ(net.node(1).Step("\xff\xff\xff").error().code(), Code::kInvalidArgument);
   std::string nested;
   for (int i = 0; i < 1'000'000; ++i) {
@@ -169,7 +167,7 @@ TEST(PoisonProbe, BytesThatAreNoMessageAreRefused) {
 }
 
 TEST(PoisonProbe, AnAcknowledgementOfAnotherHistoryCommitsNothing) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   net.isolated = {2, 3};
   const NodeStatus before = net.status(1);
@@ -203,13 +201,13 @@ TEST(PoisonProbe, MutatedMessagesFuzz) {
                   .entries = {Entry{Lsn{6}, Term{2}, EntryType::kNormal, "abcdef"}}}
           .Encode();
   Prng prng(5);
-  ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThree));
+  ModelReplica replica(ReplicaId{1}, ModelDisk::Bootstrapped(kThreeVoters));
   int fenced = 0;
   int accepted = 0;
   const auto nowhere = [](const Envelope&) {};
   for (int i = 0; i < 50'000; ++i) {
     if (replica.fenced() || i % 500 == 0) {
-      replica.durable() = ModelDisk::Bootstrapped(kThree);
+      replica.durable() = ModelDisk::Bootstrapped(kThreeVoters);
       ASSERT_TRUE(replica.Start());
     }
     std::string bytes = good;

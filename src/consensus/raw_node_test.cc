@@ -9,10 +9,10 @@ namespace {
 
 using testing::ProbeNet;
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
+using testing::kThreeVoters;
 
 TEST(RawNodeTest, ThreeReplicasElectALeaderAndApplyTheSameEntries) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
 
   ASSERT_EQ(net.status(1).role, Role::kLeader);
@@ -31,7 +31,7 @@ TEST(RawNodeTest, ThreeReplicasElectALeaderAndApplyTheSameEntries) {
 }
 
 TEST(RawNodeTest, PayloadsOfOneCallAreNextToEachOther) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   const std::vector<std::string_view> payloads = {"a", "b", "c"};
 
@@ -46,7 +46,7 @@ TEST(RawNodeTest, PayloadsOfOneCallAreNextToEachOther) {
 }
 
 TEST(RawNodeTest, TicksAloneElectALeader) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Ticks(40);
   EXPECT_NE(net.Leader(), 0U);
 }
@@ -74,7 +74,7 @@ TEST(RawNodeTest, ReadyOutlivesTheNode) {
 }
 
 TEST(RawNodeTest, OptionsThatContradictEachOtherAreRefused) {
-  testing::ModelDisk disk = testing::ModelDisk::Bootstrapped(kThree);
+  testing::ModelDisk disk = testing::ModelDisk::Bootstrapped(kThreeVoters);
   testing::ModelStorage storage(disk);
   RawNodeOptions options = testing::TestOptions(ReplicaId{1});
   options.applied = disk.applied;
@@ -91,7 +91,7 @@ TEST(RawNodeTest, OptionsThatContradictEachOtherAreRefused) {
 }
 
 TEST(RawNodeTest, TheEnginesNotesReachTheSink) {
-  testing::ModelDisk disk = testing::ModelDisk::Bootstrapped(kThree);
+  testing::ModelDisk disk = testing::ModelDisk::Bootstrapped(kThreeVoters);
   testing::ModelStorage storage(disk);
   RawNodeOptions options = testing::TestOptions(ReplicaId{1});
   options.applied = disk.applied;

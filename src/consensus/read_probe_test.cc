@@ -6,10 +6,8 @@
 namespace quorate::consensus::testing {
 namespace {
 
-const std::vector<ReplicaId> kThree = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
-
 TEST(ReadProbe, PartitionedLeaderDoesNotAnswerAndIsReplaced) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "v1"));
   net.Settle();
@@ -36,7 +34,7 @@ TEST(ReadProbe, PartitionedLeaderDoesNotAnswerAndIsReplaced) {
 }
 
 TEST(ReadProbe, RefusedWithoutALeaderAndBeforeTheTermsFirstCommit) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   EXPECT_EQ(net.node(1).ReadIndex("r1").error().code(), Code::kNotLeader);
 
   net.drop = [](const Envelope& envelope) {
@@ -48,7 +46,7 @@ TEST(ReadProbe, RefusedWithoutALeaderAndBeforeTheTermsFirstCommit) {
 }
 
 TEST(ReadProbe, RawEngineAnswersARepeatedContextWithTheOldLsn) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "v1"));
   net.Settle();
@@ -71,7 +69,7 @@ TEST(ReadProbe, RawEngineAnswersARepeatedContextWithTheOldLsn) {
 }
 
 TEST(ReadProbe, RawEngineLeaseReadIsStaleWhenTicksStall) {
-  ProbeNet net({1, 2, 3}, kThree, [](ModelReplica& r) { r.unsafe.lease_read = true; });
+  ProbeNet net({1, 2, 3}, kThreeVoters, [](ModelReplica& r) { r.unsafe.lease_read = true; });
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "v1"));
   net.Settle();
@@ -95,7 +93,7 @@ TEST(ReadProbe, RawEngineLeaseReadIsStaleWhenTicksStall) {
 }
 
 TEST(ReadProbe, SafeReadIsNotStaleWhenTicksStall) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "v1"));
   net.Settle();
@@ -117,7 +115,7 @@ int MessagesOfRead(ProbeNet& net, std::uint64_t at, const std::string& context) 
 }
 
 TEST(ReadProbe, AmongThreeAReadTakesTwoMessages) {
-  ProbeNet net({1, 2, 3}, kThree);
+  ProbeNet net({1, 2, 3}, kThreeVoters);
   net.Elect(1);
 
   EXPECT_EQ(MessagesOfRead(net, 2, "a"), 2);
@@ -127,7 +125,7 @@ TEST(ReadProbe, AmongThreeAReadTakesTwoMessages) {
 
 TEST(ReadProbe, TheNextHeartbeatReplacesASilentFollower) {
   for (const std::uint64_t silent : {2U, 3U}) {
-    ProbeNet net({1, 2, 3}, kThree);
+    ProbeNet net({1, 2, 3}, kThreeVoters);
     net.Elect(1);
     MessagesOfRead(net, 1, "a");
     net.isolated = {silent};

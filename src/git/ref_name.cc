@@ -6,7 +6,7 @@ namespace quorate::git {
 namespace {
 
 constexpr std::string_view kPrefix = "refs/";
-constexpr std::size_t kNameBytesMax = 1024;
+constexpr std::size_t kFullNameBytesMax = 1024;
 
 bool IsForbiddenByte(char c) {
   const auto byte = static_cast<unsigned char>(c);
@@ -31,7 +31,7 @@ bool IsValidComponent(std::string_view component) {
 }  // namespace
 
 bool IsValidRefName(std::string_view name) {
-  if (name.size() > kNameBytesMax || !name.starts_with(kPrefix) || name.ends_with('.')) {
+  if (name.size() > kFullNameBytesMax || !name.starts_with(kPrefix) || name.ends_with('.')) {
     return false;
   }
   std::string_view rest = name.substr(kPrefix.size());

@@ -20,7 +20,7 @@ using kv::Family;
 
 constexpr PartitionId kA{7};
 constexpr PartitionId kB{8};
-constexpr Identity kIdentity{.replica = ReplicaId{1}, .incarnation = 99};
+constexpr Identity kStoredIdentity{.replica = ReplicaId{1}, .incarnation = 99};
 
 std::vector<consensus::Entry> Entries(std::uint64_t first, std::uint64_t last, std::uint64_t term,
                                       const std::string& data = "data") {
@@ -38,8 +38,8 @@ consensus::HardState HardState(std::uint64_t term, std::uint64_t commit) {
 class LogStoreTest : public ::testing::Test {
  protected:
   LogStoreTest() {
-    EXPECT_TRUE(store().Bootstrap(kA, kIdentity, "conf"));
-    EXPECT_TRUE(store().Bootstrap(kB, kIdentity, "conf"));
+    EXPECT_TRUE(store().Bootstrap(kA, kStoredIdentity, "conf"));
+    EXPECT_TRUE(store().Bootstrap(kB, kStoredIdentity, "conf"));
   }
 
   LogStore& store() { return world_.store(); }
@@ -84,7 +84,7 @@ class LogStoreTest : public ::testing::Test {
 
 TEST_F(LogStoreTest, NewPartitionIsEmptyAtTheBootstrapPosition) {
   const StoredLog stored = store().Load(kA).value();
-  EXPECT_EQ(stored.identity, kIdentity);
+  EXPECT_EQ(stored.identity, kStoredIdentity);
   EXPECT_EQ(stored.hard_state,
             (consensus::HardState{.term = Term{1}, .vote = {}, .commit = Lsn{5}}));
   EXPECT_EQ(stored.conf_state, "conf");
@@ -92,7 +92,7 @@ TEST_F(LogStoreTest, NewPartitionIsEmptyAtTheBootstrapPosition) {
   EXPECT_EQ(stored.truncated, kBootstrapPosition);
   EXPECT_EQ(stored.last, Lsn{5});
 
-  EXPECT_EQ(store().Bootstrap(kA, kIdentity, "").error().code(), Code::kAlreadyExists);
+  EXPECT_EQ(store().Bootstrap(kA, kStoredIdentity, "").error().code(), Code::kAlreadyExists);
   EXPECT_EQ(store().Load(PartitionId{9}).error().code(), Code::kNotFound);
   EXPECT_EQ(store().Partitions().value(), (std::vector{kA, kB}));
 }
@@ -136,7 +136,7 @@ TEST_F(LogStoreTest, EntriesReplaceTheStoredTailAlsoWithAShorterOne) {
 TEST_F(LogStoreTest, RequestsThatArriveDuringASyncShareTheNextOne) {
   constexpr std::uint64_t kPartitions = 50;
   for (std::uint64_t i = 0; i < kPartitions; ++i) {
-    ASSERT_TRUE(store().Bootstrap(PartitionId{100 + i}, kIdentity, ""));
+    ASSERT_TRUE(store().Bootstrap(PartitionId{100 + i}, kStoredIdentity, ""));
   }
   world_.disk().SetSyncHook([this] {
     world_.disk().SetSyncHook(nullptr);
@@ -183,7 +183,7 @@ TEST_F(LogStoreTest, OneBatchCarriesNoMoreThanItsBound) {
   kv::MemoryStore disk;
   env::FakeMetrics metrics;
   LogStore small(disk, env.NewStrand(), {.batch_bytes_max = 100}, world_.logger(), metrics);
-  ASSERT_TRUE(small.Bootstrap(kA, kIdentity, ""));
+  ASSERT_TRUE(small.Bootstrap(kA, kStoredIdentity, ""));
   const auto strand = env.NewStrand();
   int done = 0;
   for (std::uint64_t lsn = 6; lsn < 16; ++lsn) {
@@ -277,13 +277,13 @@ TEST_F(LogStoreTest, DestroyedPartitionLeavesOnlyATombstone) {
   EXPECT_EQ(store().FindTombstone(kA).value(), ReplicaId{1});
   EXPECT_EQ(store().FindTombstone(kB).value(), std::nullopt);
   EXPECT_EQ(store().Read(kA, Lsn{6}, Lsn{7}, 1).error().code(), Code::kNotFound);
-  EXPECT_EQ(store().Bootstrap(kA, kIdentity, "").error().code(), Code::kAlreadyExists);
+  EXPECT_EQ(store().Bootstrap(kA, kStoredIdentity, "").error().code(), Code::kAlreadyExists);
   EXPECT_EQ(store().Destroy(PartitionId{9}).error().code(), Code::kNotFound);
 }
 
 TEST_F(LogStoreTest, OnlyANewerReplicaMayJoinAfterATombstone) {
   ASSERT_TRUE(store().Destroy(kA));
-  EXPECT_EQ(store().Join(kA, kIdentity).error().code(), Code::kAlreadyExists);
+  EXPECT_EQ(store().Join(kA, kStoredIdentity).error().code(), Code::kAlreadyExists);
   ASSERT_TRUE(store().Join(kA, {.replica = ReplicaId{2}, .incarnation = 5}));
   const StoredLog stored = store().Load(kA).value();
   EXPECT_EQ(stored.identity.replica, ReplicaId{2});
@@ -414,7 +414,7 @@ TEST(LogStoreDeathTest, WithoutAHandlerTheProcessExitsWithOneLine) {
         kv::MemoryStore disk;
         LogStore store(disk, env.NewStrand(), {}, logger, metrics);
         disk.FailNextSync();
-        static_cast<void>(store.Bootstrap(kA, kIdentity, ""));
+        static_cast<void>(store.Bootstrap(kA, kStoredIdentity, ""));
       },
       testing::ExitedWithCode(1),
       "^quorate: cannot write the log, stopping: sync: injected failure\n$");
@@ -453,7 +453,7 @@ class TombstoneCounter final : public kv::Store {
 class LogStoreTombstonesTest : public ::testing::Test {
  protected:
   LogStoreTombstonesTest() {
-    EXPECT_TRUE(store_->Bootstrap(kA, kIdentity, ""));
+    EXPECT_TRUE(store_->Bootstrap(kA, kStoredIdentity, ""));
     for (std::uint64_t lsn = 6; lsn < 100; ++lsn) {
       Persist(Entries(lsn, lsn, 1));
     }

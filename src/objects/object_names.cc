@@ -11,14 +11,14 @@
 namespace quorate::objects {
 namespace {
 
-constexpr std::uint64_t kFanoutAt = 8;  // After the index's signature and version.
-constexpr std::uint64_t kFanoutBytes = std::uint64_t{256} * 4;
+constexpr std::uint64_t kIndexFanoutAt = 8;  // After the index's signature and version.
+constexpr std::uint64_t kIndexFanoutBytes = std::uint64_t{256} * 4;
 constexpr std::size_t kDigestBytes = 8;
 constexpr std::uint8_t kGroupBitsMax = 16;
 // With so many names in a group, a few thousand missing objects among a million cost the least.
 constexpr std::uint64_t kNamesInGroup = 8;
 
-Error Unreadable(const std::string& index) {
+Error UnreadableIndex(const std::string& index) {
   return {Code::kCorruption, "the index of a pack cannot be read: " + index};
 }
 
@@ -78,10 +78,10 @@ Result<std::string_view> ObjectNames::FanoutOf(std::size_t index) const {
   const MutexLock lock(mutex_);
   std::string& fanout = fanouts_[index];
   if (fanout.empty()) {
-    fanout = QUORATE_TRY(files_.ReadRange(indexes_[index], kFanoutAt, kFanoutBytes));
+    fanout = QUORATE_TRY(files_.ReadRange(indexes_[index], kIndexFanoutAt, kIndexFanoutBytes));
   }
-  if (fanout.size() != kFanoutBytes) {
-    return Unreadable(indexes_[index]);
+  if (fanout.size() != kIndexFanoutBytes) {
+    return UnreadableIndex(indexes_[index]);
   }
   return std::string_view(fanout);
 }
@@ -95,16 +95,16 @@ Result<std::string> ObjectNames::Read(std::uint8_t first) const {
         first == 0 ? 0 : ReadBigEndian32(fanout.substr(std::size_t{4} * first - 4));
     const std::uint64_t end = ReadBigEndian32(fanout.substr(std::size_t{4} * first));
     if (end < begin) {
-      return Unreadable(index);
+      return UnreadableIndex(index);
     }
     if (end == begin) {
       continue;
     }
     const std::size_t size = (end - begin) * name_size_;
-    std::string names =
-        QUORATE_TRY(files_.ReadRange(index, kFanoutAt + kFanoutBytes + begin * name_size_, size));
+    std::string names = QUORATE_TRY(
+        files_.ReadRange(index, kIndexFanoutAt + kIndexFanoutBytes + begin * name_size_, size));
     if (names.size() != size) {
-      return Unreadable(index);
+      return UnreadableIndex(index);
     }
     found.push_back(std::move(names));
   }
@@ -128,7 +128,7 @@ Result<std::string> ObjectNames::ReadAll() const {
 Result<std::uint64_t> ObjectNames::Count() const {
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < indexes_.size(); ++i) {
-    count += ReadBigEndian32(QUORATE_TRY(FanoutOf(i)).substr(kFanoutBytes - 4));
+    count += ReadBigEndian32(QUORATE_TRY(FanoutOf(i)).substr(kIndexFanoutBytes - 4));
   }
   return count;
 }

@@ -11,7 +11,7 @@
 namespace quorate::objects {
 namespace {
 
-constexpr std::size_t kPieceBytes = 1 << 20;
+constexpr std::size_t kSourcePieceBytes = 1 << 20;
 
 std::string RootOf(const std::string& objects) {
   return std::filesystem::path(objects).parent_path().string();
@@ -79,7 +79,8 @@ StoreSource::~StoreSource() {
 Result<std::vector<ObjectSource::Comparison>> StoreSource::Compare(
     std::uint8_t first, std::span<const GroupedNames> others) {
   std::vector<Comparison> compared;
-  for (std::size_t bytes = 0; compared.size() < others.size() && bytes < kPieceBytes; ++first) {
+  for (std::size_t bytes = 0; compared.size() < others.size() && bytes < kSourcePieceBytes;
+       ++first) {
     const std::string own = QUORATE_TRY(names_.Read(first));
     std::string names = QUORATE_TRY(NamesInOtherGroups(format_, own, others[compared.size()]));
     bytes += names.size();
@@ -118,7 +119,7 @@ Result<std::vector<StoredFile>> StoreSource::Pack(std::string_view names) {
 }
 
 Result<std::string> StoreSource::Read(const std::string& name, std::uint64_t offset) {
-  return ReadRange(name, offset, kPieceBytes);
+  return ReadRange(name, offset, kSourcePieceBytes);
 }
 
 Result<std::string> StoreSource::ReadRange(const std::string& name, std::uint64_t offset,

@@ -92,7 +92,8 @@ quorate_module(txn
 quorate_testing(txn
   HEADERS testing/audit.h testing/log_mode.h testing/node.h testing/pack_journal.h testing/peek.h
           testing/scenario.h testing/script.h testing/script_words.h testing/scripted_log.h testing/stage.h
-          testing/world.h
+          testing/test_ids.h
+    testing/world.h
   SOURCES testing/audit.cc testing/log_mode.cc testing/node.cc testing/pack_journal.cc
           testing/peek.cc testing/scenario.cc testing/scenario_staging.cc testing/scenario_telling.cc
           testing/script.cc testing/script_words.cc testing/scripted_log.cc

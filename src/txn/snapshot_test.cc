@@ -16,6 +16,7 @@
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::txn {
@@ -24,12 +25,9 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-constexpr PartitionId kPartition{7};
-constexpr RepositoryId kRepository{1};
-
 void PutRef(kv::Store& store, PartitionId partition, const std::string& name, char value) {
   kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, internal::RefKey(partition, kRepository, name),
+  batch.Put(kv::Family::kState, internal::RefKey(partition, kTestRepo, name),
             internal::EncodeRefValue(ValueOf(value)));
   ASSERT_TRUE(store.Write(std::move(batch), {}));
 }
@@ -44,14 +42,14 @@ void PutKey(kv::Store& store, PartitionId partition, const std::string& key,
 std::vector<std::string> Visited(const Snapshot& snapshot, const std::string& prefix,
                                  std::size_t count_max = SIZE_MAX) {
   std::vector<std::string> names;
-  EXPECT_TRUE(snapshot.ForEachRef(kRepository, prefix, [&](const Ref& ref) {
+  EXPECT_TRUE(snapshot.ForEachRef(kTestRepo, prefix, [&](const Ref& ref) {
     names.push_back(ref.name);
     return names.size() < count_max;
   }));
   return names;
 }
 
-std::vector<std::string> Keys(const Snapshot& snapshot, const std::string& prefix) {
+std::vector<std::string> KeysBelow(const Snapshot& snapshot, const std::string& prefix) {
   std::vector<std::string> keys;
   EXPECT_TRUE(snapshot.ForEachKey(prefix, [&](std::string_view key, std::string_view value) {
     keys.push_back(std::string(key) + "=" + std::string(value));
@@ -111,11 +109,11 @@ class CountingStore final : public kv::Store {
 
 TEST(SnapshotTest, ReferencesAreVisitedInOrderUntilToldToStop) {
   kv::MemoryStore store;
-  EXPECT_THAT(Visited(Snapshot::Take(kPartition, store).value(), ""), IsEmpty());
+  EXPECT_THAT(Visited(Snapshot::Take(kTestPartition, store).value(), ""), IsEmpty());
   for (const char* name : {"refs/tags/v1", "refs/heads/b", "refs/heads/a/x", "refs/heads/a-x"}) {
-    PutRef(store, kPartition, name, 'A');
+    PutRef(store, kTestPartition, name, 'A');
   }
-  const Snapshot snapshot = Snapshot::Take(kPartition, store).value();
+  const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
 
   EXPECT_THAT(Visited(snapshot, ""),
               ElementsAre("refs/heads/a-x", "refs/heads/a/x", "refs/heads/b", "refs/tags/v1"));
@@ -136,7 +134,7 @@ TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
     return Snapshot::Take(PartitionId{id}, store).value();
   };
 
-  EXPECT_THAT(Keys(look(7), ""), ElementsAre("own7=x", "shared=7"));
+  EXPECT_THAT(KeysBelow(look(7), ""), ElementsAre("own7=x", "shared=7"));
   EXPECT_EQ(look(7).FindKey("own6").value(), std::nullopt);
   EXPECT_EQ(look(8).FindKey("shared").value(), "8");
 
@@ -144,10 +142,10 @@ TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
   EraseState(PartitionId{7}, erase);
   ASSERT_TRUE(store.Write(std::move(erase), {}));
 
-  EXPECT_THAT(Keys(look(7), ""), IsEmpty());
+  EXPECT_THAT(KeysBelow(look(7), ""), IsEmpty());
   EXPECT_THAT(Visited(look(7), ""), IsEmpty());
   for (const std::uint64_t id : {6UL, 8UL}) {
-    EXPECT_EQ(Keys(look(id), "").size(), 2U);
+    EXPECT_EQ(KeysBelow(look(id), "").size(), 2U);
     EXPECT_EQ(Visited(look(id), "").size(), 1U);
   }
 }
@@ -155,10 +153,10 @@ TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
 TEST(SnapshotTest, TakingOneReadsOneRecordHoweverMuchThereIs) {
   CountingStore store;
   for (int i = 0; i < 1000; ++i) {
-    PutRef(store.inner, kPartition, "refs/heads/" + std::to_string(i), 'A');
+    PutRef(store.inner, kTestPartition, "refs/heads/" + std::to_string(i), 'A');
   }
 
-  const Snapshot snapshot = Snapshot::Take(kPartition, store).value();
+  const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
 
   EXPECT_EQ(store.reads, 1);  // The position.
   EXPECT_EQ(store.writes, 0);
@@ -169,7 +167,7 @@ class MarkedSnapshotTest : public testing::Test {
  protected:
   static RepositoryInfo InfoAt(Lsn lsn) {
     RepositoryInfo info;
-    info.id = kRepository;
+    info.id = kTestRepo;
     info.ref_version = lsn;
     return info;
   }
@@ -183,17 +181,17 @@ class MarkedSnapshotTest : public testing::Test {
   }
   void Write(Lsn lsn) {
     kv::WriteBatch batch;
-    batch.Put(kv::Family::kState, internal::AppliedKey(kPartition),
+    batch.Put(kv::Family::kState, internal::AppliedKey(kTestPartition),
               internal::EncodePosition({.lsn = lsn, .term = Term{2}}));
-    batch.Put(kv::Family::kState, internal::RepositoryKey(kPartition, kRepository),
+    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestPartition, kTestRepo),
               internal::EncodeRepository(InfoAt(lsn)));
     ASSERT_TRUE(store_.inner.Write(std::move(batch), {}));
   }
 
   void ExpectTaken(Lsn lsn, int reads) {
-    const Snapshot snapshot = Snapshot::Take(kPartition, store_, applied_).value();
+    const Snapshot snapshot = Snapshot::Take(kTestPartition, store_, applied_).value();
     EXPECT_EQ(snapshot.position(), (Position{.lsn = lsn, .term = Term{2}}));
-    EXPECT_EQ(snapshot.FindRepository(kRepository).value()->ref_version, lsn);
+    EXPECT_EQ(snapshot.FindRepository(kTestRepo).value()->ref_version, lsn);
     EXPECT_EQ(store_.reads, reads);
     EXPECT_FALSE(snapshot.FindRepository(RepositoryId{9}).value());
   }
@@ -247,25 +245,25 @@ TEST(SnapshotTest, TheNextChangeIsFoundAcrossGapsOfAnySize) {
          lsn = Lsn{lsn.value + 1 + (prng.OneIn(5) ? prng.Below(1000) : 0)}) {
       const bool config = prng.OneIn(3);
       batch.Put(kv::Family::kState,
-                internal::HistoryKey(kPartition,
+                internal::HistoryKey(kTestPartition,
                                      config ? internal::History::kConfig : internal::History::kRefs,
-                                     kRepository, lsn, 0),
+                                     kTestRepo, lsn, 0),
                 "");
       changes.insert(lsn);
     }
     RepositoryInfo info;
-    info.id = kRepository;
+    info.id = kTestRepo;
     info.ref_version = *changes.rbegin();
     info.head.symref = "refs/heads/main";
-    batch.Put(kv::Family::kState, internal::RepositoryKey(kPartition, kRepository),
+    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestPartition, kTestRepo),
               internal::EncodeRepository(info));
     ASSERT_TRUE(store.Write(std::move(batch), {}));
-    const Snapshot snapshot = Snapshot::Take(kPartition, store).value();
+    const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
 
     for (int i = 0; i < 50; ++i) {
       const Lsn after{prng.Below(3100)};
       const auto next = changes.upper_bound(after);
-      EXPECT_EQ(snapshot.FindChangeAfter(kRepository, after).value(),
+      EXPECT_EQ(snapshot.FindChangeAfter(kTestRepo, after).value(),
                 next == changes.end() ? std::nullopt : std::optional(*next));
     }
   }

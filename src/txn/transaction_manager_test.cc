@@ -8,18 +8,15 @@
 
 #include "txn/internal/formats/state_keys.h"
 #include "txn/testing/scripted_log.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::txn {
 namespace {
 
-constexpr RepositoryId kRepository{1};
-
 RefUpdate Move(std::string name, std::optional<RefValue> before, std::optional<RefValue> after) {
-  RefUpdate update{.repository = kRepository,
-                   .name = std::move(name),
-                   .expected = {},
-                   .value = std::move(after)};
+  RefUpdate update{
+      .repository = kTestRepo, .name = std::move(name), .expected = {}, .value = std::move(after)};
   update.expected.emplace();
   update.expected->value = std::move(before);
   return update;
@@ -35,7 +32,7 @@ class TransactionManagerTest : public ::testing::Test {
     world_->RunOnStrand([this] { log().Lead(); });
     Transaction create = Begin();
     ASSERT_TRUE(
-        create.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
+        create.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
     Commit(std::move(create));
     CommitLog();
     answers_.clear();
@@ -68,7 +65,7 @@ class TransactionManagerTest : public ::testing::Test {
   void PushForWhichThereIsNoSpace() {
     Transaction push = Begin();
     ASSERT_TRUE(push.StageRef(Move("refs/heads/a", {}, ValueOf('A'))));
-    ASSERT_TRUE(push.StagePack(kRepository, world_->packs.NewInline("a")));
+    ASSERT_TRUE(push.StagePack(kTestRepo, world_->packs.NewInline("a")));
     world_->packs.FailNextInstall(Error(Code::kResourceExhausted, "no room"));
     Commit(std::move(push));
   }
@@ -108,7 +105,7 @@ TEST_F(TransactionManagerTest, WhoOnlyReadsIsNeverTooOldAndFindsNoBound) {
   TransactionOptions options;
   options.isolation = Isolation::kSerializable;
   Transaction reader = manager().Begin(options).value();
-  ASSERT_TRUE(reader.DeclareRefRead(kRepository, "refs/heads/a"));
+  ASSERT_TRUE(reader.DeclareRefRead(kTestRepo, "refs/heads/a"));
   for (const char* name : {"refs/heads/a", "refs/heads/b", "refs/heads/c"}) {
     Create(name);
     CommitLog();
@@ -261,7 +258,7 @@ TEST_F(TransactionManagerTest, AConflictTellsEachReferenceItsOwn) {
   EXPECT_EQ(conflicts->refs[1]->found, ValueOf('A'));
   EXPECT_EQ(conflicts->refs[2]->kind, Conflict::Kind::kNameConflict);
   EXPECT_EQ(conflicts->refs[2]->key,
-            (ConflictKey{ConflictKey::Kind::kRef, kRepository, "refs/heads/a"}));
+            (ConflictKey{ConflictKey::Kind::kRef, kTestRepo, "refs/heads/a"}));
   EXPECT_EQ(conflicts->refs[2]->winner, std::nullopt);  // The snapshot has it.
   EXPECT_EQ(conflicts->all.size(), 2u);
 }
@@ -303,7 +300,7 @@ TEST_F(TransactionManagerTest, ACommitThatWaitsForTheTermFenceCanBeCancelled) {
     EXPECT_TRUE(create.StageRef(Move(name, {}, ValueOf('A'))));
     auto pack = world_->packs.NewSideStored(name);
     EXPECT_TRUE(pack->Persist());
-    EXPECT_TRUE(create.StagePack(kRepository, std::move(pack)));
+    EXPECT_TRUE(create.StagePack(kTestRepo, std::move(pack)));
     return manager().Commit(std::move(create), [&told, name](const Result<CommitOutcome>& outcome) {
       told.push_back(name + (outcome ? " committed" : ": " + outcome.error().message()));
     });
@@ -612,7 +609,7 @@ TEST_F(TransactionManagerTest, ATransactionMayOutliveItsManager) {
 
   world_->Stop();
 
-  EXPECT_EQ(open.snapshot().FindRepository(kRepository).value()->id, kRepository);
+  EXPECT_EQ(open.snapshot().FindRepository(kTestRepo).value()->id, kTestRepo);
 }
 
 TEST_F(TransactionManagerTest, CountsWhatWasAppendedAndNotWhatWasRefused) {
@@ -730,11 +727,11 @@ TEST_F(TransactionManagerTest, PacksBesideTheLogAreNamedAtOpen) {
     Transaction staged = world.manager().Begin({}).value();
     if (create) {
       ASSERT_TRUE(
-          staged.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
+          staged.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
     }
     auto pack = world.packs.NewSideStored(std::move(bytes));
     ASSERT_TRUE(pack->Persist());
-    ASSERT_TRUE(staged.StagePack(kRepository, std::move(pack)));
+    ASSERT_TRUE(staged.StagePack(kTestRepo, std::move(pack)));
     world.manager().Commit(std::move(staged),
                            [](const Result<CommitOutcome>& outcome) { EXPECT_TRUE(outcome); });
     world.Run();
@@ -759,8 +756,8 @@ TEST_F(TransactionManagerTest, PacksThatThisProcessInstalledAreNotInstalledAgain
   ASSERT_TRUE(world.Open());
   world.Run();
   Transaction push = world.manager().Begin({}).value();
-  ASSERT_TRUE(push.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
-  ASSERT_TRUE(push.StagePack(kRepository, world.packs.NewInline("pack")));
+  ASSERT_TRUE(push.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
+  ASSERT_TRUE(push.StagePack(kTestRepo, world.packs.NewInline("pack")));
   world.manager().Commit(std::move(push), [](const Result<CommitOutcome>&) {});
   world.Run();
   const Lsn applied = world.manager().status().applied;

@@ -27,7 +27,7 @@
 namespace quorate::txn {
 namespace {
 
-constexpr PartitionId kPartition{3};
+constexpr PartitionId kSharedPartition{3};
 constexpr int kThreads = 4;
 constexpr int kIncrements = 50;
 
@@ -77,7 +77,7 @@ struct ThreadedNode {
 
 class ThreadedPartition {
  public:
-  explicit ThreadedPartition(ThreadedNode& node, PartitionId id = kPartition)
+  explicit ThreadedPartition(ThreadedNode& node, PartitionId id = kSharedPartition)
       : node_(node), id_(id), strand_(node.core.NewStrand()), apply_(node.storage.NewStrand()) {
     EXPECT_TRUE(node.logs.Bootstrap(id, {.replica = ReplicaId{1}, .incarnation = 1}, ""));
     log_ = std::make_unique<log::LocalLog>(id, *strand_, node.logs, log::LocalLogOptions{});
@@ -178,6 +178,7 @@ TEST(TransactionManagerThreadsTest, NoIncrementIsLost) {
   ThreadedNode node;
   ThreadedPartition partition(node);
   std::vector<std::jthread> threads;
+  threads.reserve(kThreads);
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&partition] {
       for (int n = 0; n < kIncrements; ++n) {
@@ -259,6 +260,7 @@ TEST(TransactionManagerThreadsTest, SnapshotsOfManyPartitionsHaveExactlyWhatThei
     partitions.push_back(std::make_unique<Watched>(node, PartitionId{id}));
   }
   std::vector<std::jthread> threads;
+  threads.reserve(kThreads);
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&partitions, i] {
       for (int n = 0; n < 3 * kIncrements; ++n) {
@@ -312,7 +314,7 @@ TEST(TransactionManagerThreadsTest, TheRecordOfDurableObjectsNeverGoesBack) {
     threads.clear();  // Joins.
     next = std::min(next.load(), applied - kThreads);
 
-    const auto recorded = internal::ReadObjectsDurable(kPartition, node.store).value();
+    const auto recorded = internal::ReadObjectsDurable(kSharedPartition, node.store).value();
     ASSERT_EQ(recorded, partition.manager().status().objects_durable);
   }
 }

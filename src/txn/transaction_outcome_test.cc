@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "txn/testing/scripted_log.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::txn {
 namespace {
 
-constexpr RepositoryId kRepository{1};
 const std::string kId = "0123456789abcdef";
 
 class SilentPeers final : public Peers {
@@ -38,7 +38,7 @@ class TransactionOutcomeTest : public ::testing::Test {
     world_->RunOnStrand([this] { log().Lead(); });
     Transaction create = world_->manager().Begin({}).value();
     ASSERT_TRUE(
-        create.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
+        create.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
     world_->manager().Commit(std::move(create), [](const Result<CommitOutcome>&) {});
     world_->Run();
     CommitLog();
@@ -57,8 +57,7 @@ class TransactionOutcomeTest : public ::testing::Test {
     options.id = id;
     options.named_by = named_by;
     Transaction create = world_->manager().Begin(std::move(options)).value();
-    RefUpdate update{
-        .repository = kRepository, .name = name, .expected = {}, .value = ValueOf('A')};
+    RefUpdate update{.repository = kTestRepo, .name = name, .expected = {}, .value = ValueOf('A')};
     update.expected.emplace();
     EXPECT_TRUE(create.StageRef(std::move(update)));
     return create;
@@ -118,7 +117,7 @@ TEST_F(TransactionOutcomeTest, TheOnlyReferenceOfAnEntryMayHaveLostItsRace) {
   TransactionOptions options;
   options.all_or_nothing = false;
   Transaction loser = world_->manager().Begin(std::move(options)).value();
-  ASSERT_TRUE(loser.StageRef({.repository = kRepository,
+  ASSERT_TRUE(loser.StageRef({.repository = kTestRepo,
                               .name = "refs/heads/main",
                               .expected = RefUpdate::Expectation{},
                               .value = ValueOf('B')}));

@@ -4,18 +4,18 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/prng.h"
 #include "base/testing/seeds.h"
 #include "txn/internal/formats/state_keys.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::txn {
 namespace {
-
-constexpr RepositoryId kRepository{1};
 
 using Keys = std::map<std::string, std::string>;
 
@@ -43,8 +43,8 @@ class KeysTest {
     world_.Run();
     Transaction create = Begin();
     ASSERT_TRUE(
-        create.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
-    ASSERT_TRUE(create.StageConfig(kRepository, "core.x", std::nullopt, {"1"}));
+        create.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
+    ASSERT_TRUE(create.StageConfig(kTestRepo, "core.x", std::nullopt, {"1"}));
     Commit(std::move(create));
     const auto before = Internal(*world_.manager().LocalSnapshot());
     Keys committed;
@@ -78,7 +78,7 @@ class KeysTest {
  private:
   Transaction Begin() { return world_.manager().Begin({}).value(); }
   void Commit(Transaction transaction) {
-    world_.manager().Commit(std::move(transaction), [](Result<CommitOutcome> outcome) {
+    world_.manager().Commit(std::move(transaction), [](const Result<CommitOutcome>& outcome) {
       ASSERT_TRUE(outcome) << outcome.error().ToString();
     });
     world_.Run();
@@ -88,15 +88,16 @@ class KeysTest {
   std::string RandomKey() {
     const std::vector<std::string> likely = {
         internal::AppliedKey(World::kPartition),
-        internal::RepositoryKey(World::kPartition, kRepository),
-        internal::RefKey(World::kPartition, kRepository, "refs/heads/main"),
-        internal::ConfigKey(World::kPartition, kRepository, "core.x"),
+        internal::RepositoryKey(World::kPartition, kTestRepo),
+        internal::RefKey(World::kPartition, kTestRepo, "refs/heads/main"),
+        internal::ConfigKey(World::kPartition, kTestRepo, "core.x"),
         internal::UserKey(World::kPartition, "x")};
     if (prng_.OneIn(2)) {
       const std::string& whole = likely[prng_.Below(likely.size())];
       return whole.substr(prng_.Below(whole.size()));
     }
-    static const std::string kLetters("AIRKCLTUO/\0\xff", 13);
+    using std::string_view_literals::operator""sv;
+    constexpr std::string_view kLetters = "AIRKCLTUO/\0\xff"sv;
     std::string key;
     for (std::uint64_t n = 1 + prng_.Below(3); n > 0; --n) {
       key += kLetters[prng_.Below(kLetters.size())];

@@ -15,7 +15,7 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kFirstLine = "quorate encrypted 1\n";
+constexpr std::string_view kEncryptedLine = "quorate encrypted 1\n";
 constexpr std::size_t kKeyBytes = 32;
 constexpr std::size_t kSaltBytes = 16;
 constexpr std::size_t kPieceBytes = 64 << 10;
@@ -45,7 +45,7 @@ std::string NewSalt() {
   return salt;
 }
 
-Error Changed(const std::string& name) {
+Error Tampered(const std::string& name) {
   return Error(Code::kCorruption,
                fmt::format("{}: the file was changed, or has another key", name));
 }
@@ -102,7 +102,7 @@ Status Cipher::Encryption::Finish() {
 
 Status Cipher::Encryption::Seal(bool last) {
   if (pieces_ == 0) {
-    QUORATE_TRY(sink_(std::string(kFirstLine) + salt_));
+    QUORATE_TRY(sink_(std::string(kEncryptedLine) + salt_));
   }
   const Context context(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
   const std::string nonce = NonceOf(pieces_++, last);
@@ -123,7 +123,7 @@ Status Cipher::Encryption::Seal(bool last) {
 
 Status Cipher::Decryption::Write(std::string_view bytes) {
   constexpr std::size_t kSealedBytes = kPieceBytes + kTagBytes;
-  constexpr std::size_t kHeadBytes = kFirstLine.size() + kSaltBytes;
+  constexpr std::size_t kHeadBytes = kEncryptedLine.size() + kSaltBytes;
   while (!bytes.empty()) {
     const std::size_t whole = key_.empty() ? kHeadBytes : kSealedBytes;
     if (sealed_.size() == whole) {
@@ -134,10 +134,10 @@ Status Cipher::Decryption::Write(std::string_view bytes) {
     sealed_ += some;
     bytes.remove_prefix(some.size());
     if (key_.empty() && sealed_.size() == kHeadBytes) {
-      if (!sealed_.starts_with(kFirstLine)) {
-        return Changed(name_);
+      if (!sealed_.starts_with(kEncryptedLine)) {
+        return Tampered(name_);
       }
-      key_ = cipher_.KeyOf(name_, std::string_view(sealed_).substr(kFirstLine.size()));
+      key_ = cipher_.KeyOf(name_, std::string_view(sealed_).substr(kEncryptedLine.size()));
       sealed_.clear();
     }
   }
@@ -150,7 +150,7 @@ Status Cipher::Decryption::Finish() {
 
 Status Cipher::Decryption::Open(bool last) {
   if (key_.empty() || sealed_.size() < kTagBytes) {
-    return Changed(name_);
+    return Tampered(name_);
   }
   const Context context(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
   const std::string nonce = NonceOf(pieces_++, last);
@@ -167,7 +167,7 @@ Status Cipher::Decryption::Open(bool last) {
                         static_cast<int>(plain_bytes)) == 1 &&
       EVP_DecryptFinal_ex(context.get(), Raw(plain) + size, &rest) == 1;
   sealed_.clear();
-  return whole ? sink_(plain) : Status(Changed(name_));
+  return whole ? sink_(plain) : Status(Tampered(name_));
 }
 
 }  // namespace quorate::archive

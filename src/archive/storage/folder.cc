@@ -15,7 +15,7 @@ namespace quorate::archive {
 namespace {
 
 constexpr std::string_view kUnfinished = ".part";
-constexpr std::size_t kPieceBytes = 1 << 20;
+constexpr std::size_t kFilePieceBytes = 1 << 20;
 
 std::string ParentOf(const std::string& path) {
   return path.substr(0, path.rfind('/'));
@@ -98,7 +98,7 @@ Status Folder::Fill(const std::string& part, const std::function<Status(const Ap
   };
   QUORATE_TRY(write([&](std::string_view bytes) {
     gathered += bytes;
-    return gathered.size() < kPieceBytes ? Ok() : flush();
+    return gathered.size() < kFilePieceBytes ? Ok() : flush();
   }));
   QUORATE_TRY(flush());
   return Run([file](env::FileSystem&) { return file->Close(); });
@@ -122,12 +122,12 @@ Status Folder::RemoveUnfinished(const std::string& subfolder) {
 }
 
 Status Folder::Read(const std::string& name, const Append& sink) const {
-  for (std::uint64_t at = 0;; at += kPieceBytes) {
+  for (std::uint64_t at = 0;; at += kFilePieceBytes) {
     const std::string piece = QUORATE_TRY(Run([path = PathOf(name), at](env::FileSystem& files) {
-      return files.ReadRange(path, at, kPieceBytes);
+      return files.ReadRange(path, at, kFilePieceBytes);
     }));
     QUORATE_TRY(piece.empty() ? Ok() : sink(piece));
-    if (piece.size() < kPieceBytes) {
+    if (piece.size() < kFilePieceBytes) {
       return Ok();
     }
   }

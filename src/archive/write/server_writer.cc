@@ -23,7 +23,7 @@ constexpr std::size_t kPendingKeysMax = 500'000;
 constexpr int kRestPerWork =
     20;  // Reading the keys of a very large server takes a tenth of a second.
 
-std::uint32_t TimelineOfPosition(const std::string& text) {
+std::uint32_t TimelineOfStoredPosition(const std::string& text) {
   return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment.timeline;
 }
 
@@ -91,7 +91,7 @@ bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
     const auto before = noted_.find(change.first);
     return !change.first.starts_with(kPositionKeys) || before == noted_.end() ||
            (change.second &&
-            TimelineOfPosition(*change.second) != TimelineOfPosition(before->second));
+            TimelineOfStoredPosition(*change.second) != TimelineOfStoredPosition(before->second));
   });
 }
 

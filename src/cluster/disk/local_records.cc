@@ -116,14 +116,14 @@ Result<Rejoining> DecodeRejoining(std::string_view bytes) {
 }
 
 // The addresses follow the nodes.
-std::string EncodeRecovery(const RecoveryRest& rest) {
+std::string EncodeRecoveryRest(const RecoveryRest& rest) {
   std::string value(1, kFormatVersion);
   AppendNodes(value, rest.abandoned);
   AppendAddresses(value, rest.addresses);
   return value;
 }
 
-Result<RecoveryRest> DecodeRecovery(std::string_view bytes) {
+Result<RecoveryRest> DecodeRecoveryRest(std::string_view bytes) {
   if (bytes.empty() || bytes[0] != kFormatVersion) {
     return Damaged("its recovery record cannot be read");
   }
@@ -162,7 +162,7 @@ Status LocalRecords::Load() {
   }
   const auto recovery = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kRecovery)));
   if (recovery) {
-    recovery_ = QUORATE_TRY(DecodeRecovery(*recovery));
+    recovery_ = QUORATE_TRY(DecodeRecoveryRest(*recovery));
   }
   QUORATE_TRY(LoadWrites());
   const auto joining = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kRejoining)));
@@ -470,7 +470,7 @@ Status LocalRecords::SaveRejoined(const NodeIdentity& identity,
 void LocalRecords::PutRecovery(const NodeIdentity& identity, const RecoveryRest& rest,
                                kv::WriteBatch& batch) {
   batch.Put(Family::kState, Key(Kind::kIdentity), EncodeIdentity(identity));
-  batch.Put(Family::kState, Key(Kind::kRecovery), EncodeRecovery(rest));
+  batch.Put(Family::kState, Key(Kind::kRecovery), EncodeRecoveryRest(rest));
   batch.Delete(Family::kState, Key(Kind::kHeard));
   batch.Delete(Family::kState, Key(Kind::kBegin));
   batch.Delete(Family::kState, Key(Kind::kRejoining));

@@ -8,8 +8,8 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr PartitionId kA{7};
-constexpr PartitionId kB{8};
+constexpr PartitionId kPartitionA{7};
+constexpr PartitionId kPartitionB{8};
 
 class UnsyncedPartitionsTest : public testing::Test {
  protected:
@@ -22,39 +22,39 @@ class UnsyncedPartitionsTest : public testing::Test {
 };
 
 TEST_F(UnsyncedPartitionsTest, ASyncCoversWhatWasClosedBeforeIt) {
-  unsynced_.Add(kA, Lsn{20});
+  unsynced_.Add(kPartitionA, Lsn{20});
   const auto before = unsynced_.List();
-  unsynced_.Add(kB, Lsn{30});
+  unsynced_.Add(kPartitionB, Lsn{30});
 
   ASSERT_TRUE(unsynced_.Synced(before));
 
-  EXPECT_EQ(Durable(kA), Lsn{20});
-  EXPECT_LT(Durable(kB), Lsn{30});
-  EXPECT_EQ(unsynced_.List(), (UnsyncedPartitions::Applied{{kB, Lsn{30}}}));
+  EXPECT_EQ(Durable(kPartitionA), Lsn{20});
+  EXPECT_LT(Durable(kPartitionB), Lsn{30});
+  EXPECT_EQ(unsynced_.List(), (UnsyncedPartitions::Applied{{kPartitionB, Lsn{30}}}));
 }
 
 // The open partition may have recorded more, and cut its log by that.
 TEST_F(UnsyncedPartitionsTest, WritesNothingOfAPartitionThatIsOpenAgain) {
-  unsynced_.Add(kA, Lsn{20});
+  unsynced_.Add(kPartitionA, Lsn{20});
   const auto before = unsynced_.List();
 
-  EXPECT_EQ(unsynced_.Take(kA), Lsn{20});
+  EXPECT_EQ(unsynced_.Take(kPartitionA), Lsn{20});
   ASSERT_TRUE(unsynced_.Synced(before));
 
-  EXPECT_LT(Durable(kA), Lsn{20});
-  EXPECT_EQ(unsynced_.Take(kA), Lsn{0});
+  EXPECT_LT(Durable(kPartitionA), Lsn{20});
+  EXPECT_EQ(unsynced_.Take(kPartitionA), Lsn{0});
 }
 
 TEST_F(UnsyncedPartitionsTest, ASyncDoesNotCoverWhatWasAppliedAfterItBegan) {
-  unsynced_.Add(kA, Lsn{20});
+  unsynced_.Add(kPartitionA, Lsn{20});
   const auto before = unsynced_.List();
-  unsynced_.Take(kA);
-  unsynced_.Add(kA, Lsn{25});
+  unsynced_.Take(kPartitionA);
+  unsynced_.Add(kPartitionA, Lsn{25});
 
   ASSERT_TRUE(unsynced_.Synced(before));
 
-  EXPECT_LT(Durable(kA), Lsn{20});
-  EXPECT_EQ(unsynced_.Take(kA), Lsn{25});
+  EXPECT_LT(Durable(kPartitionA), Lsn{20});
+  EXPECT_EQ(unsynced_.Take(kPartitionA), Lsn{25});
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kCurrentTimeout(10);
-constexpr std::chrono::minutes kTimeout(30);
+constexpr std::chrono::minutes kObjectTaskTimeout(30);
 // A member that a fork leaves out must copy all its objects, so a short wait is cheaper.
 constexpr std::chrono::seconds kLateMemberWait(6);
 
@@ -78,7 +78,7 @@ std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   internal::Answers answers;
   if (deps_.links != nullptr) {
-    answers = internal::CallAll(*deps_.links, others, method, request, kTimeout);
+    answers = internal::CallAll(*deps_.links, others, method, request, kObjectTaskTimeout);
   }
   std::vector<NodeId> failed;
   const auto note = [&](NodeId node, const Status& done) {

@@ -8,7 +8,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kCapacityTimeout(10);
 constexpr std::uint64_t kPlenty = 10;
 constexpr double kWeightMin = 1e-6;          // Of a node on which it fits.
 constexpr std::uint64_t kHeldMin = 1 << 30;  // A cluster with less is as good as empty.
@@ -41,7 +41,7 @@ void NodeCapacity::AskOthers() {
       continue;
     }
     deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kFreeSpace), "",
-                     kTimeout,
+                     kCapacityTimeout,
                      [heard = heard_, node = peer.node](const Result<std::string>& answer) {
                        const auto space = answer ? DecodeFields<NodeSpace>(*answer) : std::nullopt;
                        if (space) {

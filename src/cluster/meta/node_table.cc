@@ -16,9 +16,9 @@ namespace {
 constexpr char kWithoutZone = 1;  // The versions of the format.
 constexpr char kWithZone = 2;
 constexpr char kWithRole = 3;
-constexpr std::size_t kFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
+constexpr std::size_t kNodeFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
 
-std::string KeyOf(NodeId id) {
+std::string NodeRecordKey(NodeId id) {
   return fmt::format("{}{}", kNodeKeys, id.value);
 }
 
@@ -102,15 +102,15 @@ Result<NodeRecord> NodeRecord::Decode(std::string_view bytes) {
     return DecodeWithRole(bytes);
   }
   const std::size_t size =
-      bytes.size() < kFixedBytes ? 0 : static_cast<std::uint8_t>(bytes[kFixedBytes - 1]);
+      bytes.size() < kNodeFixedBytes ? 0 : static_cast<std::uint8_t>(bytes[kNodeFixedBytes - 1]);
   const bool has_zone = !bytes.empty() && bytes[0] == kWithZone;
-  const std::size_t zone_at = kFixedBytes + size + 1;
-  if (bytes.size() < (has_zone ? zone_at : kFixedBytes + size) ||
+  const std::size_t zone_at = kNodeFixedBytes + size + 1;
+  if (bytes.size() < (has_zone ? zone_at : kNodeFixedBytes + size) ||
       (bytes[0] != kWithoutZone && !has_zone)) {
     return Error(Code::kCorruption, "the record of a node cannot be read");
   }
   const std::size_t zone_size = has_zone ? static_cast<std::uint8_t>(bytes[zone_at - 1]) : 0;
-  const std::size_t rest = has_zone ? zone_at + zone_size : kFixedBytes + size;
+  const std::size_t rest = has_zone ? zone_at + zone_size : kNodeFixedBytes + size;
   if (bytes.size() < rest) {
     return Error(Code::kCorruption, "the record of a node ends too early");
   }
@@ -120,7 +120,7 @@ Result<NodeRecord> NodeRecord::Decode(std::string_view bytes) {
   }
   return NodeRecord{.state = state,
                     .incarnation = ReadBigEndian64(bytes.substr(2)),
-                    .peer_address = std::string(bytes.substr(kFixedBytes, size)),
+                    .peer_address = std::string(bytes.substr(kNodeFixedBytes, size)),
                     .http_address = std::string(bytes.substr(rest)),
                     .zone = std::string(has_zone ? bytes.substr(zone_at, zone_size) : "")};
 }
@@ -269,7 +269,7 @@ Status NodeTable::StoreAll(const Nodes& before, const Nodes& changed) {
       expected = stored->Encode();
     }
     QUORATE_TRY(transaction.StageKey(
-        KeyOf(id), std::optional<std::optional<std::string>>(std::in_place, expected),
+        NodeRecordKey(id), std::optional<std::optional<std::string>>(std::in_place, expected),
         record.Encode()));
   }
   QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));

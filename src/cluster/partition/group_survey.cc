@@ -16,7 +16,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kGroupSurveyTimeout(10);
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
@@ -116,8 +116,9 @@ Groups GroupSurvey::Ask() const {
     if (!peer.alive || peer.node == self()) {
       continue;
     }
-    const Result<std::string> answer = internal::WaitForCall(
-        deps_.links, peer.node, peer::Channel::kCalls, internal::kListGroups, "", kTimeout);
+    const Result<std::string> answer =
+        internal::WaitForCall(deps_.links, peer.node, peer::Channel::kCalls, internal::kListGroups,
+                              "", kGroupSurveyTimeout);
     auto reports = answer ? DecodeFields<std::vector<SurveyedGroup>>(*answer) : std::nullopt;
     if (reports) {
       MergeReports(*std::move(reports), groups);
@@ -142,7 +143,7 @@ void GroupSurvey::AddSizes(Groups& groups) const {
     }
   }
   for (auto& [node, answer] :
-       internal::CallAll(deps_.links, others, internal::kListSizes, "", kTimeout)) {
+       internal::CallAll(deps_.links, others, internal::kListSizes, "", kGroupSurveyTimeout)) {
     const Result<std::string> sizes = answer.get();
     if (const auto known = sizes ? DecodeFields<LocalRecords::Sizes>(*sizes) : std::nullopt) {
       add(*known);

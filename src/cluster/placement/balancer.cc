@@ -11,7 +11,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTimeout(10);
+constexpr std::chrono::seconds kBalancerTimeout(10);
 // Asking every node about every group costs something, so a balanced cluster is asked seldom.
 constexpr std::chrono::seconds kRest(60);
 constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all groups.
@@ -106,7 +106,7 @@ Status Balancer::AskLeader(const LeaderMove& move) {
   QUORATE_TRY(internal::WaitForCall(
       deps_.links, move.from, peer::Channel::kCalls, internal::kMoveLeader,
       EncodeFields(internal::MoveLeaderRequest{.partition = move.partition, .to = move.to}),
-      kTimeout));
+      kBalancerTimeout));
   return Ok();
 }
 

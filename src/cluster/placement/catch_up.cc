@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds kCompareTimeout(10);
 constexpr int kLogsPerCall = 5000;
-constexpr int kWokenMax = 150;  // In one Poll().
+constexpr int kWokenPerPollMax = 150;  // In one Poll().
 
 }  // namespace
 
@@ -54,7 +54,7 @@ Status CatchUp::Poll() {
       failure = std::move(compared);
     }
   }
-  for (int woken = 0; woken < kWokenMax && !to_wake_.empty(); ++woken) {
+  for (int woken = 0; woken < kWokenPerPollMax && !to_wake_.empty(); ++woken) {
     deps_.repositories.Wake(to_wake_.extract(to_wake_.begin()).value());
   }
   return failure;

@@ -8,7 +8,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::size_t kChangesMax = 1000;  // In one transaction.
+constexpr std::size_t kDescriptorChangesMax = 1000;  // In one transaction.
 
 std::vector<ReplicaId> Sorted(std::vector<ReplicaId> replicas) {
   std::ranges::sort(replicas);
@@ -39,7 +39,7 @@ Status DescriptorPublisher::Poll() {
   }
   Descriptors::Changes changes;
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
-    if (changes.size() == kChangesMax || !partition->transactions().status().leading ||
+    if (changes.size() == kDescriptorChangesMax || !partition->transactions().status().leading ||
         IsPublished(*partition)) {
       continue;
     }
@@ -52,7 +52,7 @@ Status DescriptorPublisher::Poll() {
   }
   for (const PartitionId partition :
        deps_.meta.status().leading ? deps_.descriptors.List() : std::vector<PartitionId>()) {
-    if (changes.size() < kChangesMax && !deps_.catalog.FindName(partition)) {
+    if (changes.size() < kDescriptorChangesMax && !deps_.catalog.FindName(partition)) {
       changes.emplace(partition, std::nullopt);
     }
   }

@@ -12,7 +12,7 @@ constexpr PartitionId kFirst{2};
 constexpr PartitionId kSecond{3};
 constexpr MemberMove kOrder{.from = NodeId{1}, .to = NodeId{4}};
 
-std::vector<BalancedNode> Nodes(std::uint64_t count) {
+std::vector<BalancedNode> BalancedNodes(std::uint64_t count) {
   std::vector<BalancedNode> nodes;
   for (std::uint64_t id = 1; id <= count; ++id) {
     nodes.push_back({.node = NodeId{id}});
@@ -40,18 +40,18 @@ ManualMoves::Moves Moves(const MovePlan& plan) {
 
 TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
   Groups groups = {{kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
-  MovePlan plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
+  MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
   EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
   EXPECT_TRUE(plan.ended.empty());
 
   // The old node may have a replica again since then.
   groups.at(kFirst).voters = {NodeId{1}, NodeId{2}, NodeId{4}};
-  plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
+  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_EQ(plan.ended, std::vector{kFirst});
 
   groups.at(kFirst).voters = {NodeId{1}, NodeId{2}, NodeId{3}};
-  plan = PlanMoves(groups, Nodes(4), {{kFirst, kRests}}, {});
+  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kRests}}, {});
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.ended.empty()) << "once is enough";
 }
@@ -60,7 +60,7 @@ TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
 TEST(MovePlanTest, AnOrderGoesOnWhileBothReplicasVote) {
   const Groups groups = {
       {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}}}};
-  const MovePlan plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
+  const MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
   EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
   EXPECT_TRUE(plan.ended.empty());
 }
@@ -68,7 +68,8 @@ TEST(MovePlanTest, AnOrderGoesOnWhileBothReplicasVote) {
 TEST(MovePlanTest, AnOrderDoesNotInterruptTheBalance) {
   Groups groups = CrowdedGroups();
   groups.at(kSecond).learners = {NodeId{4}};
-  const ManualMoves::Moves moves = Moves(PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {}));
+  const ManualMoves::Moves moves =
+      Moves(PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}));
   EXPECT_TRUE(moves.contains(kFirst));
   EXPECT_TRUE(moves.contains(kSecond));
 }
@@ -78,7 +79,7 @@ TEST(MovePlanTest, OneMoveBeginsAtATimeAndNoneHoldsBackTheNext) {
   const ManualMoves::Moves orders = {{kFirst, kOrder}, {kSecond, kOrder}};
   ManualMoves::Moves moving;
   for (std::size_t round = 1; round <= 3; ++round) {  // Neither replica ever gets into its group.
-    moving = Moves(PlanMoves(groups, Nodes(4), orders, moving));
+    moving = Moves(PlanMoves(groups, BalancedNodes(4), orders, moving));
     EXPECT_EQ(moving.size(), round);
   }
 }
@@ -86,7 +87,7 @@ TEST(MovePlanTest, OneMoveBeginsAtATimeAndNoneHoldsBackTheNext) {
 TEST(MovePlanTest, AnOrderWaitsWhileAnotherMemberIsAway) {
   const Groups groups = {
       {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{5}}}}};
-  const MovePlan plan = PlanMoves(groups, Nodes(4), {{kFirst, kOrder}}, {});
+  const MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.ended.empty());
 }

@@ -20,7 +20,7 @@ using std::chrono::seconds;
 
 // A node that was heard of more recently may only be slow, or restarting.
 constexpr seconds kSilentMin(5);
-constexpr seconds kTimeout(30);
+constexpr seconds kRecoveryTimeout(30);
 constexpr seconds kQuestionTimeout(5);
 constexpr seconds kDecisionTimeout(10);
 // A coordinator that needs longer between its first two steps has crashed.
@@ -88,7 +88,7 @@ std::vector<NodeId> LiveRecovery::FindOthers() const {
 Result<std::vector<std::string>> LiveRecovery::AskAll(const std::vector<NodeId>& others) {
   internal::Answers answers;
   if (!others.empty()) {
-    answers = internal::CallAll(*links(), others, internal::kRecoverSummary, "", kTimeout);
+    answers = internal::CallAll(*links(), others, internal::kRecoverSummary, "", kRecoveryTimeout);
   }
   std::vector<std::string> summaries = {QUORATE_TRY(Summary())};
   for (auto& [node, answer] : answers) {
@@ -134,7 +134,8 @@ Status LiveRecovery::Tell(const std::vector<NodeId>& others, std::string_view me
     return Ok();
   }
   Status told = Ok();
-  for (auto& [node, answer] : internal::CallAll(*links(), others, method, request, kTimeout)) {
+  for (auto& [node, answer] :
+       internal::CallAll(*links(), others, method, request, kRecoveryTimeout)) {
     if (const Result<std::string> result = answer.get(); !result && told) {
       told = CannotTakePart(node, result.error());
     }

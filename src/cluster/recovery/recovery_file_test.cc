@@ -8,7 +8,7 @@
 namespace quorate::cluster {
 namespace {
 
-NodeSummary Summary(std::uint64_t node) {
+NodeSummary SampleSummary(std::uint64_t node) {
   return {.cluster = std::string(16, 'c'),
           .node = NodeId{node},
           .incarnation = 7,
@@ -25,10 +25,10 @@ TEST(RecoveryFileTest, SummariesInAnyOrderMakeTheSameCluster) {
   Survivors one;
   Survivors other;
   for (const std::uint64_t node : {1U, 2U}) {
-    ASSERT_TRUE(one.Add(EncodeSummary(Summary(node))));
-    ASSERT_TRUE(other.Add(EncodeSummary(Summary(3 - node))));
+    ASSERT_TRUE(one.Add(EncodeSummary(SampleSummary(node))));
+    ASSERT_TRUE(other.Add(EncodeSummary(SampleSummary(3 - node))));
   }
-  EXPECT_EQ(one.nodes(), (std::vector{Summary(1), Summary(2)}));
+  EXPECT_EQ(one.nodes(), (std::vector{SampleSummary(1), SampleSummary(2)}));
   EXPECT_EQ(one.cluster(), other.cluster());
   EXPECT_EQ(one.cluster().size(), 16U);
   EXPECT_FALSE(one.Add("{}"));
@@ -40,7 +40,7 @@ TEST(RecoveryFileTest, KeepsWhatWasDecided) {
   EXPECT_FALSE(LoadRecovery(folder.path(), files).value());
 
   StoredRecovery recovery{.coordinator = NodeId{2}};
-  ASSERT_TRUE(recovery.survivors.Add(EncodeSummary(Summary(2))));
+  ASSERT_TRUE(recovery.survivors.Add(EncodeSummary(SampleSummary(2))));
   for (const bool decided : {false, true}) {
     recovery.decided = decided;
     ASSERT_TRUE(SaveRecovery(recovery, folder.path(), files));

@@ -14,7 +14,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kTimeout(30);
+constexpr seconds kCheckpointTimeout(30);
 constexpr seconds kPackTimeout(600);  // Comparing or packing many objects takes a while.
 constexpr milliseconds kPause(300);
 
@@ -58,7 +58,7 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
       .partition = partition, .ticket = random_.Next(), .complete = complete};
   while (true) {
     opened_ = QUORATE_TRY(Decode<internal::OpenCheckpointResponse>(
-        Ask(internal::kOpenCheckpoint, call, kTimeout, lost_max)));
+        Ask(internal::kOpenCheckpoint, call, kCheckpointTimeout, lost_max)));
     if (opened_.checkpoint != 0) {
       files_ = FilesOf(opened_.files);
       transfer_ = std::make_unique<Transfer>(SourceOfCheckpoint(from_, opened_.checkpoint), links_,
@@ -71,9 +71,10 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
 
 // A cancelled copy sends this too, because other nodes may wait for its turn.
 void CheckpointClient::Close() {
-  static_cast<void>(AskOnce(
-      internal::kCloseCheckpoint,
-      EncodeFields(internal::CloseCheckpointRequest{.checkpoint = opened_.checkpoint}), kTimeout));
+  static_cast<void>(
+      AskOnce(internal::kCloseCheckpoint,
+              EncodeFields(internal::CloseCheckpointRequest{.checkpoint = opened_.checkpoint}),
+              kCheckpointTimeout));
 }
 
 Result<internal::ReadStateResponse> CheckpointClient::ReadRecords() {
@@ -102,7 +103,8 @@ Result<internal::ReadStateResponse> CheckpointClient::ReadStateFile() {
 // An earlier release has no kStateFile.
 Result<internal::ReadStateResponse> CheckpointClient::ReadStatePage() {
   const internal::ReadStateRequest call{.checkpoint = opened_.checkpoint, .after = last_key_};
-  auto page = Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kTimeout));
+  auto page =
+      Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kCheckpointTimeout));
   if (page && page->records.empty() && !page->last) {
     return Error(Code::kUnavailable, "a page of the checkpoint is empty");
   }
@@ -137,8 +139,8 @@ Result<internal::CompareRangesResponse> CheckpointClient::CompareRanges(
                                                .bits = range.bits,
                                                .salt = range.salt,
                                                .digests = range.digests};
-  auto one = QUORATE_TRY(
-      Decode<internal::CompareObjectsResponse>(Ask(internal::kCompareObjects, single, kTimeout)));
+  auto one = QUORATE_TRY(Decode<internal::CompareObjectsResponse>(
+      Ask(internal::kCompareObjects, single, kCheckpointTimeout)));
   return internal::CompareRangesResponse{std::move(one)};
 }
 

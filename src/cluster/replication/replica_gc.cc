@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::chrono::seconds kNoticeTimeout(10);
 constexpr std::chrono::seconds kCurrentTimeout(2);
-constexpr std::chrono::seconds kSilentMin(3);  // A leader writes far more often.
+constexpr std::chrono::seconds kSilenceBeforeCheckMin(3);  // A leader writes far more often.
 
 }  // namespace
 
@@ -115,7 +115,7 @@ void ReplicaGc::AskAboutRemoved() {
     const bool learns = std::ranges::count(members.learners, partition->replica()) > 0;
     if (partition->id() == kMetaPartition || members.voters.empty() ||
         std::ranges::count(members.voters, partition->replica()) > 0 ||
-        (learns && partition->silent_for() < kSilentMin)) {
+        (learns && partition->silent_for() < kSilenceBeforeCheckMin)) {
       continue;
     }
     for (const ReplicaId voter : members.voters) {

@@ -22,11 +22,11 @@ namespace {
 constexpr std::chrono::seconds kLeaderTimeout(4);  // Enough for an election.
 constexpr std::chrono::seconds kMetaTimeout(10);
 constexpr std::chrono::seconds kCallTimeout(30);
-constexpr int kAttempts = 20;
+constexpr int kDeletionAttempts = 20;
 
 // Ends when a current snapshot shows the deletion: a creation may come between a snapshot and a commit.
 Status CommitDeletion(txn::TransactionManager& group) {
-  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kDeletionAttempts; ++attempt) {
     QUORATE_TRY(internal::WaitUntilCurrent(group, kLeaderTimeout));
     txn::TransactionOptions options;
     options.actor = "quorate";
@@ -182,7 +182,8 @@ bool GroupDeletion::DecidesAlone(PartitionId partition) const {
 
 // Another node may have seen the entry, and be freeing the name, too.
 Status GroupDeletion::FreeName(const std::string& name, PartitionId partition) {
-  for (int attempt = 0; attempt < kAttempts && deps_.catalog.FindName(partition); ++attempt) {
+  for (int attempt = 0; attempt < kDeletionAttempts && deps_.catalog.FindName(partition);
+       ++attempt) {
     auto deleted = env::Await<Status>(
         [&](auto done) { deps_.repositories.Delete(partition, std::move(done)); });
     if (deleted || deleted.error().code() != Code::kNotFound) {

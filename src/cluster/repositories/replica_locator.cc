@@ -21,7 +21,7 @@ namespace quorate::cluster {
 namespace {
 
 // The other node may have to open its replica.
-constexpr std::chrono::seconds kTimeout(5);
+constexpr std::chrono::seconds kLocatorTimeout(5);
 constexpr std::size_t kPreferredMax = 10'000;
 // A disk is better than one that hangs if it is so many times faster. Two that stall together differ a little,
 // because reports take time.
@@ -258,7 +258,7 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
   const NodeId node = asking->nodes.front();
   asking->nodes.pop_front();
   deps_.links.Call(
-      node, peer::Channel::kCalls, std::string(asking->method), asking->request, kTimeout,
+      node, peer::Channel::kCalls, std::string(asking->method), asking->request, kLocatorTimeout,
       [this, node, asking](Result<std::string> result) {
         if (auto referral = TakeAnswer(*asking, node, result)) {
           std::move(asking->done)(*std::move(referral));

@@ -16,6 +16,8 @@
 
 namespace quorate::consensus::testing {
 
+inline const std::vector<ReplicaId> kThreeVoters = {ReplicaId{1}, ReplicaId{2}, ReplicaId{3}};
+
 class ProbeNet {
  public:
   using Customise = std::function<void(ModelReplica&)>;

@@ -315,7 +315,7 @@ const Variable& Find(std::string_view name) {
   return found == kVariables.end() ? kFree : *found;
 }
 
-bool IsOneOf(const std::string& value, std::initializer_list<const char*> words) {
+bool IsAnyOf(const std::string& value, std::initializer_list<const char*> words) {
   return std::ranges::any_of(
       words, [&value](const char* word) { return strcasecmp(value.c_str(), word) == 0; });
 }
@@ -351,7 +351,7 @@ std::optional<std::string> Normalize(const Variable& variable, const std::string
                  : std::nullopt;
     }
     case Type::kDenyAction:
-      return ParseConfigBool(value) || IsOneOf(value, {"ignore", "warn", "refuse"})
+      return ParseConfigBool(value) || IsAnyOf(value, {"ignore", "warn", "refuse"})
                  ? std::optional(value)
                  : std::nullopt;
     case Type::kUnborn:

@@ -14,7 +14,7 @@
 namespace quorate::git {
 namespace {
 
-Error Bad(std::string what) {
+Error BadPack(std::string what) {
   return {Code::kInvalidArgument, "bad pack: " + std::move(what)};
 }
 
@@ -72,7 +72,7 @@ class Unpacking {
 Result<std::vector<UnpackedObject>> Unpacking::Run() {
   const std::size_t checksum_size = RawSize(format_);
   if (pack_.size() < kPackHeaderSize + checksum_size) {
-    return Bad("it is cut off");
+    return BadPack("it is cut off");
   }
   const PackHeader header = QUORATE_TRY(ParsePackHeader(pack_));
   if (header.objects > limits_.objects_max) {
@@ -81,10 +81,10 @@ Result<std::vector<UnpackedObject>> Unpacking::Run() {
   body_ = pack_.substr(0, pack_.size() - checksum_size);
   QUORATE_TRY(ReadEntries(header.objects));
   if (at_ != body_.size()) {
-    return Bad("there are bytes after its last object");
+    return BadPack("there are bytes after its last object");
   }
   if (PackChecksum(format_, body_) != pack_.substr(body_.size())) {
-    return Bad("its checksum does not match");
+    return BadPack("its checksum does not match");
   }
   QUORATE_TRY(ResolveWithin());
   QUORATE_TRY(ResolveThin());
@@ -222,9 +222,9 @@ Status Unpacking::Spread() {
 
 Error Unpacking::Unresolved() const {
   if (by_id_.empty()) {
-    return Bad("the base of a delta is not an object of the pack");
+    return BadPack("the base of a delta is not an object of the pack");
   }
-  return Bad("unresolved delta: its base " + by_id_.begin()->first.ToHex() + " is missing");
+  return BadPack("unresolved delta: its base " + by_id_.begin()->first.ToHex() + " is missing");
 }
 
 Status Unpacking::Charge(std::size_t bytes) {
@@ -239,13 +239,13 @@ Status Unpacking::Charge(std::size_t bytes) {
 
 Result<PackHeader> ParsePackHeader(std::string_view bytes) {
   if (bytes.size() < kPackHeaderSize || !bytes.starts_with(kPackSignature)) {
-    return Bad("it does not begin as a pack does");
+    return BadPack("it does not begin as a pack does");
   }
   PackHeader header;
   header.version = ReadBigEndian32(bytes.substr(4));
   header.objects = ReadBigEndian32(bytes.substr(8));
   if (header.version != 2 && header.version != 3) {
-    return Bad("version " + std::to_string(header.version) + " is unknown");
+    return BadPack("version " + std::to_string(header.version) + " is unknown");
   }
   return header;
 }

@@ -61,15 +61,15 @@ class ClientInteropTest : public testing::Test {
 const std::string kA(40, 'a');
 const std::string kB(40, 'b');
 
-ObjectId Id(const std::string& hex) {
+ObjectId ParsedId(const std::string& hex) {
   return *ObjectId::FromHex(ObjectFormat::kSha1, hex);
 }
 
 template <class Writer>
 void AddRefs(Writer& writer) {
-  writer.Add({.name = "HEAD", .id = Id(kA), .symref_target = "refs/heads/main"});
-  writer.Add({.name = "refs/heads/main", .id = Id(kA)});
-  writer.Add({.name = "refs/tags/v1", .id = Id(kB), .peeled = Id(kA)});
+  writer.Add({.name = "HEAD", .id = ParsedId(kA), .symref_target = "refs/heads/main"});
+  writer.Add({.name = "refs/heads/main", .id = ParsedId(kA)});
+  writer.Add({.name = "refs/tags/v1", .id = ParsedId(kB), .peeled = ParsedId(kA)});
   writer.Finish();
 }
 

@@ -8,7 +8,7 @@
 namespace quorate::git {
 namespace {
 
-const std::string kZero(40, '0');
+const std::string kZeros(40, '0');
 const std::string kA(40, 'a');
 const std::string kB(40, 'b');
 const std::string kNul(1, '\0');
@@ -77,10 +77,10 @@ Outcome Parse(std::string_view body, std::size_t piece, PushRequestLimits limits
 TEST(PushRequestTest, WholeRequestIsReadHoweverItArrives) {
   const std::string body =
       Pkt("shallow " + kA) +
-      Pkt(kZero + " " + kA + " refs/heads/new" + kNul +
+      Pkt(kZeros + " " + kA + " refs/heads/new" + kNul +
           " report-status-v2 side-band-64k atomic quiet push-options object-format=sha1 "
           "agent=git/2.39.5 session-id=x\ty unheard-of=1") +
-      Pkt(kA + " " + kB + " refs/heads/old\n") + Pkt(kB + " " + kZero + " refs/tags/gone") +
+      Pkt(kA + " " + kB + " refs/heads/old\n") + Pkt(kB + " " + kZeros + " refs/tags/gone") +
       "0000" + Pkt("ci.skip") + Pkt("") + "0000" + "PACK....0000";
 
   for (const std::size_t piece : {1u, 2u, 5u, 64u, 10000u}) {
@@ -118,13 +118,13 @@ TEST(PushRequestTest, PackIsExpectedUnlessEverythingIsDeleted) {
   };
 
   EXPECT_FALSE(expects(""));
-  EXPECT_FALSE(expects(Pkt(kA + " " + kZero + " refs/heads/x")));
+  EXPECT_FALSE(expects(Pkt(kA + " " + kZeros + " refs/heads/x")));
   EXPECT_TRUE(
-      expects(Pkt(kA + " " + kZero + " refs/heads/x") + Pkt(kA + " " + kA + " refs/heads/y")));
+      expects(Pkt(kA + " " + kZeros + " refs/heads/x") + Pkt(kA + " " + kA + " refs/heads/y")));
 }
 
 TEST(PushRequestTest, OddCommandsAreLeftToTheCallersJudgement) {
-  EXPECT_EQ(Parse(Pkt(kA + " " + kA + " refs/heads/../x") + Pkt(kZero + " " + kZero + " HEAD") +
+  EXPECT_EQ(Parse(Pkt(kA + " " + kA + " refs/heads/../x") + Pkt(kZeros + " " + kZeros + " HEAD") +
                       Pkt(kA + " " + kB + " HEAD") + Pkt(kA + " " + kB + " ") + "0000",
                   50)
                 .text,
@@ -162,7 +162,7 @@ TEST(PushRequestTest, AnotherObjectFormatIsRefused) {
       Parse(Pkt(sha256 + kNul + " object-format=sha256") + "0000", 99, {}, ObjectFormat::kSha256)
           .text,
       "caps:\n0000 cccc refs/heads/x");
-  EXPECT_EQ(Parse(Pkt(kZero + " " + kA + " refs/heads/x" + kNul + " quiet") + "0000", 99, {},
+  EXPECT_EQ(Parse(Pkt(kZeros + " " + kA + " refs/heads/x" + kNul + " quiet") + "0000", 99, {},
                   ObjectFormat::kSha256)
                 .text,
             "caps: quiet\n0000 0000 refs/heads/x\nrefused: invalid_argument: "

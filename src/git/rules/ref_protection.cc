@@ -53,7 +53,7 @@ std::optional<std::vector<std::int64_t>> ParseTimes(std::string_view value) {
   }
 }
 
-std::string Refusal(std::string_view deed, const RefProtection::Holders& holders) {
+std::string ProtectionRefusal(std::string_view deed, const RefProtection::Holders& holders) {
   std::vector<std::string_view> names;
   for (const RefProtection::Holder& holder : holders) {
     if (holder.name != kNobody) {
@@ -154,13 +154,13 @@ Result<std::string> ValidateProtection(
       continue;
     }
     if (act.deletes && !may(rule.remove)) {
-      return Refusal("delete it", rule.remove);
+      return ProtectionRefusal("delete it", rule.remove);
     }
     if (!act.deletes && !may(rule.push)) {
-      return Refusal("push", rule.push);
+      return ProtectionRefusal("push", rule.push);
     }
     if (!act.deletes && !may(rule.force) && QUORATE_TRY(act.forces())) {
-      return Refusal("force it", rule.force);
+      return ProtectionRefusal("force it", rule.force);
     }
   }
   return std::string();

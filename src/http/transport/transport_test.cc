@@ -34,7 +34,7 @@ class AdvancingClock final : public env::Clock {
 };
 
 // Answers with the request's body, or with 400 and the error.
-Awaitable<void> Echo(Exchange& exchange) {
+Awaitable<void> EchoBody(Exchange& exchange) {
   if (exchange.head().Find("Content-Encoding") == "gzip") {
     exchange.body().DecodeGzip();
   }
@@ -94,7 +94,7 @@ class TransportTest : public ::testing::Test {
 };
 
 TEST_F(TransportTest, AConnectionServesRequestAfterRequest) {
-  Start(Echo);
+  Start(EchoBody);
   RawClient client(port());
 
   client.Send("POST /a HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\none");
@@ -109,7 +109,7 @@ TEST_F(TransportTest, AConnectionServesRequestAfterRequest) {
 }
 
 TEST_F(TransportTest, RequestsSentAtOnceAreAnsweredInOrder) {
-  Start(Echo);
+  Start(EchoBody);
 
   const std::string answers = Talk(
       "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\nA"
@@ -139,7 +139,7 @@ TEST_F(TransportTest, ABodyThatTheHandlerIgnoresIsNotTakenForARequest) {
 }
 
 TEST_F(TransportTest, RequestsWhoseEndIsInDoubtAreRefused) {
-  Start(Echo);
+  Start(EchoBody);
   struct Row {
     const char* headers;
     const char* status;
@@ -173,7 +173,7 @@ TEST_F(TransportTest, RequestsWhoseEndIsInDoubtAreRefused) {
 }
 
 TEST_F(TransportTest, HeadsThatAreUnusualButClearAreTaken) {
-  Start(Echo);
+  Start(EchoBody);
   const std::string body = "Content-Length: 2\r\nConnection: close\r\n\r\nok";
   for (const std::string head : {
            "\r\nPOST / HTTP/1.1\r\nHost: h\r\n",  // Some clients send an empty line first.
@@ -191,7 +191,7 @@ TEST_F(TransportTest, HeadsThatAreUnusualButClearAreTaken) {
 }
 
 TEST_F(TransportTest, AnEmptyLineMayComeInPiecesBetweenRequests) {
-  Start(Echo);
+  Start(EchoBody);
   RawClient client(port());
 
   client.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1\r");
@@ -233,7 +233,7 @@ TEST_F(TransportTest, ASuccessIsOnlyAnsweredToAWholeRequest) {
 }
 
 TEST_F(TransportTest, NoAnswerMayBeKeptByACache) {
-  Start(Echo);
+  Start(EchoBody);
   for (const char* request : {"GET / HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n",
                               "nonsense\r\n\r\n", "GET / HTTP/1.1\r\n\r\n"}) {
     const std::string answer = Talk(request);
@@ -248,7 +248,7 @@ TEST_F(TransportTest, NoAnswerMayBeKeptByACache) {
 
 TEST_F(TransportTest, AHeaderBeyondTheLimitIsRefused) {
   options_.header_bytes_max = 1000;
-  Start(Echo);
+  Start(EchoBody);
 
   const std::string answer =
       Talk("GET / HTTP/1.1\r\nHost: h\r\nX: " + std::string(2000, 'x') + "\r\n\r\n");
@@ -258,7 +258,7 @@ TEST_F(TransportTest, AHeaderBeyondTheLimitIsRefused) {
 
 TEST_F(TransportTest, ATargetBeyondTheLimitIsRefused) {
   options_.header_bytes_max = 1000;
-  Start(Echo);
+  Start(EchoBody);
 
   const std::string answer =
       Talk("GET /" + std::string(2000, 'x') + " HTTP/1.1\r\nHost: h\r\n\r\n");
@@ -268,14 +268,14 @@ TEST_F(TransportTest, ATargetBeyondTheLimitIsRefused) {
 
 TEST_F(TransportTest, AClientThatDribblesItsHeaderIsCutOff) {
   options_.header_timeout = milliseconds(30);
-  Start(Echo);
+  Start(EchoBody);
 
   EXPECT_EQ(Talk("GET / HTTP/1.1\r\nHost:"), "");
 }
 
 TEST_F(TransportTest, AClientThatSaysNothingIsCutOff) {
   options_.idle_timeout = milliseconds(30);
-  Start(Echo);
+  Start(EchoBody);
 
   EXPECT_EQ(Talk(""), "");
 }
@@ -354,7 +354,7 @@ TEST_F(TransportTest, AClientThatStandsStillLosesItsConnectionOnlyToAnother) {
       // Runs on the connection's strand once Read() waits.
       asio::post(co_await asio::this_coro::executor, [&waiting] { waiting.set_value(); });
     }
-    co_await Echo(exchange);
+    co_await EchoBody(exchange);
   });
   const std::string_view other =
       "POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 2\r\n\r\nhi";
@@ -372,7 +372,7 @@ TEST_F(TransportTest, AClientThatStandsStillLosesItsConnectionOnlyToAnother) {
 
 TEST_F(TransportTest, AnIdleConnectionGivesWayToANewOne) {
   options_.listener.connections_max = 1;
-  Start(Echo);
+  Start(EchoBody);
   RawClient idle(port());
   idle.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1");
   ASSERT_EQ(Body(idle.ReadResponse()), "1");
@@ -387,7 +387,7 @@ TEST_F(TransportTest, AnIdleConnectionGivesWayToANewOne) {
 }
 
 TEST_F(TransportTest, GzipBodiesAreDecoded) {
-  Start(Echo);
+  Start(EchoBody);
   const std::string packed = Gzip(std::string(300'000, 'z') + "end");
 
   const std::string answer = Talk(
@@ -399,7 +399,7 @@ TEST_F(TransportTest, GzipBodiesAreDecoded) {
 }
 
 TEST_F(TransportTest, AllMembersOfAGzipBodyAreDecoded) {
-  Start(Echo);
+  Start(EchoBody);
   const std::string packed = Gzip("one, ") + Gzip("") + Gzip(std::string(100'000, 'z')) + Gzip("!");
   const std::string head =
       "POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Encoding: gzip\r\n";
@@ -422,7 +422,7 @@ TEST_F(TransportTest, AllMembersOfAGzipBodyAreDecoded) {
 }
 
 TEST_F(TransportTest, AGzipBodyThatExpandsBeyondTheLimitIsStopped) {
-  Start(Echo);
+  Start(EchoBody);
   const std::string packed = Gzip(std::string(50 << 20, '\0'));
   ASSERT_LT(packed.size(), 100'000U);
 
@@ -435,7 +435,7 @@ TEST_F(TransportTest, AGzipBodyThatExpandsBeyondTheLimitIsStopped) {
 }
 
 TEST_F(TransportTest, BrokenGzipIsTold) {
-  Start(Echo);
+  Start(EchoBody);
   const std::string whole = Gzip("some text that is compressed");
   const std::string head =
       "POST / HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Encoding: "
@@ -452,7 +452,7 @@ TEST_F(TransportTest, BrokenGzipIsTold) {
 }
 
 TEST_F(TransportTest, AClientThatAsksFirstIsToldToContinue) {
-  Start(Echo);
+  Start(EchoBody);
   RawClient client(port());
 
   client.Send("POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
@@ -480,7 +480,7 @@ TEST_F(TransportTest, AClientThatAskedAndWasNotToldToContinueMustConnectAgain) {
 
 TEST_F(TransportTest, BeyondTheLimitOfConnectionsClientsAreTurnedAway) {
   options_.listener.connections_max = 1;
-  Start(Echo);
+  Start(EchoBody);
   RawClient first(port());
   first.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1");
   ASSERT_EQ(Body(first.ReadResponse()), "1");

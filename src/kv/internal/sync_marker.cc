@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t kSyncedBytes = 8;
 // The last byte of a batch must not be zero: a sector that holds only the end of a batch would look
 // as if it had never been written (kv/internal/wal_tear.h).
-constexpr char kVersion = 1;
+constexpr char kMarkerVersion = 1;
 
 }  // namespace
 
@@ -25,7 +25,7 @@ SyncMarker::SyncMarker(std::string_view identity)
 std::string SyncMarker::Encode(std::uint64_t synced) const {
   std::string marker = store_;
   AppendBigEndian64(marker, synced);
-  marker += kVersion;
+  marker += kMarkerVersion;
   return marker;
 }
 
@@ -33,7 +33,7 @@ std::optional<std::uint64_t> SyncMarker::Find(std::string_view record) const {
   // RocksDB writes a type (3) and a size before the marker.
   const std::string begin = std::string{'\x03', static_cast<char>(store_.size() + 9)} + store_;
   const std::size_t bytes = begin.size() + kSyncedBytes + 1;
-  if (record.size() < bytes || record.back() != kVersion) {
+  if (record.size() < bytes || record.back() != kMarkerVersion) {
     return std::nullopt;
   }
   const std::string_view marker = record.substr(record.size() - bytes);

@@ -13,7 +13,7 @@ Status TryPut(Store& store, const std::string& key) {
   return store.Write(std::move(batch), {.sync = true});
 }
 
-void Put(Store& store, const std::string& key, bool sync) {
+void WriteKey(Store& store, const std::string& key, bool sync) {
   WriteBatch batch;
   batch.Put(Family::kState, key, "value of " + key);
   ASSERT_TRUE(store.Write(std::move(batch), {.sync = sync}));
@@ -29,10 +29,10 @@ std::string Keys(const Reader& reader) {
 
 TEST(MemoryStoreTest, CrashKeepsWhatWasSyncedAndAPrefixOfTheRest) {
   MemoryStore store;
-  Put(store, "a", false);
-  Put(store, "b", true);
-  Put(store, "c", false);
-  Put(store, "d", false);
+  WriteKey(store, "a", false);
+  WriteKey(store, "b", true);
+  WriteKey(store, "c", false);
+  WriteKey(store, "d", false);
   EXPECT_EQ(store.unsynced(), 2U);
 
   store.Crash(1);
@@ -47,8 +47,8 @@ TEST(MemoryStoreTest, RandomCrashReachesEveryPrefix) {
   std::array<int, 3> seen{};
   for (int i = 0; i < 100; ++i) {
     MemoryStore store;
-    Put(store, "a", false);
-    Put(store, "b", false);
+    WriteKey(store, "a", false);
+    WriteKey(store, "b", false);
     store.Crash(prng);
     ++seen.at(Keys(store).size() / 2);
   }
@@ -59,11 +59,11 @@ TEST(MemoryStoreTest, RandomCrashReachesEveryPrefix) {
 
 TEST(MemoryStoreTest, SnapshotSurvivesLaterWritesAndCrash) {
   MemoryStore store;
-  Put(store, "a", true);
+  WriteKey(store, "a", true);
   const auto snapshot = store.TakeSnapshot();
-  Put(store, "b", false);
+  WriteKey(store, "b", false);
   store.Crash(0);
-  Put(store, "c", false);
+  WriteKey(store, "c", false);
 
   EXPECT_EQ(Keys(*snapshot), "a ");
   EXPECT_EQ(Keys(store), "a c ");
@@ -104,7 +104,7 @@ TEST(MemoryStoreTest, SyncHookRunsWhenTheBatchIsVisibleButNotDurable) {
   MemoryStore store;
   std::string seen;
   store.SetSyncHook([&] { seen = Keys(store) + std::to_string(store.unsynced()); });
-  Put(store, "a", true);
+  WriteKey(store, "a", true);
   EXPECT_EQ(seen, "a 1");
   EXPECT_EQ(store.unsynced(), 0U);
 }
@@ -128,7 +128,7 @@ TEST(MemoryStoreTest, TheGateIsAskedBeforeEachWriteAndAWriteThatItHoldsBackIsThe
 
 TEST(MemoryStoreTest, DamageChangesWhatIsRead) {
   MemoryStore store;
-  Put(store, "a", true);
+  WriteKey(store, "a", true);
   store.Damage(Family::kState, "a", "rot");
   store.Crash(0);
   EXPECT_EQ(store.Get(Family::kState, "a").value(), "rot");

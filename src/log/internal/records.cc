@@ -10,7 +10,7 @@ namespace quorate::log::internal {
 
 namespace {
 
-constexpr char kVersion = 1;
+constexpr char kLogRecordVersion = 1;
 constexpr std::size_t kNumberBytes = 8;
 constexpr std::size_t kChecksumBytes = 4;
 constexpr std::size_t kEntryKeyBytes = 2 * kNumberBytes;
@@ -24,7 +24,7 @@ Error Damaged(std::string_view key, std::string_view what) {
 std::string Begin(std::size_t body_bytes) {
   std::string value;
   value.reserve(1 + body_bytes + kChecksumBytes);
-  value.push_back(kVersion);
+  value.push_back(kLogRecordVersion);
   return value;
 }
 
@@ -50,7 +50,7 @@ Result<std::string_view> Open(std::string_view key, std::string_view value) {
   if (Crc32c(body, Crc32c(key)) != ReadBigEndian32(value.substr(body.size()))) {
     return Damaged(key, "checksum mismatch");
   }
-  if (body[0] != kVersion) {
+  if (body[0] != kLogRecordVersion) {
     return Damaged(key, fmt::format("unknown version {}", static_cast<unsigned char>(body[0])));
   }
   return body.substr(1);

@@ -5,8 +5,8 @@
 namespace quorate::objects::internal {
 namespace {
 
-constexpr std::size_t kPieceBytes = 64 << 10;
-constexpr std::size_t kMessageBytesMax = 300;
+constexpr std::size_t kOutputPieceBytes = 64 << 10;
+constexpr std::size_t kGitMessageBytesMax = 300;
 
 // The first argument after the options "-c NAME=VALUE".
 std::string CommandOf(const std::vector<std::string>& arguments) {
@@ -33,13 +33,13 @@ Result<std::unique_ptr<GitStep>> GitStep::Start(env::ChildLauncher& children, co
 Status GitStep::Finish(const Sink& sink) {
   child_->CloseStdin();
   while (true) {
-    const std::string piece = QUORATE_TRY(child_->ReadStdout(kPieceBytes));
+    const std::string piece = QUORATE_TRY(child_->ReadStdout(kOutputPieceBytes));
     if (piece.empty()) {
       break;
     }
     QUORATE_TRY(sink(piece));
   }
-  const std::string said = QUORATE_TRY(child_->ReadStderr(kMessageBytesMax));
+  const std::string said = QUORATE_TRY(child_->ReadStderr(kGitMessageBytesMax));
   const int status = QUORATE_TRY(child_->Wait());
   if (cancelled_.stop_requested()) {
     return Error(Code::kCancelled, what_ + " was stopped");

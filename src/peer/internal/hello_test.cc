@@ -8,7 +8,7 @@ namespace {
 
 using testing::HasSubstr;
 
-const std::string kCluster(16, 'c');
+const std::string kOwnCluster(16, 'c');
 
 Hello From(NodeId node, const std::string& cluster) {
   return {.identity = {.cluster = cluster,
@@ -22,7 +22,7 @@ Hello From(NodeId node, const std::string& cluster) {
 }
 
 Identity Mine() {
-  return {.cluster = kCluster,
+  return {.cluster = kOwnCluster,
           .node = NodeId{1},
           .incarnation = 1,
           .peer_address = "a:1",
@@ -34,9 +34,9 @@ std::string Verdict(const Identity& mine, const Hello& hello) {
 }
 
 TEST(HelloTest, ReadsWhatWasWritten) {
-  const Result<Hello> hello = DecodeHello(EncodeHello(From(NodeId{2}, kCluster)));
+  const Result<Hello> hello = DecodeHello(EncodeHello(From(NodeId{2}, kOwnCluster)));
   ASSERT_TRUE(hello);
-  EXPECT_EQ(hello->identity.cluster, kCluster);
+  EXPECT_EQ(hello->identity.cluster, kOwnCluster);
   EXPECT_EQ(hello->identity.node, NodeId{2});
   EXPECT_EQ(hello->identity.incarnation, 7U);
   EXPECT_EQ(hello->identity.http_address, "b:2");
@@ -46,13 +46,13 @@ TEST(HelloTest, ReadsWhatWasWritten) {
 }
 
 TEST(HelloTest, AcceptsOnlyOtherNodesOfTheCluster) {
-  EXPECT_EQ(Verdict(Mine(), From(NodeId{2}, kCluster)), "accepted");
-  EXPECT_THAT(Verdict(Mine(), From(NodeId{1}, kCluster)), HasSubstr("two nodes use the id 1"));
-  EXPECT_THAT(Verdict(Mine(), From(NodeId{0}, kCluster)), HasSubstr("has a node id"));
-  Hello misled = From(NodeId{2}, kCluster);
+  EXPECT_EQ(Verdict(Mine(), From(NodeId{2}, kOwnCluster)), "accepted");
+  EXPECT_THAT(Verdict(Mine(), From(NodeId{1}, kOwnCluster)), HasSubstr("two nodes use the id 1"));
+  EXPECT_THAT(Verdict(Mine(), From(NodeId{0}, kOwnCluster)), HasSubstr("has a node id"));
+  Hello misled = From(NodeId{2}, kOwnCluster);
   misled.expected = NodeId{3};
   EXPECT_EQ(Verdict(Mine(), misled), "this is node 1, not node 3");
-  EXPECT_THAT(Verdict(Identity{}, From(NodeId{2}, kCluster)), HasSubstr("not joined"));
+  EXPECT_THAT(Verdict(Identity{}, From(NodeId{2}, kOwnCluster)), HasSubstr("not joined"));
 }
 
 TEST(HelloTest, NamesBothClustersWithoutTheirIds) {
@@ -72,7 +72,7 @@ TEST(HelloTest, LetsANewNodeOnlyMakeSingleCalls) {
 TEST(HelloTest, AgreesOnTheNewestCommonVersion) {
   EXPECT_EQ(CommonVersion({1, 3}, {2, 5}), 3U);
   EXPECT_EQ(CommonVersion({1, 2}, {3, 5}), std::nullopt);
-  Hello newer = From(NodeId{2}, kCluster);
+  Hello newer = From(NodeId{2}, kOwnCluster);
   newer.identity.versions = {.min = 1000, .max = 1001};
   EXPECT_THAT(Verdict(Mine(), newer), HasSubstr("1000 to 1001"));
 }

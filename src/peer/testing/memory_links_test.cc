@@ -11,8 +11,8 @@ namespace {
 using std::chrono::seconds;
 using testing::ElementsAre;
 
-constexpr NodeId kA{1};
-constexpr NodeId kB{2};
+constexpr NodeId kNodeA{1};
+constexpr NodeId kNodeB{2};
 
 class MemoryLinksTest : public testing::Test {
  protected:
@@ -44,8 +44,8 @@ class MemoryLinksTest : public testing::Test {
   }
 
   void Connect() {
-    a_->SetAddress(kB, "b");
-    b_->SetAddress(kA, "a");
+    a_->SetAddress(kNodeB, "b");
+    b_->SetAddress(kNodeA, "a");
     Events();
   }
 
@@ -64,23 +64,23 @@ class MemoryLinksTest : public testing::Test {
   std::vector<std::string> events_;
   std::vector<Callback<Result<std::string>>> kept_;
   MemoryNetwork network_{env_, env_, env_};
-  std::unique_ptr<Links> a_ = Start("a", kA, "one");
-  std::unique_ptr<Links> b_ = Start("b", kB, "one");
+  std::unique_ptr<Links> a_ = Start("a", kNodeA, "one");
+  std::unique_ptr<Links> b_ = Start("b", kNodeB, "one");
 };
 
 TEST_F(MemoryLinksTest, CarriesMessagesAndCalls) {
   Connect();
-  EXPECT_TRUE(a_->IsAlive(kB));
-  a_->Send(kB, Channel::kLog, "1");
-  a_->Send(kB, Channel::kLog, "2");
+  EXPECT_TRUE(a_->IsAlive(kNodeB));
+  a_->Send(kNodeB, Channel::kLog, "1");
+  a_->Send(kNodeB, Channel::kLog, "2");
   EXPECT_THAT(Events(), ElementsAre("b got 1 from 1", "b got 2 from 1"));
-  b_->Call(kA, Channel::kCalls, "greet", "hello", seconds(1), Note());
+  b_->Call(kNodeA, Channel::kCalls, "greet", "hello", seconds(1), Note());
   EXPECT_THAT(Events(), ElementsAre("a was asked to greet", "hello!"));
 }
 
 TEST_F(MemoryLinksTest, ACallWithoutAnAnswerEndsWithItsPatience) {
   Connect();
-  a_->Call(kB, Channel::kCalls, "hang", "", seconds(1), Note());
+  a_->Call(kNodeB, Channel::kCalls, "hang", "", seconds(1), Note());
   EXPECT_THAT(Events(), ElementsAre("b was asked to hang"));
   env_.Advance(seconds(2));
   EXPECT_THAT(Events(), ElementsAre("outcome_unknown"));
@@ -88,13 +88,13 @@ TEST_F(MemoryLinksTest, ACallWithoutAnAnswerEndsWithItsPatience) {
 
 TEST_F(MemoryLinksTest, ACutEndsCallsAndHealReconnects) {
   Connect();
-  a_->Call(kB, Channel::kCalls, "hang", "", seconds(9), Note());
+  a_->Call(kNodeB, Channel::kCalls, "hang", "", seconds(9), Note());
   Events();
   network_.Cut("a", "b");
   EXPECT_THAT(Events(), testing::UnorderedElementsAre("outcome_unknown", "a sees 2 silent",
                                                       "b sees 1 silent"));
-  a_->Send(kB, Channel::kLog, "lost");
-  a_->Call(kB, Channel::kCalls, "greet", "", seconds(9), Note());
+  a_->Send(kNodeB, Channel::kLog, "lost");
+  a_->Call(kNodeB, Channel::kCalls, "greet", "", seconds(9), Note());
   EXPECT_THAT(Events(), ElementsAre("unavailable"));
   network_.Heal();
   EXPECT_THAT(Events(), testing::UnorderedElementsAre("a sees 2 alive", "b sees 1 alive"));
@@ -104,18 +104,18 @@ TEST_F(MemoryLinksTest, AConnectionMayWorkInOneDirectionAlone) {
   Connect();
   network_.CutOneWay("a", "b");
   EXPECT_THAT(Events(), ElementsAre("a sees 2 silent"));
-  a_->Send(kB, Channel::kLog, "lost");
-  b_->Send(kA, Channel::kLog, "heard");
+  a_->Send(kNodeB, Channel::kLog, "lost");
+  b_->Send(kNodeA, Channel::kLog, "heard");
   EXPECT_THAT(Events(), ElementsAre("a got heard from 2"));
 }
 
 TEST_F(MemoryLinksTest, MessagesAreLostAndLateInBadWeather) {
   Connect();
   network_.SetWeather({.lose_one_in = 1, .delay_max = {}});
-  a_->Send(kB, Channel::kLog, "lost");
+  a_->Send(kNodeB, Channel::kLog, "lost");
   EXPECT_THAT(Events(), ElementsAre());
   network_.SetWeather({.lose_one_in = 0, .delay_max = seconds(10)});
-  a_->Send(kB, Channel::kLog, "late");
+  a_->Send(kNodeB, Channel::kLog, "late");
   EXPECT_THAT(Events(), ElementsAre());
   env_.Advance(seconds(10));
   EXPECT_THAT(Events(), ElementsAre("b got late from 1"));
@@ -124,12 +124,12 @@ TEST_F(MemoryLinksTest, MessagesAreLostAndLateInBadWeather) {
 TEST_F(MemoryLinksTest, ADelayHoldsForBothDirectionsAndKeepsTheOrder) {
   Connect();
   network_.SetDelay("a", "b", seconds(1));
-  a_->Call(kB, Channel::kCalls, "greet", "hello", seconds(9), Note());
+  a_->Call(kNodeB, Channel::kCalls, "greet", "hello", seconds(9), Note());
   EXPECT_THAT(Events(), ElementsAre());
   env_.Advance(seconds(1));
   EXPECT_THAT(Events(), ElementsAre("b was asked to greet"));
   network_.Heal();
-  b_->Send(kA, Channel::kCalls, "next");
+  b_->Send(kNodeA, Channel::kCalls, "next");
   EXPECT_THAT(Events(), ElementsAre());
   env_.Advance(seconds(1));
   EXPECT_THAT(Events(), ElementsAre("hello!", "a got next from 2"));
@@ -138,7 +138,7 @@ TEST_F(MemoryLinksTest, ADelayHoldsForBothDirectionsAndKeepsTheOrder) {
 TEST_F(MemoryLinksTest, APausedNodeHandlesLaterWhatItMissed) {
   Connect();
   network_.Pause("b");
-  a_->Send(kB, Channel::kLog, "late");
+  a_->Send(kNodeB, Channel::kLog, "late");
   EXPECT_THAT(Events(), ElementsAre("a sees 2 silent"));
   network_.Resume("b");
   const std::vector<std::string> events = Events();
@@ -150,13 +150,13 @@ TEST_F(MemoryLinksTest, AKilledNodeRefusesConnectionsUntilItStartsAgain) {
   Connect();
   network_.Kill("b");
   EXPECT_THAT(Events(), ElementsAre("a sees 2 refused"));
-  b_ = Start("b", kB, "one");
+  b_ = Start("b", kNodeB, "one");
   EXPECT_THAT(Events(), ElementsAre("a sees 2 alive"));
 }
 
 TEST_F(MemoryLinksTest, TheCallsOfAKilledNodeEnd) {
   Connect();
-  b_->Call(kA, Channel::kCalls, "hang", "", seconds(9), Note());
+  b_->Call(kNodeA, Channel::kCalls, "hang", "", seconds(9), Note());
   Events();
   network_.Kill("b");
   EXPECT_THAT(Events(), testing::UnorderedElementsAre("outcome_unknown", "a sees 2 refused"));
@@ -178,7 +178,7 @@ TEST_F(MemoryLinksTest, AForeignNodeReachesNothingAndANewOneMayOnlyJoin) {
 
 TEST_F(MemoryLinksTest, StopEndsTheCallsUnderWay) {
   Connect();
-  a_->Call(kB, Channel::kCalls, "hang", "", seconds(9), Note());
+  a_->Call(kNodeB, Channel::kCalls, "hang", "", seconds(9), Note());
   Events();
   a_->Stop();
   EXPECT_THAT(events_, ElementsAre("outcome_unknown"));

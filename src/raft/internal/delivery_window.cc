@@ -9,7 +9,7 @@ namespace quorate::raft::internal {
 namespace {
 
 // Entries without data take memory too.
-constexpr std::size_t kOverheadBytes = sizeof(consensus::Entry);
+constexpr std::size_t kBytesPerEntry = sizeof(consensus::Entry);
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void DeliveryWindow::Committed(Lsn lsn) {
 }
 
 bool DeliveryWindow::Fits(std::size_t data_bytes) const {
-  return unapplied_.empty() || unapplied_bytes_ + data_bytes + kOverheadBytes <= bytes_max_;
+  return unapplied_.empty() || unapplied_bytes_ + data_bytes + kBytesPerEntry <= bytes_max_;
 }
 
 bool DeliveryWindow::Take(std::size_t data_bytes) {
@@ -51,7 +51,7 @@ bool DeliveryWindow::Take(std::size_t data_bytes) {
     held_back_bytes_ = 0;
   }
   unapplied_.push_back(data_bytes);
-  unapplied_bytes_ += data_bytes + kOverheadBytes;
+  unapplied_bytes_ += data_bytes + kBytesPerEntry;
   return true;
 }
 
@@ -60,7 +60,7 @@ std::size_t DeliveryWindow::Applied(Lsn lsn) {
   std::size_t data_bytes = 0;
   while (delivered_.value - lsn.value < unapplied_.size()) {
     data_bytes += unapplied_.front();
-    unapplied_bytes_ -= unapplied_.front() + kOverheadBytes;
+    unapplied_bytes_ -= unapplied_.front() + kBytesPerEntry;
     unapplied_.pop_front();
   }
   return data_bytes;
@@ -70,7 +70,7 @@ std::size_t DeliveryWindow::space() const {
   if (!Fits(refused_bytes_)) {
     return 0;
   }
-  const std::size_t held = unapplied_bytes_ + kOverheadBytes;
+  const std::size_t held = unapplied_bytes_ + kBytesPerEntry;
   return held < bytes_max_ ? bytes_max_ - held : 1;
 }
 

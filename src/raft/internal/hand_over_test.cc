@@ -5,7 +5,7 @@
 namespace quorate::raft::internal {
 namespace {
 
-constexpr ReplicaId kSelf{1};
+constexpr ReplicaId kOwnReplica{1};
 
 consensus::PeerProgress Peer(std::uint64_t id, std::uint64_t matched) {
   consensus::PeerProgress peer;
@@ -19,11 +19,11 @@ TEST(HandOverTest, ChoosesTheMostUpToDateVoterThenTheOthersThenBeginsAgain) {
   HandOver hand_over;
   const std::vector<consensus::PeerProgress> peers = {Peer(1, 9), Peer(2, 7), Peer(3, 8)};
 
-  EXPECT_EQ(hand_over.Choose(peers, kSelf), ReplicaId{3});
-  EXPECT_EQ(hand_over.Choose(peers, kSelf), ReplicaId{2});
-  EXPECT_EQ(hand_over.Choose(peers, kSelf), ReplicaId{3});
+  EXPECT_EQ(hand_over.Choose(peers, kOwnReplica), ReplicaId{3});
+  EXPECT_EQ(hand_over.Choose(peers, kOwnReplica), ReplicaId{2});
+  EXPECT_EQ(hand_over.Choose(peers, kOwnReplica), ReplicaId{3});
   hand_over.ForgetChosen();
-  EXPECT_EQ(hand_over.Choose(peers, kSelf), ReplicaId{3});
+  EXPECT_EQ(hand_over.Choose(peers, kOwnReplica), ReplicaId{3});
 }
 
 TEST(HandOverTest, ChoosesNeitherLearnersNorThoseWhoDoNotAnswer) {
@@ -33,7 +33,7 @@ TEST(HandOverTest, ChoosesNeitherLearnersNorThoseWhoDoNotAnswer) {
   consensus::PeerProgress silent = Peer(3, 9);
   silent.recent_active = false;
 
-  EXPECT_EQ(hand_over.Choose({Peer(1, 9), learner, silent}, kSelf), std::nullopt);
+  EXPECT_EQ(hand_over.Choose({Peer(1, 9), learner, silent}, kOwnReplica), std::nullopt);
 }
 
 TEST(HandOverTest, IsDueWithTheResignationAndWithEachTickAfterIt) {

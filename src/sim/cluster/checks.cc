@@ -13,7 +13,7 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::size_t kVoters = 3;
+constexpr std::size_t kWantedVoters = 3;
 constexpr std::size_t kMetaVoters = 5;
 
 // By every replica on these nodes, because some may have missed changes of the members.
@@ -69,7 +69,7 @@ std::string FindUnrest(const RunFolder& place, const RunLog& log) {
       const bool has_lost =
           std::erase_if(one.voters, [&ids](NodeId id) { return !ids.contains(id); }) > 0;
       const std::size_t voters =
-          std::min(has_lost ? size : odd, one.id == kMetaPartition ? kMetaVoters : kVoters);
+          std::min(has_lost ? size : odd, one.id == kMetaPartition ? kMetaVoters : kWantedVoters);
       if (std::ranges::count(one.voters, life->node().id()) == 0) {
         if (one.voters.empty() || std::ranges::count(one.learners, life->node().id()) > 0) {
           continue;
@@ -79,7 +79,7 @@ std::string FindUnrest(const RunFolder& place, const RunLog& log) {
       }
       // Five votes of the catalog may not fit the zones.
       const bool fits_zones = one.id == kMetaPartition && !life->world().options.zone.empty() &&
-                              one.voters.size() == kVoters;
+                              one.voters.size() == kWantedVoters;
       if (one.fenced || (one.voters.size() != voters && !fits_zones) ||
           (has_lost && one.voters.size() % 2 == 1)) {
         return fmt::format("{} has a replica of partition {} with {} voters{}", node->name(),
@@ -140,7 +140,7 @@ std::string FindDifference(RunFolder& place, SimulatedRepository& repository) {
                        readers.rbegin()->second, repository.name, readers.begin()->first,
                        readers.rbegin()->first);
   }
-  return replicas < std::min(kVoters, place.nodes().size())
+  return replicas < std::min(kWantedVoters, place.nodes().size())
              ? fmt::format("{} has {} replicas; {}", repository.name, replicas, trouble)
              : std::string();
 }

@@ -24,11 +24,11 @@ using service::Effect;
 using State = SimulatedRepository::State;
 
 // The longest wait of a node is far shorter, even on a busy machine.
-constexpr std::chrono::minutes kTimeout(5);
+constexpr std::chrono::minutes kClientTimeout(5);
 
 template <class T>
 T Await(std::future<T> answer, const NodeLife& life, const std::string& about) {
-  if (answer.wait_for(kTimeout) != std::future_status::ready) {
+  if (answer.wait_for(kClientTimeout) != std::future_status::ready) {
     fmt::print(stderr, "{}{} never answers a call about {}\n", life.name(),
                life.dead() ? ", which is dead," : "", about);
     std::abort();

@@ -74,7 +74,7 @@ struct Beginning {
   DeterministicScheduler::Thread* thread;
 };
 
-const void* PlaceOf(pthread_t thread) {
+const void* PlaceOfThread(pthread_t thread) {
   return reinterpret_cast<const void*>(thread);
 }
 
@@ -95,7 +95,7 @@ void LeaveInLastRound(void* round) {
   }
   DeterministicScheduler& turns = *DeterministicScheduler::Mine();
   Running().erase(::pthread_self());
-  turns.WakeAll(PlaceOf(::pthread_self()));
+  turns.WakeAll(PlaceOfThread(::pthread_self()));
   turns.Leave();
 }
 
@@ -229,7 +229,7 @@ int pthread_join(pthread_t thread, void** result) {
   static auto* const real = Real<decltype(pthread_join)>("pthread_join");
   if (DeterministicScheduler* const turns = DeterministicScheduler::Mine()) {
     while (Running().contains(thread)) {
-      turns->WaitAt(PlaceOf(thread), DeterministicScheduler::kNever);
+      turns->WaitAt(PlaceOfThread(thread), DeterministicScheduler::kNever);
     }
   }
   return real(thread, result);

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "txn/testing/audit.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::sim {
 namespace {
 
-constexpr RepositoryId kRepository{1};
 constexpr std::uint64_t kSeeds = 8;
 
 std::size_t KeepNothing(std::size_t) {
@@ -26,14 +26,14 @@ void CommitPack(GroupStage& stage, txn::Node& home, const std::string& bytes) {
   stage.Engage(home);
   txn::Transaction transaction = home.manager().Begin({}).value();
   ASSERT_TRUE(
-      transaction.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
+      transaction.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
   auto pack = home.packs.NewSideStored(bytes);
   ASSERT_TRUE(pack->Persist());
-  ASSERT_TRUE(transaction.StagePack(kRepository, std::move(pack)));
+  ASSERT_TRUE(transaction.StagePack(kTestRepo, std::move(pack)));
   bool committed = false;
-  home.manager().Commit(std::move(transaction), [&committed](Result<txn::CommitOutcome> outcome) {
-    committed = outcome.has_value();
-  });
+  home.manager().Commit(
+      std::move(transaction),
+      [&committed](const Result<txn::CommitOutcome>& outcome) { committed = outcome.has_value(); });
   stage.Run();
   EXPECT_TRUE(committed);
 }

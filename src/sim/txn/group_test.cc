@@ -6,12 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::sim {
 namespace {
-
-constexpr RepositoryId kRepository{1};
 
 class GroupTest : public ::testing::Test {
  protected:
@@ -37,13 +36,13 @@ class GroupTest : public ::testing::Test {
   }
   std::optional<Lsn> CommitRepository() {
     return Commit([](txn::Transaction& transaction) {
-      EXPECT_TRUE(transaction.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1,
+      EXPECT_TRUE(transaction.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1,
                                                     "refs/heads/main"));
     });
   }
   std::optional<Lsn> CommitRef(const std::string& name, char value) {
     return Commit([&](txn::Transaction& transaction) {
-      EXPECT_TRUE(transaction.StageRef({.repository = kRepository,
+      EXPECT_TRUE(transaction.StageRef({.repository = kTestRepo,
                                         .name = "refs/heads/" + name,
                                         .expected = {},
                                         .value = txn::ValueOf(value)}));
@@ -53,7 +52,7 @@ class GroupTest : public ::testing::Test {
     return group_.node(id)
         .manager()
         .LocalSnapshot()
-        ->FindRef(kRepository, "refs/heads/" + name)
+        ->FindRef(kTestRepo, "refs/heads/" + name)
         .value();
   }
 

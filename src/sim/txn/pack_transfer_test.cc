@@ -4,10 +4,10 @@
 
 #include <utility>
 
+#include "txn/testing/test_ids.h"
+
 namespace quorate::sim {
 namespace {
-
-constexpr RepositoryId kRepository{1};
 
 TEST(PackTransferTest, AnEntryWaitsUntilSomebodyThatIsUpHasItsPack) {
   Group group({.replicas = 3, .seed = 1, .transactions = {}, .replica = {}});
@@ -17,15 +17,15 @@ TEST(PackTransferTest, AnEntryWaitsUntilSomebodyThatIsUpHasItsPack) {
   txn::TransactionManager& manager = group.node(leader).manager();
   txn::Transaction transaction = manager.Begin({}).value();
   ASSERT_TRUE(
-      transaction.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
+      transaction.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, "refs/heads/main"));
   // Of another store: nobody in the group has it.
   objects::FakePacks elsewhere;
   auto pack = elsewhere.NewSideStored("large");
   const objects::PackRecord record = pack->record();
   ASSERT_TRUE(pack->Persist());
-  ASSERT_TRUE(transaction.StagePack(kRepository, std::move(pack)));
+  ASSERT_TRUE(transaction.StagePack(kTestRepo, std::move(pack)));
   bool committed = false;
-  manager.Commit(std::move(transaction), [&committed](Result<txn::CommitOutcome> outcome) {
+  manager.Commit(std::move(transaction), [&committed](const Result<txn::CommitOutcome>& outcome) {
     committed = outcome.has_value();
   });
 

@@ -8,12 +8,12 @@
 namespace quorate::sim {
 namespace {
 
-std::string Shown(const Value& value) {
+std::string ValueText(const Value& value) {
   return value.value_or("none");
 }
 
 std::string Move(const std::optional<Value>& expected, const Value& value) {
-  return (expected ? Shown(*expected) : "?") + "->" + Shown(value);
+  return (expected ? ValueText(*expected) : "?") + "->" + ValueText(value);
 }
 
 std::string_view NameOf(ConsumerWrite::What what) {
@@ -154,7 +154,7 @@ std::string Spec::ToString() const {
     }
   }
   for (const Assertion& assertion : assertions) {
-    text += "; asserts " + assertion.Key() + " is " + Shown(assertion.expected);
+    text += "; asserts " + assertion.Key() + " is " + ValueText(assertion.expected);
   }
   for (const PackWrite& pack : packs) {
     text += "; pack " + pack.Bytes() + (pack.beside_the_log ? " beside the log" : "");

@@ -9,12 +9,12 @@
 
 #include "env/testing/manual_env.h"
 #include "txn/internal/formats/transaction_codec.h"
+#include "txn/testing/test_ids.h"
 
 namespace quorate::txn::internal {
 namespace {
 
-constexpr PartitionId kPartition{2};
-constexpr RepositoryId kRepository{1};
+constexpr PartitionId kRoutedPartition{2};
 
 // Keeps what it is given until the test answers.
 class HeldPeers final : public Peers {
@@ -48,7 +48,7 @@ class CommitRouterTest : public ::testing::Test {
  protected:
   CommitRouterTest() {
     router_ = std::make_unique<CommitRouter>(
-        CommitRouter::Environment{.partition = kPartition,
+        CommitRouter::Environment{.partition = kRoutedPartition,
                                   .strand = *strand_,
                                   .clock = env_,
                                   .peers = peers_,
@@ -76,12 +76,12 @@ class CommitRouterTest : public ::testing::Test {
   std::shared_ptr<CommitInterest> Add(bool with_pack = false, std::size_t bytes = 0) {
     auto state = std::make_unique<Transaction::State>(
         TransactionOptions{}, TransactionId{.bytes = std::string(kTransactionIdBytes, 'x')},
-        Snapshot::WithoutView(kPartition, Lsn{9}), SharedStatus::Pin());
-    state->repositories[kRepository].changed = true;
+        Snapshot::WithoutView(kRoutedPartition, Lsn{9}), SharedStatus::Pin());
+    state->repositories[kTestRepo].changed = true;
     state->options.push_options.emplace_back(bytes, 'o');
     if (with_pack) {
       state->packs.push_back(
-          {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(objects::PackRecord()))});
+          {.repository = kTestRepo, .pack = UnloggedPack(NewRemotePack(objects::PackRecord()))});
     }
     auto interest = std::make_shared<CommitInterest>();
     router_->Add(std::move(state), interest, [this](Result<CommitOutcome> result) {

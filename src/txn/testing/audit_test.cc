@@ -10,6 +10,7 @@
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
 #include "txn/testing/log_mode.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::txn {
@@ -20,7 +21,6 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-constexpr RepositoryId kRepository{1};
 constexpr const char* kMain = "refs/heads/main";
 
 // A repository with a branch, a key and a pack.
@@ -30,12 +30,12 @@ class AuditTest : public ::testing::Test {
     EXPECT_TRUE(world_.Open());
     world_.Run();
     Transaction create = Begin();
-    EXPECT_TRUE(create.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, kMain));
+    EXPECT_TRUE(create.StageRepositoryCreate(kTestRepo, git::ObjectFormat::kSha1, kMain));
     EXPECT_TRUE(create.StageRef(
-        {.repository = kRepository, .name = kMain, .expected = {}, .value = ValueOf('A')}));
+        {.repository = kTestRepo, .name = kMain, .expected = {}, .value = ValueOf('A')}));
     auto pack = world_.packs.NewSideStored("objects");
     EXPECT_TRUE(pack->Persist());
-    EXPECT_TRUE(create.StagePack(kRepository, std::move(pack)));
+    EXPECT_TRUE(create.StagePack(kTestRepo, std::move(pack)));
     Commit(std::move(create));
     CommitKey("color");
   }
@@ -107,7 +107,7 @@ TEST_F(AuditTest, FindsStateThatTheLogDoesNotTellAndThatACrashLoses) {
 }
 
 TEST_F(AuditTest, FindsAValueThatIsNotWhatWasLogged) {
-  world_.disk.Damage(kv::Family::kState, internal::RefKey(World::kPartition, kRepository, kMain),
+  world_.disk.Damage(kv::Family::kState, internal::RefKey(World::kPartition, kTestRepo, kMain),
                      internal::EncodeRefValue(ValueOf('B')));
 
   const std::vector<std::string> wrong = Audit(world_);

@@ -32,7 +32,7 @@ constexpr const char* kListsPacks = "--stdin-packs";
 // those that there are.
 constexpr const char* kListsObjects = "--window=0";
 
-std::uint64_t CountObjects(const std::vector<PackFile>& packs) {
+std::uint64_t TotalObjects(const std::vector<PackFile>& packs) {
   std::uint64_t objects = 0;
   for (const PackFile& pack : packs) {
     objects += pack.objects;
@@ -208,7 +208,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
                        " to spare");
     }
     report.packs_joined = packs.size();
-    report.objects = CountObjects(packs);
+    report.objects = TotalObjects(packs);
     Tell(request, "joining " + std::to_string(packs.size()) + " packs with " +
                       std::to_string(report.objects) + " objects");
     const std::string joint = QUORATE_TRY(Join(packs, request, without_dropped));
@@ -438,7 +438,7 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   if (packs.empty() || (!is_due && !incomplete)) {
     return Ok();
   }
-  Tell(request, "indexing " + std::to_string(CountObjects(packs)) + " objects");
+  Tell(request, "indexing " + std::to_string(TotalObjects(packs)) + " objects");
   // The index is durable below, and so are the names of its packs.
   QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
   return context_.indexes.Renew([&] { return WriteMultiPackIndex(packs, request); });
@@ -492,7 +492,7 @@ Result<StoreFigures> Repacker::Measure() {
   StoreFigures figures;
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   figures.packs = packs.size();
-  figures.objects = CountObjects(packs);
+  figures.objects = TotalObjects(packs);
   const std::size_t to_join = ChooseJoin(context_, packs, packs).size();
   figures.joinable = to_join > 1 ? to_join : 0;
   figures.indexed = ReadMultiPackIndex(context_.files, context_.packs()).objects;

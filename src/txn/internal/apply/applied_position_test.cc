@@ -5,13 +5,13 @@
 namespace quorate::txn::internal {
 namespace {
 
-constexpr Position At(std::uint64_t lsn) {
+constexpr Position PositionAt(std::uint64_t lsn) {
   return {.lsn = Lsn{lsn}, .term = Term{2}};
 }
 
 TEST(AppliedPositionTest, WhoWaitsIsWokenOnceAndAtOnceForWhatIsThere) {
   AppliedPosition applied;
-  applied.Reset(At(8));
+  applied.Reset(PositionAt(8));
   int woken = 0;
 
   applied.WaitFor(Lsn{7}, [&] { ++woken; });
@@ -40,12 +40,12 @@ TEST(AppliedPositionTest, AWaitEndsWithItsTicketOrWithAll) {
 }
 
 TEST(AppliedPositionTest, TheStrandHearsOfAWriteLater) {
-  AppliedPosition applied(At(5));
+  AppliedPosition applied(PositionAt(5));
   applied.BeginWrite();
-  EXPECT_EQ(applied.written(), At(5));
-  applied.EndWrite(At(6), nullptr);
+  EXPECT_EQ(applied.written(), PositionAt(5));
+  applied.EndWrite(PositionAt(6), nullptr);
 
-  EXPECT_EQ(applied.written(), At(6));
+  EXPECT_EQ(applied.written(), PositionAt(6));
   EXPECT_EQ(applied.lsn(), Lsn{5});
   applied.Advance(Lsn{6});
   EXPECT_EQ(applied.lsn(), Lsn{6});

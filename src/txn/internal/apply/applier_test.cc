@@ -11,19 +11,17 @@
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/older_ids.h"
 #include "txn/snapshot.h"
+#include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
 
 namespace quorate::txn::internal {
 namespace {
 
-constexpr PartitionId kPartition{7};
-constexpr RepositoryId kRepository{1};
-
 class ApplierTest : public ::testing::Test {
  protected:
   void Restart() {
-    applied_ = std::make_shared<AppliedPosition>(ReadApplied(kPartition, store_).value());
-    applier_ = std::make_unique<Applier>(kPartition, store_, states_, &packs_, applied_);
+    applied_ = std::make_shared<AppliedPosition>(ReadApplied(kTestPartition, store_).value());
+    applier_ = std::make_unique<Applier>(kTestPartition, store_, states_, &packs_, applied_);
   }
 
   // The entry behind the last one, with these changes; nothing: a no-op.
@@ -77,19 +75,19 @@ class ApplierTest : public ::testing::Test {
   }
 
   static Change Create() {
-    return RepositoryCreate{.repository = kRepository,
+    return RepositoryCreate{.repository = kTestRepo,
                             .format = git::ObjectFormat::kSha1,
                             .default_branch = "refs/heads/main"};
   }
   static Change Move(std::optional<RefValue> before, std::optional<RefValue> after) {
-    return RefChange{.repository = kRepository,
+    return RefChange{.repository = kTestRepo,
                      .name = "refs/heads/main",
                      .before = std::move(before),
                      .after = std::move(after)};
   }
 
-  Snapshot Now() { return Snapshot::Take(kPartition, store_).value(); }
-  std::optional<RefValue> Main() { return Now().FindRef(kRepository, "refs/heads/main").value(); }
+  Snapshot Now() { return Snapshot::Take(kTestPartition, store_).value(); }
+  std::optional<RefValue> Main() { return Now().FindRef(kTestRepo, "refs/heads/main").value(); }
 
   kv::MemoryStore store_;
   env::ManualEnv env_;
@@ -98,7 +96,7 @@ class ApplierTest : public ::testing::Test {
   Lsn last_ = kBootstrapPosition.lsn;
   std::shared_ptr<AppliedPosition> applied_ = std::make_shared<AppliedPosition>();
   std::unique_ptr<Applier> applier_ =
-      std::make_unique<Applier>(kPartition, store_, states_, &packs_, applied_);
+      std::make_unique<Applier>(kTestPartition, store_, states_, &packs_, applied_);
 };
 
 TEST_F(ApplierTest, SeveralEntriesBecomeOneBatchAndSeeOneAnother) {
@@ -111,14 +109,14 @@ TEST_F(ApplierTest, SeveralEntriesBecomeOneBatchAndSeeOneAnother) {
   EXPECT_EQ(store_.syncs(), 0u);
   EXPECT_EQ(Main(), ValueOf('B'));
   EXPECT_EQ(Now().position(), (Position{.lsn = last_, .term = Term{2}}));
-  EXPECT_EQ(Now().FindRepository(kRepository).value()->ref_version, last_);
+  EXPECT_EQ(Now().FindRepository(kTestRepo).value()->ref_version, last_);
   EXPECT_EQ(Now().FindTransaction(IdAt(Lsn{8})).value(),
             (CommittedTransaction{.lsn = Lsn{8}, .time_unix_micros = 8000, .actor = "ann"}));
 }
 
 TEST_F(ApplierTest, AnEntryThatDoesNotFitIsRefusedWhollyAndThoseBeforeItStay) {
   RefChange other{
-      .repository = kRepository, .name = "refs/heads/other", .before = {}, .after = ValueOf('C')};
+      .repository = kTestRepo, .name = "refs/heads/other", .before = {}, .after = ValueOf('C')};
   ApplyItem create = Next({Create()});
   ApplyItem first = Next({Move({}, ValueOf('A'))});
   ApplyItem wrong = Next({other, Move(ValueOf('X'), ValueOf('B'))});
@@ -130,15 +128,14 @@ TEST_F(ApplierTest, AnEntryThatDoesNotFitIsRefusedWhollyAndThoseBeforeItStay) {
   EXPECT_EQ(applied.error().code(), Code::kCorruption);
   EXPECT_EQ(applied_->written().lsn, good);
   EXPECT_EQ(Main(), ValueOf('A'));
-  EXPECT_FALSE(Now().FindRef(kRepository, "refs/heads/other").value());
+  EXPECT_FALSE(Now().FindRef(kTestRepo, "refs/heads/other").value());
 }
 
 TEST_F(ApplierTest, PacksAreInstalledBeforeTheStateThatRefersToThem) {
   auto pack = packs_.NewInline("objects");
   const objects::PackRecord record = pack->record();
   ASSERT_TRUE(Apply(Next({Create()})));
-  ApplyItem push =
-      Next({PackAdd{.repository = kRepository, .pack = record}, Move({}, ValueOf('A'))});
+  ApplyItem push = Next({PackAdd{.repository = kTestRepo, .pack = record}, Move({}, ValueOf('A'))});
   push.locals.push_back(std::move(pack));
   store_.FailNextWrite();
 
@@ -152,8 +149,7 @@ TEST_F(ApplierTest, APackForWhichThereIsNoRoomIsTriedAgain) {
   const objects::PackRecord record = packs_.NewInline("objects")->record();
   std::vector<ApplyItem> items;
   items.push_back(Next({Create()}));
-  items.push_back(
-      Next({PackAdd{.repository = kRepository, .pack = record}, Move({}, ValueOf('A'))}));
+  items.push_back(Next({PackAdd{.repository = kTestRepo, .pack = record}, Move({}, ValueOf('A'))}));
   packs_.FailNextInstall(Error(Code::kResourceExhausted, "no room"));
   EXPECT_EQ(ApplyAll(items).error().code(), Code::kResourceExhausted);
   EXPECT_EQ(applied_->written().lsn, Lsn{6});
@@ -197,7 +193,7 @@ TEST_F(ApplierTest, ItIsKnownWhatTheStoreHolds) {
   ASSERT_TRUE(ApplyNext({{Create()}, {Move({}, ValueOf('A'))}}));
 
   EXPECT_EQ(applied_->Read()->applied, Now().position());
-  EXPECT_EQ(applied_->Read()->repository->id, kRepository);
+  EXPECT_EQ(applied_->Read()->repository->id, kTestRepo);
   EXPECT_EQ(applied_->Read()->repository->ref_version, last_);
   EXPECT_EQ(applied_->Read()->repository->head.symref, "refs/heads/main");
 
@@ -205,7 +201,7 @@ TEST_F(ApplierTest, ItIsKnownWhatTheStoreHolds) {
   EXPECT_EQ(applied_->Read()->applied.lsn, last_);
   EXPECT_EQ(applied_->Read()->repository->ref_version, Lsn{last_.value - 1});
 
-  ASSERT_TRUE(ApplyNext({{RepositoryDelete{.repository = kRepository}}}));
+  ASSERT_TRUE(ApplyNext({{RepositoryDelete{.repository = kTestRepo}}}));
   EXPECT_EQ(applied_->Read()->applied.lsn, last_);
   EXPECT_EQ(applied_->Read()->repository, nullptr);
 }
@@ -222,27 +218,27 @@ TEST_F(ApplierTest, WhatWasDroppedOfARepositoryIsForgotten) {
   const Lsn good = last_;
   std::vector<ApplyItem> items;
   items.push_back(
-      Next({HeadChange{.repository = kRepository,
-                       .before = Now().FindRepository(kRepository).value()->head,
+      Next({HeadChange{.repository = kTestRepo,
+                       .before = Now().FindRepository(kTestRepo).value()->head,
                        .after = ValueOf('H')},
-            PackAdd{.repository = kRepository, .pack = packs_.NewInline("objects")->record()}}));
+            PackAdd{.repository = kTestRepo, .pack = packs_.NewInline("objects")->record()}}));
   packs_.FailNextInstall(Error(Code::kResourceExhausted, "no room"));
   EXPECT_FALSE(ApplyAll(items));
   EXPECT_EQ(applied_->Read()->applied.lsn, good);
 
   EXPECT_TRUE(ApplyAll(items));  // HEAD is what it was before the first attempt.
-  EXPECT_EQ(Now().FindRepository(kRepository).value()->head, ValueOf('H'));
+  EXPECT_EQ(Now().FindRepository(kTestRepo).value()->head, ValueOf('H'));
 }
 
 TEST_F(ApplierTest, DeletingARepositoryLeavesNothingAndEndsItsBatch) {
   ASSERT_TRUE(ApplyNext({{Create()},
                          {Move({}, ValueOf('A'))},
-                         {RepositoryDelete{.repository = kRepository}},
+                         {RepositoryDelete{.repository = kTestRepo}},
                          {Create()},
                          {Move({}, ValueOf('B'))}}));
 
   EXPECT_EQ(Main(), ValueOf('B'));
-  EXPECT_EQ(Now().History(kRepository, "", 10).value().size(), 1u);
+  EXPECT_EQ(Now().History(kTestRepo, "", 10).value().size(), 1u);
 }
 
 TEST_F(ApplierTest, OldTransactionIdsAreForgotten) {

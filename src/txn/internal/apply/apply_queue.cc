@@ -6,7 +6,7 @@ namespace quorate::txn::internal {
 namespace {
 
 constexpr std::size_t kBatchEntriesMax = 256;
-constexpr std::size_t kBatchBytesMax = 16 << 20;
+constexpr std::size_t kQueuedBatchBytesMax = 16 << 20;
 
 }  // namespace
 
@@ -69,7 +69,7 @@ void ApplyQueue::Start() {
   }
   std::vector<ApplyItem> items;
   std::size_t bytes = 0;
-  while (!waiting_.empty() && items.size() < kBatchEntriesMax && bytes < kBatchBytesMax) {
+  while (!waiting_.empty() && items.size() < kBatchEntriesMax && bytes < kQueuedBatchBytesMax) {
     bytes += waiting_.front().entry.data.size();
     items.push_back(std::move(waiting_.front()));
     waiting_.pop_front();

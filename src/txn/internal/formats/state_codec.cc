@@ -12,7 +12,7 @@
 namespace quorate::txn::internal {
 namespace {
 
-constexpr char kFormat = 1;
+constexpr char kStateFormat = 1;
 constexpr char kTransactionFormat = 2;
 
 // The first byte of a reference's value.
@@ -24,7 +24,7 @@ enum class RefForm : char {
   kSymbolic = 5,
 };
 
-Error Damaged(std::string_view what) {
+Error DamagedState(std::string_view what) {
   return Error(Code::kCorruption, fmt::format("stored {} is not readable", what));
 }
 
@@ -64,7 +64,7 @@ class Cursor {
   }
   bool TakeFormat() {
     const auto piece = Take(1);
-    return piece && (*piece)[0] == kFormat;
+    return piece && (*piece)[0] == kStateFormat;
   }
   bool AtEnd() const { return rest_.empty(); }
 
@@ -75,7 +75,7 @@ class Cursor {
 Result<std::optional<RefValue>> TakeOptionalRef(Cursor& cursor) {
   const auto text = cursor.TakeText();
   if (!text) {
-    return Damaged("event");
+    return DamagedState("event");
   }
   if (text->empty()) {
     return std::optional<RefValue>();
@@ -87,7 +87,7 @@ Result<std::optional<RefValue>> TakeOptionalRef(Cursor& cursor) {
 // The part that events of references and of the configuration have in common.
 template <class Event>
 std::string EncodeOrigin(const Event& event) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   out.append(event.transaction_id);
   AppendBigEndian64(out, static_cast<std::uint64_t>(event.time_unix_micros));
   AppendText(out, event.actor);
@@ -98,14 +98,14 @@ std::string EncodeOrigin(const Event& event) {
 template <class Event>
 Result<Event> TakeOrigin(Lsn lsn, Cursor& cursor) {
   if (!cursor.TakeFormat()) {
-    return Damaged("event (format)");
+    return DamagedState("event (format)");
   }
   const auto id = cursor.Take(kTransactionIdBytes);
   const auto time = cursor.TakeNumber64();
   const auto actor = cursor.TakeText();
   const auto name = cursor.TakeText();
   if (!id || !time || !actor || !name) {
-    return Damaged("event");
+    return DamagedState("event");
   }
   Event event;
   event.lsn = lsn;
@@ -138,12 +138,12 @@ Status TakeOptions(Cursor& cursor, const Visit& visit) {
   for (std::uint32_t i = 0; count && i < *count; ++i) {
     const auto option = cursor.TakeText();
     if (!option) {
-      return Damaged("event (push option)");
+      return DamagedState("event (push option)");
     }
     visit(*option);
   }
   if (!count || !cursor.AtEnd()) {
-    return Damaged("event (length)");
+    return DamagedState("event (length)");
   }
   return Ok();
 }
@@ -176,21 +176,21 @@ std::string EncodeRefValue(const RefValue& value) {
 
 Result<RefValue> DecodeRefValue(std::string_view bytes) {
   if (bytes.empty()) {
-    return Damaged("reference");
+    return DamagedState("reference");
   }
   const char first = bytes[0];
   bytes.remove_prefix(1);
   RefValue value;
   if (first == static_cast<char>(RefForm::kSymbolic)) {
     if (bytes.empty()) {
-      return Damaged("symbolic reference");
+      return DamagedState("symbolic reference");
     }
     value.symref = std::string(bytes);
     return value;
   }
   if (first < static_cast<char>(RefForm::kSha1) ||
       first > static_cast<char>(RefForm::kSha256Peeled)) {
-    return Damaged("reference (form)");
+    return DamagedState("reference (form)");
   }
   const RefForm form{first};
   const auto format = form == RefForm::kSha1 || form == RefForm::kSha1Peeled
@@ -199,7 +199,7 @@ Result<RefValue> DecodeRefValue(std::string_view bytes) {
   const bool peeled = form == RefForm::kSha1Peeled || form == RefForm::kSha256Peeled;
   const std::size_t size = git::RawSize(format);
   if (bytes.size() != (peeled ? 2 * size : size)) {
-    return Damaged("reference (size)");
+    return DamagedState("reference (size)");
   }
   value.id = *git::ObjectId::FromRaw(format, bytes.substr(0, size));
   if (peeled) {
@@ -209,46 +209,46 @@ Result<RefValue> DecodeRefValue(std::string_view bytes) {
 }
 
 std::string EncodePosition(Position position) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   AppendBigEndian64(out, position.lsn.value);
   AppendBigEndian64(out, position.term.value);
   return out;
 }
 
 Result<Position> DecodePosition(std::string_view bytes) {
-  if (bytes.size() != 17 || bytes[0] != kFormat) {
-    return Damaged("position");
+  if (bytes.size() != 17 || bytes[0] != kStateFormat) {
+    return DamagedState("position");
   }
   return Position{.lsn = Lsn{ReadBigEndian64(bytes.substr(1))},
                   .term = Term{ReadBigEndian64(bytes.substr(9))}};
 }
 
 std::string EncodeLsn(Lsn lsn) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   AppendBigEndian64(out, lsn.value);
   return out;
 }
 
 Result<Lsn> DecodeLsn(std::string_view bytes) {
-  if (bytes.size() != 9 || bytes[0] != kFormat) {
-    return Damaged("LSN");
+  if (bytes.size() != 9 || bytes[0] != kStateFormat) {
+    return DamagedState("LSN");
   }
   return Lsn{ReadBigEndian64(bytes.substr(1))};
 }
 
 std::string EncodeKeyValue(std::string_view value) {
-  return std::string(1, kFormat).append(value);
+  return std::string(1, kStateFormat).append(value);
 }
 
 Result<std::string> DecodeKeyValue(std::string_view bytes) {
-  if (bytes.empty() || bytes[0] != kFormat) {
-    return Damaged("key's value");
+  if (bytes.empty() || bytes[0] != kStateFormat) {
+    return DamagedState("key's value");
   }
   return std::string(bytes.substr(1));
 }
 
 std::string EncodeConfig(const std::vector<std::string>& values) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   for (const std::string& value : values) {
     AppendText(out, value);
   }
@@ -259,12 +259,12 @@ Result<std::vector<std::string>> DecodeConfig(std::string_view bytes) {
   Cursor cursor(bytes);
   std::vector<std::string> values;
   if (!cursor.TakeFormat()) {
-    return Damaged("configuration (format)");
+    return DamagedState("configuration (format)");
   }
   while (!cursor.AtEnd()) {
     const auto value = cursor.TakeText();
     if (!value) {
-      return Damaged("configuration");
+      return DamagedState("configuration");
     }
     values.emplace_back(*value);
   }
@@ -272,7 +272,7 @@ Result<std::vector<std::string>> DecodeConfig(std::string_view bytes) {
 }
 
 std::string EncodeRepository(const RepositoryInfo& info) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   out += static_cast<char>(info.format);
   AppendBigEndian64(out, info.created.value);
   AppendBigEndian64(out, info.ref_version.value);
@@ -280,10 +280,10 @@ std::string EncodeRepository(const RepositoryInfo& info) {
 }
 
 Result<RepositoryInfo> DecodeRepository(RepositoryId repository, std::string_view bytes) {
-  if (bytes.size() < 18 || bytes[0] != kFormat ||
+  if (bytes.size() < 18 || bytes[0] != kStateFormat ||
       (bytes[1] != static_cast<char>(git::ObjectFormat::kSha1) &&
        bytes[1] != static_cast<char>(git::ObjectFormat::kSha256))) {
-    return Damaged("repository");
+    return DamagedState("repository");
   }
   RepositoryInfo info;
   info.id = repository;
@@ -295,7 +295,7 @@ Result<RepositoryInfo> DecodeRepository(RepositoryId repository, std::string_vie
 }
 
 std::string EncodeConsumer(const Consumer& consumer) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   AppendBigEndian64(out, consumer.acknowledged.value);
   AppendBigEndian64(out, consumer.created.value);
   AppendBigEndian64(out, consumer.lost_first.value);
@@ -305,8 +305,8 @@ std::string EncodeConsumer(const Consumer& consumer) {
 
 Result<Consumer> DecodeConsumer(RepositoryId repository, std::string_view name,
                                 std::string_view bytes) {
-  if (bytes.size() != 33 || bytes[0] != kFormat) {
-    return Damaged("consumer");
+  if (bytes.size() != 33 || bytes[0] != kStateFormat) {
+    return DamagedState("consumer");
   }
   return Consumer{.repository = repository,
                   .name = std::string(name),
@@ -325,7 +325,7 @@ std::string EncodeTransaction(const CommittedTransaction& transaction) {
 
 Result<CommittedTransaction> DecodeTransaction(std::string_view bytes) {
   if (bytes.size() < 17 || bytes[0] != kTransactionFormat) {
-    return Damaged("transaction");
+    return DamagedState("transaction");
   }
   return CommittedTransaction{
       .lsn = Lsn{ReadBigEndian64(bytes.substr(1))},
@@ -334,7 +334,7 @@ Result<CommittedTransaction> DecodeTransaction(std::string_view bytes) {
 }
 
 std::string EncodePushOptions(const std::vector<std::string>& options) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   AppendOptions(out, options);
   return out;
 }
@@ -342,7 +342,7 @@ std::string EncodePushOptions(const std::vector<std::string>& options) {
 Result<std::vector<std::string>> DecodePushOptions(std::string_view bytes) {
   Cursor cursor(bytes);
   if (!cursor.TakeFormat()) {
-    return Damaged("push option (format)");
+    return DamagedState("push option (format)");
   }
   return CopyOptions(cursor);
 }
@@ -389,7 +389,7 @@ Result<ConfigEvent> DecodeConfigEvent(Lsn lsn, std::string_view bytes) {
   const auto before = cursor.TakeText();
   const auto after = cursor.TakeText();
   if (!before || !after || !cursor.AtEnd()) {
-    return Damaged("event (length)");
+    return DamagedState("event (length)");
   }
   event.before = QUORATE_TRY(DecodeConfig(*before));
   event.after = QUORATE_TRY(DecodeConfig(*after));
@@ -409,7 +409,7 @@ Result<LfsEvent> DecodeLfsEvent(Lsn lsn, std::string_view bytes) {
   const auto before = cursor.TakeText();
   const auto after = cursor.TakeText();
   if (!before || !after || !cursor.AtEnd()) {
-    return Damaged("event (length)");
+    return DamagedState("event (length)");
   }
   if (!before->empty()) {
     event.before = QUORATE_TRY(DecodeKeyValue(*before));
@@ -462,14 +462,14 @@ Result<std::chrono::microseconds> ReadNewestTime(PartitionId partition, Lsn appl
 }
 
 std::string EncodeHistoryHash(std::uint64_t hash) {
-  std::string out(1, kFormat);
+  std::string out(1, kStateFormat);
   AppendBigEndian64(out, hash);
   return out;
 }
 
 Result<std::uint64_t> DecodeHistoryHash(const std::optional<std::string>& bytes) {
-  if (bytes && (bytes->size() != 1 + 8 || bytes->front() != kFormat)) {
-    return Damaged("hash of the history");
+  if (bytes && (bytes->size() != 1 + 8 || bytes->front() != kStateFormat)) {
+    return DamagedState("hash of the history");
   }
   return bytes ? ReadBigEndian64(std::string_view(*bytes).substr(1)) : 0;
 }

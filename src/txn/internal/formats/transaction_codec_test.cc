@@ -5,11 +5,10 @@
 #include <string>
 
 #include "txn/internal/transaction_state.h"
+#include "txn/testing/test_ids.h"
 
 namespace quorate::txn::internal {
 namespace {
-
-constexpr RepositoryId kRepository{1};
 
 git::ObjectId Id(char digit) {
   return git::ObjectId::FromHex(git::ObjectFormat::kSha1, std::string(40, digit)).value();
@@ -30,7 +29,7 @@ std::unique_ptr<Transaction::State> Staged() {
       TransactionId{.bytes = std::string(kTransactionIdBytes, 'i')},
       Snapshot::WithoutView(PartitionId{2}, Lsn{70}), SharedStatus::Pin());
   StagedRef ref;
-  ref.update = {.repository = kRepository,
+  ref.update = {.repository = kTestRepo,
                 .name = "refs/heads/a/b",
                 .expected = RefUpdate::Expectation{std::nullopt},
                 .value = Value('1')};
@@ -38,18 +37,18 @@ std::unique_ptr<Transaction::State> Staged() {
   ref.children = {"refs/heads/a/b/c"};
   ref.more_children = 7;
   state->refs.push_back(std::move(ref));
-  state->heads.push_back({.repository = kRepository,
+  state->heads.push_back({.repository = kTestRepo,
                           .value = {.id = {}, .peeled = {}, .symref = "refs/heads/main"},
                           .expected = Value('2'),
                           .target = HeadTarget::kExisting,
                           .in_snapshot = Value('3'),
                           .branch_in_snapshot = Value('4')});
-  state->assertions.push_back({.repository = kRepository,
+  state->assertions.push_back({.repository = kTestRepo,
                                .name = "HEAD",
                                .expected = std::nullopt,
                                .in_snapshot = Value('5'),
                                .in_new_repository = true});
-  state->configs.push_back({.repository = kRepository,
+  state->configs.push_back({.repository = kTestRepo,
                             .name = "core.x",
                             .expected = std::vector<std::string>{},
                             .values = {"1", ""},
@@ -57,13 +56,13 @@ std::unique_ptr<Transaction::State> Staged() {
   state->keys.push_back(
       {.key = "k", .expected = std::optional<std::string>(), .value = "v", .in_snapshot = {}});
   state->consumers.push_back(
-      {.repository = kRepository,
+      {.repository = kTestRepo,
        .name = "ci",
        .in_snapshot = std::nullopt,
-       .value = Consumer{.repository = kRepository, .name = "ci", .acknowledged = Lsn{9}}});
-  StagedRepository& repository = state->repositories[kRepository];
-  repository.in_snapshot = RepositoryInfo{
-      .id = kRepository, .created = Lsn{6}, .head = Value('6'), .ref_version = Lsn{7}};
+       .value = Consumer{.repository = kTestRepo, .name = "ci", .acknowledged = Lsn{9}}});
+  StagedRepository& repository = state->repositories[kTestRepo];
+  repository.in_snapshot =
+      RepositoryInfo{.id = kTestRepo, .created = Lsn{6}, .head = Value('6'), .ref_version = Lsn{7}};
   repository.changed = true;
   state->reads.Add("read");
   state->reads.Seal();
@@ -71,7 +70,7 @@ std::unique_ptr<Transaction::State> Staged() {
   objects::PackRecord pack{
       .digest = Sha256("PACK"), .size = 4, .objects = 1, .inline_bytes = "PACK"};
   state->packs.push_back(
-      {.repository = kRepository, .pack = UnloggedPack(NewRemotePack(std::move(pack)))});
+      {.repository = kTestRepo, .pack = UnloggedPack(NewRemotePack(std::move(pack)))});
   return state;
 }
 
@@ -110,7 +109,7 @@ TEST(TransactionCodecTest, AChangeOfAnUnknownRepositoryIsRefused) {
 
 TEST(TransactionCodecTest, AnswersKeepTheirData) {
   const Conflict conflict{.kind = Conflict::Kind::kNameConflict,
-                          .key = {ConflictKey::Kind::kRef, kRepository, "refs/heads/a"},
+                          .key = {ConflictKey::Kind::kRef, kTestRepo, "refs/heads/a"},
                           .expected = Value('1'),
                           .found = {},
                           .winner = Conflict::Winner{Lsn{8}, {.bytes = std::string(16, 'w')}}};

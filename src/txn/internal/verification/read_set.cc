@@ -11,7 +11,7 @@ namespace {
 
 // The first is small: most transactions read little.
 constexpr std::size_t kFirstPieceBytes = 512;
-constexpr std::size_t kPieceBytesMax = 64 << 10;
+constexpr std::size_t kReadSetPieceBytesMax = 64 << 10;
 
 // 16 to 32 bits a key, two of them set: one of 70 keys that are not here is searched for.
 constexpr std::size_t kKeysPerWord = 4;
@@ -32,8 +32,9 @@ std::uint64_t HashOf(std::string_view key) {
 void ReadSet::Add(std::string_view head, std::string_view tail) {
   const std::size_t size = head.size() + tail.size();
   if (pieces_.empty() || pieces_.back().size - pieces_.back().used < size) {
-    const std::size_t next =
-        pieces_.empty() ? kFirstPieceBytes : std::min(2 * pieces_.back().size, kPieceBytesMax);
+    const std::size_t next = pieces_.empty()
+                                 ? kFirstPieceBytes
+                                 : std::min(2 * pieces_.back().size, kReadSetPieceBytesMax);
     Piece piece{.bytes = nullptr, .size = std::max(next, size)};
     piece.bytes = std::make_unique_for_overwrite<char[]>(piece.size);
     pieces_.push_back(std::move(piece));

@@ -12,9 +12,9 @@
 namespace quorate::txn::internal {
 namespace {
 
-constexpr std::size_t kRefNameAt = 1 + 8;
+constexpr std::size_t kWindowRefNameAt = 1 + 8;
 
-std::string KeyOf(char kind, RepositoryId repository) {
+std::string KeyInWindow(char kind, RepositoryId repository) {
   std::string key(1, kind);
   AppendBigEndian64(key, repository.value);
   return key;
@@ -65,23 +65,23 @@ struct WritesOf {
 }  // namespace
 
 std::string RefWindowKey(RepositoryId repository, std::string_view name) {
-  return KeyOf('R', repository).append(name);
+  return KeyInWindow('R', repository).append(name);
 }
 
 std::string_view RefNameOfWindowKey(std::string_view key) {
-  return key.substr(kRefNameAt);
+  return key.substr(kWindowRefNameAt);
 }
 
 std::string HeadWindowKey(RepositoryId repository) {
-  return KeyOf('H', repository);
+  return KeyInWindow('H', repository);
 }
 
 std::string RepositoryWindowKey(RepositoryId repository) {
-  return KeyOf('I', repository);
+  return KeyInWindow('I', repository);
 }
 
 std::string ConfigWindowKey(RepositoryId repository, std::string_view name) {
-  return KeyOf('C', repository).append(name);
+  return KeyInWindow('C', repository).append(name);
 }
 
 std::string UserWindowKey(std::string_view key) {
@@ -89,7 +89,7 @@ std::string UserWindowKey(std::string_view key) {
 }
 
 std::string ConsumerWindowKey(RepositoryId repository, std::string_view name) {
-  return KeyOf('P', repository).append(name);
+  return KeyInWindow('P', repository).append(name);
 }
 
 ConflictKey ConflictKeyOf(std::string_view window_key) {

@@ -3,6 +3,9 @@ find_package(ZLIB REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
+# The fuzzer replaces this file.
+set_source_files_properties(server_connection.cc PROPERTIES UNITY_GROUP connection)
+
 quorate_module(ssh
   HEADERS command.h server_connection.h session.h
   SOURCES command.cc server_connection.cc session.cc

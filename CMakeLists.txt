@@ -9,6 +9,7 @@ include(QuorateVersion)
 
 find_package(Threads REQUIRED)
 include(QuorateAllocator)
+include(QuorateAsio)
 include(QuorateEngine)
 include(QuorateRocksDb)
 

@@ -31,7 +31,7 @@ quorate_module(net
     port_prober_test.cc
     fiber_test.cc
   DEPS base env peer
-  EXTERNAL Boost::headers
+  EXTERNAL quorate::asio
   PRIVATE_EXTERNAL Boost::context fmt::fmt OpenSSL::SSL)
 
 # When it optimizes, GCC inlines Asio's operator new of a coroutine frame but not its operator delete, and reports the pair as mismatched.

@@ -1,4 +1,3 @@
-find_package(Boost 1.81 REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 
@@ -49,7 +48,8 @@ quorate_module(peer
     testing/memory_links_test.cc
   TEST_DEPS peer_testing env_testing
   DEPS base env
-  PRIVATE_EXTERNAL quorate::proto fmt::fmt Boost::headers OpenSSL::SSL
+  EXTERNAL quorate::asio
+  PRIVATE_EXTERNAL quorate::proto fmt::fmt OpenSSL::SSL
   PRECOMPILE [["peer/internal/asio.h"]])
 
 quorate_testing(peer

@@ -1,6 +1,7 @@
 # One shape for every module, in src/<name>/CMakeLists.txt:
 #   quorate_module(<name> HEADERS ... SOURCES ... TESTS ... TEST_DEPS <targets> DEPS <modules>
 #                  EXTERNAL <targets in our headers> PRIVATE_EXTERNAL <targets in .cc files only>
+#                  COLD if it mostly waits for other modules or programs, so that -O1 is enough
 #                  INJECTED_BUGS <sources for tests that inject bugs; not in a build without tests>
 #                  PRECOMPILE <headers that most of its .cc files include and other modules do not>)
 #   quorate_testing(<name> HEADERS ... SOURCES ... DEPS <targets>)   fakes for other modules' tests
@@ -35,12 +36,19 @@ target_compile_options(quorate_options INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # With -Og, GCC 12 reports this for a new std::stop_source.
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>)
-# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves time and changes no code.
+# A group of sources needs up to 2 GB, and more jobs than cores only evict each other from the processor's caches.
 cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR megabytes_per_job "${megabytes} / (${cores} + 2)")
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND megabytes_per_job GREATER 2500)
-  add_compile_options(--param=ggc-min-heapsize=786432)
+cmake_host_system_information(RESULT jobs QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR fitting_jobs "(${megabytes} - 1500) / 2000 + 1")
+if(fitting_jobs LESS jobs)
+  set(jobs ${fitting_jobs})
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${jobs})
+set(CMAKE_JOB_POOL_COMPILE compilers)
+# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves time and changes no code.
+math(EXPR megabytes_per_job "${megabytes} / ${jobs}")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND megabytes_per_job GREATER 3500)
+  add_compile_options(--param=ggc-min-heapsize=1572864)
 endif()
 # src/base/injected_bug.h
 target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_INJECTED_BUGS>)
@@ -73,7 +81,7 @@ include(QuorateUnity)
 include(QuorateFuzzer)
 
 function(quorate_module name)
-  cmake_parse_arguments(M "" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(M "COLD" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
   list(TRANSFORM M_DEPS PREPEND quorate::)
   if(BUILD_TESTING)
     list(APPEND M_SOURCES ${M_INJECTED_BUGS})
@@ -82,6 +90,9 @@ function(quorate_module name)
     add_library(quorate_${name} STATIC ${M_SOURCES})
     set(scope PUBLIC)
     target_link_libraries(quorate_${name} PRIVATE ${M_PRIVATE_EXTERNAL})
+    if(M_COLD AND NOT QUORATE_SANITIZE)
+      target_compile_options(quorate_${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+    endif()
     if(M_PRECOMPILE)
       target_precompile_headers(quorate_${name} PRIVATE ${quorate_precompiled} ${M_PRECOMPILE})
     else()

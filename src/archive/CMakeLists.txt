@@ -3,7 +3,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(pugixml REQUIRED)
 
-quorate_module(archive
+quorate_module(archive COLD
   HEADERS
     format/archive_files.h
     format/awaited.h

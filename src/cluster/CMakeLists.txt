@@ -1,6 +1,6 @@
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
-quorate_module(cluster
+quorate_module(cluster COLD
   HEADERS
     cluster_admin.h
     cluster_services.h

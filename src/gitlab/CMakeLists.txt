@@ -5,7 +5,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(re2 REQUIRED re2)
 
 # Gitaly's messages take seconds to read, so they are precompiled.
-quorate_module(gitlab
+quorate_module(gitlab COLD
   HEADERS
     backend.h
     checksum.h

@@ -2,7 +2,7 @@ find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-quorate_module(hooks
+quorate_module(hooks COLD
   HEADERS allowed_hosts.h background_work.h default_branch.h delivery.h event_sender.h hook_files.h
           new_commits.h push_event.h refusal.h scripts.h target.h webhook_proxy.h webhook_state.h webhooks.h
   SOURCES allowed_hosts.cc background_work.cc default_branch.cc delivery.cc event_sender.cc hook_files.cc

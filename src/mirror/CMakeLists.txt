@@ -2,7 +2,7 @@ find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-quorate_module(mirror
+quorate_module(mirror COLD
   HEADERS
     call_fields.h
     calls.h

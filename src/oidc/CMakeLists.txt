@@ -2,7 +2,7 @@ find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-quorate_module(oidc
+quorate_module(oidc COLD
   HEADERS fetch.h issuer.h issuers.h person_claims.h provider.h provider_options.h refusal_log.h signed_token.h
   SOURCES fetch.cc issuer.cc issuers.cc person_claims.cc provider.cc refusal_log.cc signed_token.cc
   TESTS issuers_test.cc provider_test.cc signed_token_test.cc

@@ -11,7 +11,7 @@ configure_file(version.h.in ${PROJECT_BINARY_DIR}/generated/server/version.h @ON
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(command_line.cc data_command_line.cc serve_command_line.cc PROPERTIES UNITY_GROUP options)
 
-quorate_module(server
+quorate_module(server COLD
   HEADERS
     certificate_expiry.h
     cluster_certificates.h

@@ -34,8 +34,9 @@ target_compile_options(quorate_options INTERFACE
   $<$<BOOL:${QUORATE_WERROR}>:-Werror>
   $<$<NOT:$<BOOL:${QUORATE_FULL_DEBUG_INFO}>>:-g1>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
-  # With -Og, GCC 12 reports this for a new std::stop_source.
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Debug>>:-Wno-maybe-uninitialized>)
+  # GCC 12 reports these wrongly inside the standard library: for std::stop_source, std::optional and std::string.
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-Wno-array-bounds>)
 # A group of sources needs up to 2 GB, and more jobs than cores only evict each other from the processor's caches.
 cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
 cmake_host_system_information(RESULT jobs QUERY NUMBER_OF_LOGICAL_CORES)

@@ -121,7 +121,6 @@ quorate_module(cli
     import/plan_test.cc
     import/tasks_test.cc
   DEPS base http_client git access
-  EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
-  PRECOMPILE <nlohmann/json.hpp>)
+  EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
 # The commands wait for the server, so optimizing them would only cost build time.
 target_compile_options(quorate_cli PRIVATE -Og)

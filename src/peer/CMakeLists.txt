@@ -49,8 +49,7 @@ quorate_module(peer
   TEST_DEPS peer_testing env_testing
   DEPS base env
   EXTERNAL quorate::asio
-  PRIVATE_EXTERNAL quorate::proto fmt::fmt OpenSSL::SSL
-  PRECOMPILE [["peer/internal/asio.h"]])
+  PRIVATE_EXTERNAL quorate::proto fmt::fmt OpenSSL::SSL)
 
 quorate_testing(peer
   HEADERS testing/memory_links.h

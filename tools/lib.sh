@@ -111,6 +111,15 @@ unpack_servers() (
   unpack sshd && unpack nginx && unpack promtool
 )
 
+# say_duration WORK PROCESSOR_MINUTES LEAST_MINUTES: how long the work takes on this machine.
+say_duration() {
+  local cores minutes
+  cores=$(nproc)
+  minutes=$((($2 + cores - 1) / cores))
+  ((minutes > $3)) || minutes=$3
+  say "$1 takes $minutes to $((minutes * 2)) minutes with this machine's processors ($cores)"
+}
+
 # build PRESET [TARGET...]
 build() {
   local preset=$1

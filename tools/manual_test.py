@@ -1,0 +1,67 @@
+#!/usr/bin/env python3
+"""Tests that tools/references.py and tools/check_links.py notice each kind of mistake."""
+
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+SHIPPED = "packaging/quorate.toml"
+METRICS = "docs/operating/metrics.md"
+
+
+class ManualTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def complaint(self, tool: str, *arguments: str) -> str:
+        done = subprocess.run([sys.executable, str(ROOT / "tools" / tool), *arguments], cwd=self.tree, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode != 0, bool(done.stderr))
+        return done.stderr
+
+    def generate(self) -> None:
+        for folder in ("packaging", "src/server", "docs/operating"):
+            (self.tree / folder).mkdir(parents=True)
+        for name in (SHIPPED, "src/server/config.cc", "src/server/config.h", "src/server/oidc_config.cc"):
+            shutil.copyfile(ROOT / name, self.tree / name)
+        (self.tree / "src/a.cc").write_text('kA = "quorate_a"; GetGauge(kA, "Two " "parts", labels); GetHistogram("quorate_b", "B.", {{"by", x}});')
+        (self.tree / METRICS).write_text("Prose.\n| `quorate_a{peer}` | counter | Old. | A note. |\n")
+        self.assertEqual(self.complaint("references.py"), "")
+
+    def test_notes_survive_and_new_metrics_are_added(self) -> None:
+        self.generate()
+        expected = "Prose.\n| `quorate_a{peer}` | gauge | Two parts. | A note. |\n| `quorate_b{by}` | histogram | B. | |\n"
+        self.assertEqual((self.tree / METRICS).read_text(), expected)
+        self.assertEqual(self.complaint("references.py", "--check"), "")
+
+    def test_each_difference_fails_the_check(self) -> None:
+        self.generate()
+        for name, old, new, message in [
+            ("src/server/config.cc", '{"tls.key",', '{"tls.new", &Config::data}, {"tls.key",', "lacks tls.new"),
+            ("src/server/config.h", " views = ", " views = 2 * ", "the default of cache.views"),
+            (SHIPPED, "#views", "#viewz", "cache.viewz is not a key"),
+            (SHIPPED, "#views", "\n#views", "cache.views has no comment"),
+            (SHIPPED, "#views", "# More.\n#views", "out of date"),
+            ("src/a.cc", "parts", "halves", "out of date"),
+            ("src/a.cc", "labels);", 'labels); Set("quorate_c", "C.", 1);', "out of date"),
+            ("src/a.cc", "quorate_b", "quorate_c", "quorate_b is not a metric"),
+            ("src/a.cc", '"B."', "help", "no call passes quorate_b"),
+        ]:
+            before = (self.tree / name).read_text()
+            (self.tree / name).write_text(before.replace(old, new))
+            with self.subTest(new):
+                self.assertIn(message, self.complaint("references.py", "--check"))
+            (self.tree / name).write_text(before)
+
+    def test_only_broken_links_are_reported(self) -> None:
+        subprocess.run(["git", "init", "--quiet"], cwd=self.tree, check=True)
+        good = "# The `[a]` key\n# B\n# B\n[x](#the-a-key) [x](a.md#b-1) [x](https://example.org) `[x](code)`\n```\n# C\n[x](block)\n```\n"
+        (self.tree / "a.md").write_text(good + "[x](#c) [x](b.md)\n")
+        self.assertEqual(self.complaint("check_links.py"), "a.md:9: no such file or heading: #c\na.md:9: no such file or heading: b.md\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

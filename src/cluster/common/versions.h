@@ -1,7 +1,7 @@
 // The features that need a cluster version (cluster/meta/cluster_version.h). Code names a feature, never a number.
 //
-// A released version is closed: 2 is e5ee062, and 3 is 7161ae2c. A new feature gets a row with the open version, which
-// is the maximum of peer::Versions.
+// A released version is closed: 2 and 3 belong to builds of 0.1, and 4 to 0.2. A new feature gets a row with a version
+// that is not released yet, which becomes the maximum of peer::Versions.
 #pragma once
 
 #include <array>

@@ -32,6 +32,8 @@ struct TcpOptions {
   std::chrono::milliseconds connect_step_max{5000};
   std::chrono::milliseconds retry_min{100};  // Between attempts; doubles up to retry_max.
   std::chrono::milliseconds retry_max{1000};
+  // A node that was never reached may still be starting or joining. The warning waits so long.
+  std::chrono::milliseconds first_contact_max{10'000};
   std::chrono::milliseconds ping_period{250};
   // Without a byte for so long, a node counts as lost.
   std::chrono::milliseconds silence_max{2000};

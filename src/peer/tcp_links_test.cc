@@ -458,6 +458,30 @@ TEST(TcpLinksTest, ANewNodeMayOnlyJoin) {
   EXPECT_THAT(a.events(), testing::IsEmpty());
 }
 
+TEST(TcpLinksTest, AJoiningNodeCausesNoWarning) {
+  TcpOptions options = Plain();
+  options.first_contact_max = kTimeout;
+  Host a(kA, kCluster, options);
+  Host joining(NodeId{}, "");
+  a.links().SetAddress(kB, joining.address());
+  a.Await("silent 2");
+  EXPECT_EQ(a.logger().Count("info node cannot be reached"), 1);
+  EXPECT_EQ(a.logger().Count("warn"), 0);
+  EXPECT_EQ(joining.logger().Count("warn"), 0);
+}
+
+TEST(TcpLinksTest, ANodeThatIsNeverReachedCausesAWarning) {
+  TcpOptions options = Plain();
+  options.first_contact_max = milliseconds(50);
+  Host a(kA, kCluster, options);
+  Host joining(NodeId{}, "");
+  a.links().SetAddress(kB, joining.address());
+  while (a.logger().Count("node cannot be reached") < 2) {
+    std::this_thread::sleep_for(milliseconds(1));
+  }
+  EXPECT_EQ(a.logger().Count("warn"), 1);
+}
+
 TEST(TcpLinksTest, ARemovedNodeIsRefused) {
   Host a(kA);
   Host b(kB);

@@ -2,6 +2,8 @@
 
 #include <tuple>
 
+#include "peer/refusal.h"
+
 namespace quorate::peer::internal {
 namespace {
 
@@ -65,8 +67,9 @@ void Core::LogRefusal(std::string_view event, const std::string& address,
     }
     logged->second = now;
   }
-  logger.Warn(event,
-              {{"address", std::string_view(address)}, {"reason", std::string_view(reason)}});
+  // Members connect to a joining node before it has received its identity.
+  logger.Log(reason.ends_with(kNotJoined) ? env::Severity::kInfo : env::Severity::kWarning, event,
+             {{"address", std::string_view(address)}, {"reason", std::string_view(reason)}});
 }
 
 }  // namespace quorate::peer::internal

@@ -81,6 +81,7 @@ Lane::Events OtherNode::EventsOf(Channel channel) {
 }
 
 void OtherNode::OnConnected() {
+  may_be_starting_ = false;
   refusal_ = Refusal::kNone;
   for (const Channel channel : kOtherChannels) {
     lane(channel).Hurry();  // Before the report, so that calls made in response wait for them.
@@ -98,6 +99,10 @@ void OtherNode::OnFailed(const Error& error) {
     SetState(State::kRefused, error.message());
   } else if (state_ != State::kRefused) {
     SetState(State::kSilent, error.message());
+  }
+  if (may_be_starting_ && Clock::now() - heard_.load() >= core_.options.first_contact_max) {
+    may_be_starting_ = false;
+    LogUnreachable(error.message());
   }
 }
 
@@ -129,14 +134,19 @@ void OtherNode::SetState(State state, const std::string& reason) {
     if (before == State::kAlive) {
       core_.metrics.alive.Add(-1);
     }
-    // A connection that was replaced at once, as when a node joins, needs no attention.
-    core_.logger.Log(reason == kConnectionLost ? env::Severity::kInfo : env::Severity::kWarning,
-                     "node cannot be reached",
-                     {{"node", id_.value},
-                      {"address", std::string_view(address_)},
-                      {"reason", std::string_view(reason)}});
+    LogUnreachable(reason);
   }
   core_.handlers.on_change(id_, is_alive, state == State::kRefused);
+}
+
+void OtherNode::LogUnreachable(const std::string& reason) {
+  // A connection that was replaced at once, as when a node joins, needs no attention.
+  const bool is_expected = may_be_starting_ || reason == kConnectionLost;
+  core_.logger.Log(is_expected ? env::Severity::kInfo : env::Severity::kWarning,
+                   "node cannot be reached",
+                   {{"node", id_.value},
+                    {"address", std::string_view(address_)},
+                    {"reason", std::string_view(reason)}});
 }
 
 }  // namespace quorate::peer::internal

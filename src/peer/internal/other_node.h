@@ -37,6 +37,7 @@ class OtherNode : public std::enable_shared_from_this<OtherNode> {
   void OnFailed(const Error& error);
   void OnLost(const std::string& reason, std::chrono::steady_clock::time_point heard);
   void SetState(State state, const std::string& reason);
+  void LogUnreachable(const std::string& reason);
 
   Core& core_;
   const NodeId id_;
@@ -46,6 +47,7 @@ class OtherNode : public std::enable_shared_from_this<OtherNode> {
   std::atomic<State> state_ = State::kNew;  // Written on the control lane's strand, and by End().
   std::atomic<std::chrono::steady_clock::time_point> heard_;  // Before the present connection.
   std::atomic<Refusal> refusal_ = Refusal::kNone;
+  bool may_be_starting_ = true;  // On the control lane's strand.
   bool lost_ =
       false;  // On the control lane's strand: the connection was lost, and nothing reported.
 };

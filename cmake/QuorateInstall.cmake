@@ -35,11 +35,22 @@ install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.t
 
 install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs/operating\" \"${made}/operating\")" COMPONENT server)
 install(DIRECTORY ${made}/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
-install(FILES ${PROJECT_SOURCE_DIR}/docs/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+install(CODE "quorate_copy_changelog(\"${PROJECT_SOURCE_DIR}/CHANGELOG.md\" \"${made}/CHANGELOG.md\")" COMPONENT server)
+install(FILES ${made}/CHANGELOG.md ${PROJECT_SOURCE_DIR}/docs/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 # The examples have the layout of packaging/, because the pages link to them.
 install(DIRECTORY ${packaging}/container ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES ${packaging}/ssh/sshd_config.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/ssh COMPONENT server)
+
+# The build collects the licences, because `sudo cmake --install` does not see the crates of the user.
+# They are not below doc/, which slim container images leave out.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(collect ${CMAKE_CURRENT_LIST_DIR}/collect_licenses.py)
+add_custom_target(quorate_licenses COMMAND ${Python3_EXECUTABLE} ${collect} ${CARGO_EXECUTABLE} ${made}/licenses
+                  COMMENT "Collecting licences" VERBATIM)
+add_dependencies(quorate_licenses quorate_engine_build)
+add_dependencies(quorate quorate_licenses)
+install(DIRECTORY ${made}/licenses/ DESTINATION ${CMAKE_INSTALL_DATADIR}/licenses/quorate COMPONENT server)
 
 install(TARGETS quorate-ssh COMPONENT ssh OPTIONAL)  # Whoever builds only the server installs only that.
 install(FILES $<TARGET_FILE:quorate-ssh>.debug DESTINATION lib/debug\${CMAKE_INSTALL_FULL_BINDIR} COMPONENT debug OPTIONAL)

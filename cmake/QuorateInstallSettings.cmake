@@ -37,3 +37,10 @@ function(quorate_copy_pages from to)
     file(WRITE ${to}/${page} "${text}")
   endforeach()
 endfunction()
+
+# The installed changelog lies beside the folder of the operator's pages.
+function(quorate_copy_changelog from to)
+  file(READ ${from} text)
+  string(REPLACE "](docs/operating/" "](operating/" text "${text}")
+  file(WRITE ${to} "${text}")
+endfunction()

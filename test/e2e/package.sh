@@ -12,6 +12,7 @@ rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && "$clone/to
   "$clone/tools/install" package-check || exit 1
 PACKAGES=${PACKAGES:-$clone/build/packages}
 root=$work/root
+former_version=0.1.0+999912312359.ffffffffffff  # Later than any build of 0.1.
 package=$(ls "$PACKAGES"/quorate_*.deb)
 mkdir -p "$root/var/lib/dpkg" && touch "$root/var/lib/dpkg/status" "$root/var/lib/dpkg/available"
 
@@ -38,12 +39,19 @@ dead_links() {
     done < <(sed '/^```/,/^```/d; s/`[^`]*`//g' "$page" | grep --only-matching --perl-regexp '\]\(\K[^)#]+')
   done
 }
+# has_licenses PREFIX: checks one text of each origin, and that the build has found all others.
+has_licenses() (
+  cd "$1/share/licenses/quorate" && test_must_fail cat MISSING.txt &&
+    grep --quiet Facebook librocksdb-dev.txt && grep --quiet "Boost Software License" libboost1*.txt &&
+    grep --quiet Sagalaev libjs-highlight.js.txt && grep --quiet "Apache License" crate-raft-[0-9]*.txt &&
+    grep --quiet "Rust Project" rust-std.* && grep --quiet GitLab quorate.txt
+)
 
 test_expect_success 'lintian finds no error' '
   lintian --fail-on error "$package" "$PACKAGES"/quorate-ssh_*.deb'
 
 test_expect_success 'an installation has what a Debian package has, and serves' '
-  as_version 0.0.1 "$work/old.deb" && in_root --install "$work/old.deb" && mkdir -p "$root/run/quorate" &&
+  as_version "$former_version" "$work/old.deb" && in_root --install "$work/old.deb" && mkdir -p "$root/run/quorate" &&
   data=$root/var/lib/quorate && serve_installed && git init --quiet w && test_commit w one &&
   git -C w push --quiet "$url/a.git" main && "$QUORATE" user list --server "unix:$root/run/quorate/admin.sock" &&
   zcat "$root/usr/share/man/man1/quorate.1.gz" | groff -man -Tutf8 >/dev/null &&
@@ -52,7 +60,14 @@ test_expect_success 'an installation has what a Debian package has, and serves' 
 
 test_expect_success 'every link in the installed pages leads to an installed file' '
   pages=$work/unpacked/usr/share/doc/quorate/operating && dpkg --extract "$package" "$work/unpacked" &&
-  test -s "$pages/install.md" && prints_nothing dead_links "$pages"'
+  test -s "$pages/install.md" && prints_nothing dead_links "$pages" && prints_nothing dead_links "$pages/.."'
+
+test_expect_success 'the program, the package and the changelog name one release, which sorts after 0.1' '
+  version=$(dpkg-deb --field "$package" Version) && dpkg --compare-versions "$version" gt "$former_version" &&
+  same "$("$QUORATE" --version | cut -d + -f 1)" "quorate ${version%+*}" && grep --line-regexp "## ${version%+*}" "$pages/../CHANGELOG.md"'
+
+test_expect_success 'the package has the licences of what it contains, and depends on its shared libraries' '
+  has_licenses "$root/usr" && dpkg-deb --field "$package" Depends | grep libarchive | grep libcmark-gfm-extensions | grep libgumbo'
 
 test_expect_success 'the unit lets the server write to the backup folder of the manual' '
   folder=$(sed -n "s/^target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
@@ -87,7 +102,7 @@ test_expect_success 'a removal, also with the configuration, keeps the data' '
 
 test_expect_success 'cmake --install stays below its prefix, and keeps a changed configuration' '
   DESTDIR=$work/stage cmake --install "$clone/build/release" --prefix "$work/local" && mv "$work/stage$work/local" "$work/local" &&
-  prints_nothing find "$work/stage" -type f &&
+  prints_nothing find "$work/stage" -type f && has_licenses "$work/local" &&
   grep "^ExecStart=$work/local/bin/quorate .* $work/local/etc/quorate/quorate.toml" "$work/local/lib/systemd/system/quorate.service" &&
   echo "# changed" >>"$work/local/etc/quorate/quorate.toml" && cmake --install "$clone/build/release" --prefix "$work/local" &&
   grep "# changed" "$work/local/etc/quorate/quorate.toml"'

@@ -1,0 +1,40 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      options: --init  # Tests kill servers, and process 1 must reap their children.
+    steps:
+      # Without Git, the next step would unpack an archive that has no history.
+      - name: Install Git
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends ca-certificates git zstd
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # tools/lint compares with an earlier commit.
+          persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/ccache
+            ~/.cache/quorate
+          key: debian-12-${{ github.sha }}
+          restore-keys: debian-12-
+      - run: .ci/run

@@ -23,6 +23,7 @@ from failures import gap_rows, slow_disk_rows
 from fairness import fairness_rows
 from fleet import fleet_rows
 from forks import fork_rows, pruning_rows
+from gitea import gitea_rows
 from history import make_history, make_noise
 from imports import import_row
 from jobs import job_rows
@@ -33,6 +34,7 @@ from monorepo import make_monorepo
 from nodes import Cluster
 from queries import query_rows
 from replicas import replica_rows
+from round_trips import round_trip_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
 
@@ -41,8 +43,9 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs")
-PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness", "large", "jobs"}
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs", "trips", "gitea")
+PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness", "large", "jobs",
+                          "trips", "gitea"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
@@ -256,6 +259,12 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
+    if "trips" in arguments.only:
+        round_trip_rows(bench, binary, folder / "trips", servers)
+    if arguments.gitea and wanted("gitea"):
+        gitea_rows(bench, quorate("beside-gitea"), arguments.gitea.resolve(), folder, arguments.repository.resolve(), arguments.revision,
+                   arguments.steps)
+        servers.pop().stop()
     if arguments.only & {"large", "jobs"}:
         large_repository(bench, binary, arguments, folder, servers)
     if arguments.only and arguments.only <= PARTS_WITH_OWN_SERVERS:
@@ -293,6 +302,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--binary", type=pathlib.Path, help="measure this quorate program instead of the one in the build folder")
     parser.add_argument("--against", type=pathlib.Path, metavar="BINARY",
                         help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch, and on request wake, cluster)")
+    parser.add_argument("--gitea", type=pathlib.Path, metavar="PROGRAM", help="a gitea program with SQLite (part: gitea)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=4)
     parser.add_argument("--refs", type=int, default=1_000_000, help="of the repository with many references")
@@ -331,6 +341,8 @@ def parse_arguments() -> argparse.Namespace:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
     if arguments.only & {"own", "day", "queries"} and not arguments.repository:
         parser.error("--only own, day, queries: name the repository with --repository FOLDER")
+    if (arguments.gitea or "gitea" in arguments.only) and not (arguments.repository and arguments.gitea and os.access(arguments.gitea, os.X_OK)):
+        parser.error("the part gitea needs --gitea PROGRAM and --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):
         parser.error(f"--against: {arguments.against} is not a program")
     if arguments.binary and not os.access(arguments.binary, os.X_OK):

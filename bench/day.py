@@ -22,13 +22,17 @@ class Day:
         self.server, self.folder, self.source = server, folder, source
         self.url = f"{server.url}/day.git"
         self.seconds: dict[str, float] = collections.defaultdict(float)
+        self.elapsed: dict[str, float] = collections.defaultdict(float)  # Includes the client's own work.
+        self.first_push_seconds = 0.0
         self.pack_bytes: collections.Counter[str] = collections.Counter()
         self.count: collections.Counter[str] = collections.Counter()
         folder.mkdir(parents=True)
 
     def begin(self, commit: str, hidden_refs: int) -> None:
         self.server.create("day")
+        begin = time.monotonic()
         git("-c", "http.postBuffer=2000000000", "push", "--quiet", self.url, f"{commit}:refs/heads/main", folder=self.source)
+        self.first_push_seconds = time.monotonic() - begin
         git("clone", "--quiet", "--bare", self.url, "colleague", folder=self.folder)
         if hidden_refs:
             commits = git("rev-list", commit, folder=self.source).split()
@@ -40,8 +44,9 @@ class Day:
     def measure(self, work: str, folder: pathlib.Path, *arguments: str) -> None:
         received = self.folder / "received"
         received.write_bytes(b"")
-        before = self.server.cpu_seconds()
+        before, begin = self.server.cpu_seconds(), time.monotonic()
         git("-c", "gc.auto=0", *arguments, folder=folder, variables={"GIT_TRACE_PACKFILE": str(received)})
+        self.elapsed[work] += time.monotonic() - begin
         time.sleep(0.03)  # The server reaps its children.
         self.seconds[work] += self.server.cpu_seconds() - before
         self.pack_bytes[work] += received.stat().st_size
@@ -61,17 +66,23 @@ class Day:
             git("fsck", "--connectivity-only", folder=self.folder / clone)
 
 
+def play(days: tuple[Day, Day], source: pathlib.Path, revision: str, steps: int, hidden_refs: int) -> None:
+    """The servers take turns at every commit."""
+    first, *commits = git("rev-list", "--first-parent", "--reverse", f"--max-count={steps + 1}", revision, folder=source).split()
+    for day in days:
+        day.begin(first, hidden_refs)
+    for number, commit in enumerate(commits, start=1):
+        for day in days:
+            day.step(number, commit)
+    for day in days:
+        day.check()
+
+
 def day_rows(
     bench: Bench, quorate: Quorate, peer: HttpBackend, folder: pathlib.Path, source: pathlib.Path, revision: str, steps: int, hidden_refs: int
 ) -> None:
-    first, *commits = git("rev-list", "--first-parent", "--reverse", f"--max-count={steps + 1}", revision, folder=source).split()
     ours, theirs = Day(quorate, folder / "ours", source), Day(peer, folder / "theirs", source)
-    for day in (ours, theirs):
-        day.begin(first, hidden_refs)
-    for number, commit in enumerate(commits, start=1):
-        for day in (ours, theirs):
-            day.step(number, commit)
-    ours.check()
+    play((ours, theirs), source, revision, steps, hidden_refs)
     for work, count in ours.count.items():
         a, b = ours.seconds[work], max(theirs.seconds[work], 0.001)
         bench.row(

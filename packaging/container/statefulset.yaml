@@ -41,7 +41,7 @@ spec:
   replicas: 3
   # A node is ready only with a majority, so no pod may wait for another one.
   podManagementPolicy: Parallel
-  # A restarted node may report ready for 15 s before it has reached the others. A rolling update waits longer than that.
+  # A restarted node may report ready for 12 s before it has reached the others. A rolling update waits longer than that.
   minReadySeconds: 30
   selector:
     matchLabels: {app: quorate}

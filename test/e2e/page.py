@@ -8,6 +8,7 @@ import base64
 import os
 import sys
 import tempfile
+from pathlib import Path
 
 from browser import DOWN, ENTER, ESCAPE, TAB, Browser
 
@@ -64,12 +65,17 @@ class Page(Browser):
             assert overflow <= 0, f"{self.value('location.hash')} is wider than {width} pixels"
             assert self.value("all('.id, time').every((it) => it.getClientRects().length < 2)"), "ids and dates take one line"
 
-    def check_download(self) -> None:
-        self.go("file", "path=src/tax.py")
+    def download(self, name: str) -> bytes:
         with tempfile.TemporaryDirectory() as folder:
+            saved = Path(folder, name)
             self.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
             self.click("Download")
-            self.until(lambda: os.listdir(folder) == ["tax.py"] and os.path.getsize(f"{folder}/tax.py") > 0, "the download")
+            self.until(lambda: os.listdir(folder) == [name] and saved.stat().st_size > 0, "the download")
+            return saved.read_bytes()
+
+    def check_download(self) -> None:
+        self.go("file", "path=src/tax.py")
+        assert b"RATES" in self.download("tax.py")
 
 
 def sign_in(page: Page) -> None:
@@ -121,6 +127,17 @@ def overview_has_a_readme_whose_links_work(page: Page) -> None:
     page.back()
     page.follow("the formula")
     page.wait("one('.selected')?.id === 'L7'")
+
+
+def lfs_files_show_their_content(page: Page) -> None:
+    page.go("tree", "rev=lfs", "website")
+    page.wait("one('#readme pre')?.textContent === 'Large files'")
+    page.follow("README.md")
+    assert page.texts(".line") == ["Large files\n"]
+    page.go("file", "rev=lfs&path=logo.svg", "website")
+    page.wait_for("30 × 20")
+    page.go("file", "rev=lfs&path=tool.bin", "website")
+    assert "stored with Git LFS" in page.text() and page.download("tool.bin") == b"\xff\x01"
 
 
 def content_never_runs(page: Page) -> None:
@@ -353,6 +370,7 @@ def token_stays_in_the_tab_without_a_majority(page: Page) -> None:
 SCENARIOS = [
     keyboard_leads_to_a_file,
     overview_has_a_readme_whose_links_work,
+    lfs_files_show_their_content,
     content_never_runs,
     back_restores_a_long_folder,
     lines_have_links,

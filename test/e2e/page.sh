@@ -18,6 +18,18 @@ git -C "$work/b" push --quiet "$url/website.git" main~3:refs/heads/main && event
 "$QUORATE" repo create tools/old --server "$url" >/dev/null && "$QUORATE" repo rename tools/old tools/empty --server "$url" >/dev/null || exit 1
 git -C "$work/b" push --quiet "$url/platform/billing.git" main main:feature/search 'refs/tags/*' 'refs/pull/*' || exit 1
 
+# add_lfs_file PATH CONTENT: uploads the content and writes its pointer.
+add_lfs_file() {
+  local oid
+  oid=$(printf %s "$2" | sha256sum | cut -c 1-64)
+  printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n' "$oid" "${#2}" >"$work/lfs/$1"
+  echo "$1 filter=lfs" >>"$work/lfs/.gitattributes"
+  curl --silent --fail --output /dev/null --request PUT --data-binary "$2" "$url/website.git/info/lfs/objects/$oid"
+}
+git init --quiet "$work/lfs" && add_lfs_file README.md 'Large files' && add_lfs_file tool.bin $'\xff\x01' || exit 1
+add_lfs_file logo.svg '<svg xmlns="http://www.w3.org/2000/svg" width="30" height="20"/>' || exit 1
+git -C "$work/lfs" add . && git -C "$work/lfs" commit --quiet -m 'Add large files' && git -C "$work/lfs" push --quiet "$url/website.git" main:lfs || exit 1
+
 token=$("$QUORATE" user create ann --admin --server "$url" | sed -n 's/^token: //p')
 git -C "$work/b" push --quiet --force "http://ann:$token@${url#http://}/platform/billing.git" feature/search || exit 1
 

@@ -97,6 +97,14 @@ function submoduleNote({url, id}) {
   return placeholder('A submodule at commit ', code(id), url && [' of ', source]);
 }
 
+function downloadNote(place, {commit, lfs, problem}) {
+  const download = link(`${rawUrl(forDownload(place, commit))}?download=true`, 'Download it');
+  return [
+    problem && warning(problem),
+    placeholder(lfs ? 'This file is stored with Git LFS. ' : 'This file is binary. ', download)
+  ];
+}
+
 // A link to lines of a document means its source.
 function redirectToSource(place) {
   location.replace(placeLink('file', place, `&source=true#${currentAddress().fragment}`));
@@ -111,11 +119,10 @@ function fileBody(place, file, rendered, wantsSource) {
   if (isPicture(place.path) && !(wantsSource && file.text)) {
     return picture({...place, rev: file.commit});
   }
-  if (file.lfs || file.text === null) {
-    const download = link(`${rawUrl(forDownload(place, file.commit))}?download=true`, 'Download it');
-    return placeholder(file.lfs ? 'This file is stored with Git LFS. ' : 'This file is binary. ', download);
+  if (file.text === null) {
+    return downloadNote(place, file);
   }
-  if (rendered?.html) {
+  if (rendered?.html && !file.lfs) {
     visit.reveal = (fragment) => parseLines(fragment) ? redirectToSource(place) : jumpTo(findHeading(fragment));
     return renderedDocument(place, rendered);
   }
@@ -142,7 +149,7 @@ async function fileView(asked) {
   const renders = isMarkdown(asked.path) && !wantsSource;
   const lastCommit = lastCommitLine(asked);
   const [file, rendered] = await Promise.all([
-    read(placeRoute('text', asked, `&bytes=${kFileBytesShown}`)),
+    readText(asked),
     renders ? read(placeRoute('markdown', asked)).catch((error) => ({problem: error.message})) : null,
   ]);
   if (file.type === 'folder') {

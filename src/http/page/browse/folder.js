@@ -57,9 +57,9 @@ function entryList(place, first) {
 
 // Stays empty if the folder has no README.
 function readmeBox(place) {
-  const render = (readme) => readme?.path &&
+  const render = async (readme) => readme?.path &&
       box([icon('file'), link(entryLink(place, 'file', readme.path_escaped), readme.path.split('/').at(-1))],
-          renderedDocument(place, readme));
+          await lfsReadme(readme) ?? renderedDocument(place, readme));
   return later(element('div', {id: 'readme'}), read(placeRoute('markdown', place)).then(render));
 }
 

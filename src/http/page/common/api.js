@@ -14,7 +14,8 @@ function never() {
 }
 
 // A GET ends with its view and then never returns, so that it cannot change the next view. A write goes on.
-async function ask(path, {method, body, headers, signal = method ? undefined : visit.signal} = {}) {
+// parse(answer) reads a successful answer that is not JSON.
+async function ask(path, {method, body, headers, parse, signal = method ? undefined : visit.signal} = {}) {
   const options = {
     method,
     signal,
@@ -30,27 +31,27 @@ async function ask(path, {method, body, headers, signal = method ? undefined : v
     credentials: 'same-origin',
   };
   const answer = await fetch(`api/v1/${path}`, options).catch(() => null);
-  const json = await answer?.json().catch(() => null);
+  const content = await (parse && answer?.ok ? parse(answer) : answer?.json())?.catch(() => null);
   if (!method && signal?.aborted) {
     return never();
   }
   if (answer?.ok === false) {
-    throw new Refused(answer.status, json?.error?.message ?? `The server answered ${answer.status}.`);
+    throw new Refused(answer.status, content?.error?.message ?? `The server answered ${answer.status}.`);
   }
-  if (!json) {
+  if (!content) {
     throw new Refused(0, 'The server does not answer.');
   }
   if (answer.headers.has('Quorate-Stale')) {
     visit.cache.staleSince = new Date(Date.now() - 1000 * answer.headers.get('Quorate-Stale'));
     showStale();
   }
-  return json;
+  return content;
 }
 
 // Like ask(), but Back gets the same answer without a request. Callers must not change it.
-async function read(path, signal) {
+async function read(path, signal, parse) {
   const {answers} = visit.cache;
-  const answer = answers.get(path) ?? await ask(path, {signal});
+  const answer = answers.get(path) ?? await ask(path, {signal, parse});
   return keepRecent(answers, path, answer, kAnswersCached);
 }
 

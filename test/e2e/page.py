@@ -140,6 +140,18 @@ def lfs_files_show_their_content(page: Page) -> None:
     assert "stored with Git LFS" in page.text() and page.download("tool.bin") == b"\xff\x01"
 
 
+def missing_places_lead_on(page: Page) -> None:
+    page.go("file-history", "path=src/vat.py", "Platform%2FBilling")
+    page.follow("platform/billing")
+    page.run("one('.commits .button').click()")
+    page.follow("Show its last version")
+    assert "RATES" in "".join(page.texts(".line"))
+    page.go("file", "rev=v1.7&path=src/find.py")
+    assert "src/find.py does not exist at v1.7." in page.text()
+    page.follow("Go to the top folder")
+    assert page.value("document.title").startswith("v1.7 - ")
+
+
 def content_never_runs(page: Page) -> None:
     page.go("tree", "path=docs")
     page.follow("caf\ufffd #1?.txt")
@@ -371,6 +383,7 @@ SCENARIOS = [
     keyboard_leads_to_a_file,
     overview_has_a_readme_whose_links_work,
     lfs_files_show_their_content,
+    missing_places_lead_on,
     content_never_runs,
     back_restores_a_long_folder,
     lines_have_links,

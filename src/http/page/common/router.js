@@ -54,16 +54,23 @@ function show({title, content}) {
   focusNewView();
 }
 
-function failureView(error, {name, view}) {
+function failureControls(exit) {
+  return div('toolbar', button('Try again', () => route()), exit);
+}
+
+async function failureView(error, address) {
+  const {name, view} = address;
   if (error.status === 401) {
     return signInView();
+  }
+  const explained = error.status === 404 && name !== '' && await notFoundView(error, address).catch(() => null);
+  if (explained) {
+    return explained;
   }
   const hasRepository = name !== '' && view !== 'repository';
   const exit = hasRepository ? buttonLink(repositoryLink(name), `Go to ${name}`) : buttonLink('#/', 'All repositories');
   return titled(
-      error.status === 404 ? 'Not found' : 'This did not work',
-      warning(error.message),
-      div('toolbar', button('Try again', () => route()), exit));
+      error.status === 404 ? 'Not found' : 'This did not work', warning(error.message), failureControls(exit));
 }
 
 function markCurrentPage(view) {

@@ -61,6 +61,7 @@ class Page(Browser):
     def check_widths(self) -> None:
         for width in (360, 1100):
             self.resize(width, 760)
+            self.wait("innerWidth === arguments[0]", width)
             overflow = self.value("document.documentElement.scrollWidth - document.documentElement.clientWidth")
             assert overflow <= 0, f"{self.value('location.hash')} is wider than {width} pixels"
             assert self.value("all('.id, time').every((it) => it.getClientRects().length < 2)"), "ids and dates take one line"
@@ -341,7 +342,7 @@ def credentials_can_be_managed(page: Page) -> None:
 def cluster_is_shown_in_the_dark(page: Page) -> None:
     light = page.value("getComputedStyle(document.body).backgroundColor")
     page.scheme("dark")
-    assert light != page.value("getComputedStyle(document.body).backgroundColor")
+    page.wait("getComputedStyle(document.body).backgroundColor !== arguments[0]", light)
     page.follow("Cluster")
     for text in ("Short of replicas", "Replicas behind", "Pushes that wait"):
         page.wait_for(text)
@@ -402,6 +403,7 @@ SCENARIOS = [
 
 def run_scenarios(page: Page, names: list[str]) -> None:
     page.command("Page.addScriptToEvaluateOnNewDocument", source=PROBE)
+    page.call("/timeouts", {"script": 100_000})  # Some scripts wait for the server, and the default is 30 seconds.
     page.resize(1100, 760)
     page.scheme("light")
     by_name = {scenario.__name__: scenario for scenario in SCENARIOS}

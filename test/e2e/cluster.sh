@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 
 declare -A pid url_of
 proxies=()
-trap 'kill -CONT ${pid[@]} 2>/dev/null; kill -KILL ${pid[@]} "${proxies[@]}" 2>/dev/null; cleanup' EXIT
+trap 'kill_own "${proxies[@]}"; cleanup' EXIT
 
 # Others reach each node through a proxy that can cut it off.
 start() {

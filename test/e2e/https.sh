@@ -6,7 +6,6 @@ source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/unpacked.sh"
 
 declare -A pid url_of
-trap 'kill -KILL ${pid[@]} 2>/dev/null; cleanup' EXIT
 
 "$QUORATE" cluster certificates "$work/tls" --node 127.0.0.1 >/dev/null || exit 1
 export GIT_SSL_CAINFO=$work/tls/ca.crt CURL_CA_BUNDLE=$work/tls/ca.crt

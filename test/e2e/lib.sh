@@ -35,8 +35,19 @@ git config --global init.defaultBranch main
 git config --global advice.detachedHead false
 git config --global protocol.version 2
 
+# kill_own PID...: kills those that still belong to this test. The id of a process that has ended is soon another test's.
+kill_own() {
+  local process
+  for process in "$@"; do
+    if grep --quiet --line-regexp "PPid:.$$" "/proc/$process/status" ||
+      grep --quiet --fixed-strings "$work" "/proc/$process/"{environ,cmdline}; then
+      kill -KILL "$process"
+    fi
+  done 2>/dev/null
+}
+
 cleanup() {
-  kill -KILL ${server_pid:+"$server_pid"} "${other_pids[@]}" "${pid[@]}" 2>/dev/null
+  kill_own ${server_pid:+"$server_pid"} "${other_pids[@]}" "${pid[@]}"
   if ((failed)) || [[ -n ${KEEP:-} ]]; then
     rm -rf "$work/ports"
     printf 'kept: %s\n' "$work" >&2

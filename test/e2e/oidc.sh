@@ -4,7 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 
 issuer_pid=
-trap 'kill -KILL $issuer_pid 2>/dev/null; cleanup' EXIT
+trap 'kill_own $issuer_pid; cleanup' EXIT
 
 "$QUORATE" cluster certificates "$work/tls" --node 127.0.0.1 >/dev/null && mkdir "$work/ci" || exit 1
 python3 "$source_dir/test/e2e/issuer.py" serve "$work/ci" "$work/tls/127.0.0.1.crt" "$work/tls/127.0.0.1.key" 2>"$work/issuer.log" &

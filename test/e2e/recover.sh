@@ -4,7 +4,6 @@
 source "$(dirname "$0")/lib.sh"
 
 declare -A pid url_of
-trap 'kill -KILL ${pid[@]} 2>/dev/null; cleanup' EXIT
 
 # start NAME [PEER]: PEER is a node to join.
 start() {

@@ -131,7 +131,8 @@ def key_row(table: str, line: str, description: str, keys: dict[str, Key]) -> st
     if (toml_value(value) or None) != (key.default or None):
         raise SourceError(f"{SHIPPED}: the default of {name} is {key.default!r}, not {value}")
     if key.bounds:
-        description += f" Range: {' to '.join(with_unit(name, bound) or f'{bound:,}' for bound in key.bounds)}."
+        unit = " B" if "bytes" in name else " ms" if name.endswith("_ms") else ""
+        description += f" Range: {' to '.join(with_unit(name, bound) or f'{bound:,}{unit}' for bound in key.bounds)}."
     readable = with_unit(name, key.default)
     return f"| `{name}` | `{value}`{f' ({readable})' if readable else ''} | {description} |\n"
 

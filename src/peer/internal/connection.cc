@@ -144,7 +144,7 @@ std::size_t Connection::TakeBatch() {
     if (frame.body.size() <= kCopiedBytesMax) {
       batch_ += frame.body;
     } else {
-      large_ = std::move(frame.body);
+      large_.swap(frame.body);  // A move makes GCC 12 warn wrongly.
     }
   }
   flushing_ = !batch_.empty();

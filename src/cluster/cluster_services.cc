@@ -438,6 +438,11 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
 }
 
 std::vector<NodeDescription> ClusterServices::ListNodes() const {
+  const std::vector<peer::PeerState> peers = network_.links.Peers();
+  const auto is_foreign = [&peers](NodeId node) {
+    const auto found = std::ranges::find(peers, node, &peer::PeerState::node);
+    return found != peers.end() && found->refusal == peer::Refusal::kOtherCluster;
+  };
   std::vector<NodeDescription> list;
   for (const auto& [node, record] : network_.nodes.List()) {
     if (record.state == NodeRecord::State::kRemoved) {
@@ -448,6 +453,7 @@ std::vector<NodeDescription> ClusterServices::ListNodes() const {
                     .peer_address = record.peer_address,
                     .zone = record.zone,
                     .alive = node == self_ || network_.links.IsAlive(node),
+                    .foreign = is_foreign(node),
                     .leaving = record.state == NodeRecord::State::kLeaving,
                     .drained = record.state == NodeRecord::State::kDrained,
                     .read_replica = record.is_read_replica(),

@@ -134,6 +134,22 @@ void AdviseOnLinksOf(const ClusterDescription& cluster, const NodeDescription& n
   }
 }
 
+// A node that a recovery has excluded sees a lost majority too. A second recovery would create a rival cluster.
+void AdviseOnForeignNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
+  std::vector<NodeId> foreign;
+  for (const NodeDescription& node : cluster.nodes) {
+    if (node.foreign) {
+      foreign.push_back(node.id);
+    }
+  }
+  if (!foreign.empty()) {
+    advice.push_back(fmt::format(
+        "Another cluster answers in place of {}. If `quorate recover` has excluded this node, stop "
+        "it and let it join with an empty data directory. Otherwise check --data and --join there.",
+        Nodes(foreign)));
+  }
+}
+
 void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   std::vector<NodeId> away;
   for (const NodeDescription& node : cluster.nodes) {
@@ -502,6 +518,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
 
 std::vector<std::string> Advise(const ClusterDescription& cluster) {
   std::vector<std::string> advice;
+  AdviseOnForeignNodes(cluster, advice);
   AdviseOnLostNodes(cluster, advice);
   AdviseOnCutLinks(cluster, advice);
   for (const NodeDescription& node : cluster.nodes) {

@@ -19,6 +19,7 @@ push_through() { test_commit w "f$((++commits))" && git -C w push --quiet "${url
 sees() { same "$(git ls-remote "${url_of[$1]}/$2.git" refs/heads/main | cut -f1)" "$(git -C w rev-parse main)"; }
 nodes() { "$QUORATE" cluster status --json --server "${url_of[$1]}" | python3 -c 'import json, sys
 print(*[node["id"] for node in json.load(sys.stdin)["nodes"]])'; }
+advises() { [[ $("$QUORATE" cluster status --server "unix:$work/data-$1/admin.sock") == *"$2"* ]]; }
 commits=0
 
 test_expect_success 'two of three nodes are lost for good, and the third refuses pushes' '
@@ -40,7 +41,8 @@ test_expect_success 'the survivor goes on alone with everything' '
 
 test_expect_success 'a node that was given up is refused' '
   "$QUORATE" serve --data "$work/data-a" --http 127.0.0.1:0 --peer "127.0.0.1:$(<"$work/a.peer")" >a.out 2>a.log & pid[a]=$! &&
-  eventually grep "got a connection from a node of cluster" a.log && lose a && same "$(nodes b)" 2'
+  eventually grep "got a connection from a node of cluster" a.log &&
+  eventually advises a "Another cluster answers in place of node 2." && lose a && same "$(nodes b)" 2'
 
 test_expect_success 'new nodes join, and the groups grow again' '
   start d b && start e b && eventually has_voters 3 && push_through d one && push_through e two &&

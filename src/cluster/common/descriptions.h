@@ -121,6 +121,7 @@ struct NodeDescription {
   std::string peer_address;
   std::string zone{};
   bool alive = false;
+  bool foreign = false;  // A node of another cluster answers at its address.
   bool leaving = false;  // Its replicas move to other nodes.
   bool drained = false;  // The same, but it remains a member.
   bool read_replica = false;

@@ -94,8 +94,12 @@ void Print(const RecoveryPlan& plan) {
     cli::Print("Only read replicas survive. They become full nodes, which vote and lead.\n");
   }
   if (untouched > 0) {
-    cli::Print("{} of {} have a majority among the survivors, and keep their replicas.\n",
-               untouched, plan.groups.size());
+    // The catalog is never untouched.
+    const auto repositories = std::ranges::count_if(
+        plan.groups, [](const auto& group) { return group.partition != kMetaPartition; });
+    cli::Print(
+        "{} of {} repositories have a majority among the survivors, and keep their replicas.\n",
+        untouched, repositories);
   }
   if (uncertain > 0) {
     cli::Print("{} of {} may lack their last changes, if only lost nodes had them.\n", uncertain,

@@ -60,6 +60,7 @@ test_expect_success 'two survivors of three share what they have' '
   lose b && lose d && lose e &&
   for node in d e; do "$QUORATE" recover summary "$work/data-$node" >"$node.summary" || return 1; done &&
   "$QUORATE" recover plan d.summary e.summary >plan && grep -E "^ +[0-9]+ +[0-9]+  " plan >rows && ! grep --invert-match "  none  " rows &&
+  grep "^[1-6] of 6 repositories have a majority" plan &&
   for node in d e; do "$QUORATE" recover apply --yes "$work/data-$node" e.summary d.summary || return 1; done &&
   start_both d e && same "$(nodes d)" "4 5" && eventually sees d one && eventually sees e one && push_through e one && push_through d one &&
   start f e && eventually has_voters 3 && sees f one && git clone --quiet "${url_of[f]}/more2.git" more'

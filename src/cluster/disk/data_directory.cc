@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <filesystem>
 #include <optional>
@@ -25,6 +26,8 @@ constexpr int kWithRemovals =
     5;  // Earlier releases would show removed objects, and fork data as their own.
 constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
 constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
+constexpr std::array kKnownVersions = {kWithoutIdentity,  kPlain,     kWithUsers, kWithRemovals,
+                                       kWithServiceLayer, kWithQuotas};
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -32,8 +35,7 @@ std::string VersionText(int version) {
 
 // 0: this release does not know it.
 int ParseVersion(std::string_view text) {
-  for (const int version :
-       {kWithoutIdentity, kPlain, kWithUsers, kWithRemovals, kWithServiceLayer, kWithQuotas}) {
+  for (const int version : kKnownVersions) {
     if (text == VersionText(version)) {
       return version;
     }
@@ -170,7 +172,7 @@ Status DataDirectory::Check() {
         fmt::format("data directory {0} {1} '{2}'; this binary knows '{3}'. If the file is "
                     "damaged, run `quorate repair {0}` and start the node again",
                     path_, ours ? "was written by another release:" : "has a strange VERSION:",
-                    TrimmedLine(*version), TrimmedLine(VersionText(kWithServiceLayer))));
+                    TrimmedLine(*version), TrimmedLine(VersionText(kKnownVersions.back()))));
   }
   return Ok();
 }

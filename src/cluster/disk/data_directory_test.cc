@@ -89,6 +89,7 @@ TEST_F(DataDirectoryTest, RefusesVersionsThatItDoesNotKnow) {
 
   EXPECT_EQ(later.code(), Code::kInvalidArgument);
   EXPECT_THAT(later.message(), HasSubstr("was written by another release: 'quorate data 8'"));
+  EXPECT_THAT(later.message(), HasSubstr("this binary knows 'quorate data 7'"));
   EXPECT_EQ(strange.code(), Code::kInvalidArgument);
   EXPECT_THAT(strange.message(), HasSubstr("has a strange VERSION: '8'"));
 }

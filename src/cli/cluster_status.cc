@@ -164,10 +164,8 @@ void PrintTrials(const Json& archive) {
   } else if (unproven == 0) {
     Print("The restore of every repository was rehearsed within the last {}.\n", age);
   } else {
-    Print(
-        "{} repositories have yet to pass a rehearsal of their restore. Any others passed within "
-        "the last {}.\n",
-        unproven, age);
+    Print("{} {} yet to pass a rehearsal. Any others passed within the last {}.\n", unproven,
+          unproven == 1 ? "repository has" : "repositories have", age);
   }
   PrintReasons("Cannot be restored", failing);
   PrintReasons("No space to rehearse", without_space);

@@ -18,7 +18,7 @@ often='rehearsal_interval_ms = 2000'
 
 test_expect_success 'a repository passes its rehearsal' '
   start && git init --quiet w && test_commit w first && git -C w push --quiet "$url/tool.git" main &&
-  reports "1 repositories have yet to pass" && stop_server && start "$often" &&
+  reports "1 repository has yet to pass" && stop_server && start "$often" &&
   eventually reports "every repository was rehearsed" && eventually has_no_scratch'
 
 test_expect_success 'a rotten pack fails health, also after a restart' '

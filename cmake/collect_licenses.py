@@ -80,6 +80,7 @@ def standard_library(cargo: str) -> tuple[str, str]:
 def all_notices(cargo: str) -> Notices:
     yield "quorate.txt", read_all([SOURCE / "packaging/debian/copyright"])
     yield "Apache-2.0.txt", read_all([APACHE])
+    yield "rocksdb-parts.txt", read_all([SOURCE / "packaging/rocksdb-parts.txt"])
     yield from libraries()
     try:
         for crate in linked_crates(cargo):

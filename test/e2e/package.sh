@@ -44,7 +44,7 @@ has_licenses() (
   cd "$1/share/licenses/quorate" && test_must_fail cat MISSING.txt &&
     grep --quiet Facebook librocksdb-dev.txt && grep --quiet "Boost Software License" libboost1*.txt &&
     grep --quiet Sagalaev libjs-highlight.js.txt && grep --quiet "Apache License" crate-raft-[0-9]*.txt &&
-    grep --quiet "Rust Project" rust-std.* && grep --quiet GitLab quorate.txt
+    grep --quiet "Rust Project" rust-std.* && grep --quiet GitLab quorate.txt && grep --quiet Collet rocksdb-parts.txt
 )
 
 test_expect_success 'lintian finds no error' '

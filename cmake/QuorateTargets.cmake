@@ -37,20 +37,7 @@ target_compile_options(quorate_options INTERFACE
   # GCC 12 reports these wrongly inside the standard library: for std::stop_source, std::optional and std::string.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-Wno-array-bounds>)
-# A group of sources needs up to 2 GB, and more jobs than cores only evict each other from the processor's caches.
-cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
-cmake_host_system_information(RESULT jobs QUERY NUMBER_OF_LOGICAL_CORES)
-math(EXPR fitting_jobs "(${megabytes} - 1500) / 2000 + 1")
-if(fitting_jobs LESS jobs)
-  set(jobs ${fitting_jobs})
-endif()
-set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${jobs})
-set(CMAKE_JOB_POOL_COMPILE compilers)
-# GCC collects its own garbage as if a machine had 1 GB. A larger heap saves time and changes no code.
-math(EXPR megabytes_per_job "${megabytes} / ${jobs}")
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND megabytes_per_job GREATER 3500)
-  add_compile_options(--param=ggc-min-heapsize=1572864)
-endif()
+include(QuorateJobs)
 # src/base/injected_bug.h
 target_compile_definitions(quorate_options INTERFACE $<$<NOT:$<BOOL:${BUILD_TESTING}>>:QUORATE_NO_INJECTED_BUGS>)
 # The gold linker takes a third of the time for unoptimised programs.

@@ -18,7 +18,8 @@ jobs:
     timeout-minutes: 240
     container:
       image: debian:12
-      options: --init  # Tests kill servers, and process 1 must reap their children.
+      # Tests kill servers, and process 1 must reap their children. The tests that need namespaces are skipped without privileges.
+      options: --init --privileged
     steps:
       # Without Git, the next step would unpack an archive that has no history.
       - name: Install Git

@@ -24,7 +24,8 @@ class Browser:
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run"]
         local = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
-        root = ["--no-sandbox"] if os.geteuid() == 0 else []
+        # Root usually means a container, whose /dev/shm has only 64 MB.
+        root = ["--no-sandbox", "--disable-dev-shm-usage"] if os.geteuid() == 0 else []
         options = {"args": ["--headless=new", "--disable-gpu", f"--user-data-dir={profile}", *quiet, *local, *root]}
         session = self.call("", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})
         self.base += "/" + session["sessionId"]

@@ -39,7 +39,11 @@ done
 LD_LIBRARY_PATH=$(printf '%s:' "$unpacked"/lib/*/ "$unpacked"/usr/lib/*/)
 export LD_LIBRARY_PATH
 sshd=("$unpacked/usr/sbin/sshd" -D -e -f "$work/sshd_config")
-if ((EUID == 0)); then  # Then sshd needs an account and a folder of its own, which only it sees.
+# Under root, sshd needs an account and a folder of its own.
+if ((EUID == 0)) && ! unshare --mount true 2>/dev/null; then  # A container without privileges gets what sshd's package creates.
+  flock /etc sh -c 'getent passwd sshd >/dev/null || useradd --system --home-dir /run/sshd --shell /usr/sbin/nologin sshd' &&
+    install --directory --mode 755 /run/sshd || exit 1
+elif ((EUID == 0)); then  # Only sshd sees them.
   # It starts each command with the shell of the account, and bash would read ~/.bashrc, which can take seconds.
   { sed '/^root:/s#[^:]*$#/bin/sh#' /etc/passwd; echo "sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin"; } >"$work/passwd"
   sshd=(unshare --mount sh -c "mount --bind '$work/passwd' /etc/passwd && mount -t tmpfs none /run && mkdir -m 755 /run/sshd && exec \"\$@\"" sh "${sshd[@]}")

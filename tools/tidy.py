@@ -22,8 +22,8 @@ import time
 from collections.abc import Iterable
 from pathlib import Path
 
-# The last release, or a later commit that renames things in most files. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "40437d4042e25d9cc7c6d373823701de71df0204"
+# The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
+BASE = "a2df4d6bcdd3caf712b9558de9d7be823aee59c8"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

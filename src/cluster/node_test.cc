@@ -16,6 +16,7 @@
 
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
+#include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {
@@ -181,6 +182,28 @@ TEST_P(NodeTest, ASecondNodeOnTheSameDataIsRefused) {
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code(), Code::kAlreadyExists);
   EXPECT_THAT(opened.error().message(), HasSubstr("is in use by another process"));
+}
+
+// Tests that set the clock rely on the bounds of World.
+TEST_P(NodeTest, TheMetaPartitionHasTheConfiguredWindow) {
+  world_.options.transactions.window.entries_max = 8;
+  ASSERT_TRUE(world_.Open());
+  txn::TransactionManager& meta = world_.node->meta();
+  const auto write = [&meta](const std::string& key) {
+    txn::Transaction transaction = meta.Begin({}).value();
+    EXPECT_TRUE(transaction.StageKey(key, std::nullopt, "value"));
+    return transaction;
+  };
+  txn::Transaction early = write("test/early");
+  for (int i = 0; i < 16; ++i) {
+    ASSERT_TRUE(txn::AwaitCommit(meta, write(fmt::format("test/{}", i))));
+    ASSERT_TRUE(txn::AwaitSnapshot(meta));
+  }
+
+  const auto outcome = txn::AwaitCommit(meta, std::move(early));
+
+  ASSERT_FALSE(outcome);
+  EXPECT_THAT(outcome.error().message(), HasSubstr("snapshot too old"));
 }
 
 TEST_P(NodeTest, ForOneMoreTheLeastRecentlyUsedIsClosed) {

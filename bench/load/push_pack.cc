@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <openssl/sha.h>
+#define ZLIB_CONST
 #include <zlib.h>
 
 #include "base/bytes.h"
@@ -26,6 +27,31 @@ std::string RawId(std::string_view type, std::string_view content) {
   return Sha1(object);
 }
 
+// Reuses its stream. Allocating one takes far longer than compressing a small object.
+class Compressor {
+ public:
+  Compressor() { QUORATE_CHECK(deflateInit(&stream_, Z_BEST_SPEED) == Z_OK); }
+  ~Compressor() { deflateEnd(&stream_); }
+
+  Compressor(const Compressor&) = delete;
+  Compressor& operator=(const Compressor&) = delete;
+
+  void Append(std::string_view content, std::string& out) {
+    QUORATE_CHECK(deflateReset(&stream_) == Z_OK);
+    const std::size_t at = out.size();
+    out.resize(at + deflateBound(&stream_, content.size()));
+    stream_.next_in = reinterpret_cast<const Bytef*>(content.data());
+    stream_.avail_in = static_cast<uInt>(content.size());
+    stream_.next_out = reinterpret_cast<Bytef*>(out.data() + at);
+    stream_.avail_out = static_cast<uInt>(out.size() - at);
+    QUORATE_CHECK(deflate(&stream_, Z_FINISH) == Z_STREAM_END);
+    out.resize(at + stream_.total_out);
+  }
+
+ private:
+  z_stream stream_{};
+};
+
 void AppendPacked(std::string& pack, PackType type, std::string_view content) {
   std::size_t size = content.size();
   auto byte = static_cast<unsigned char>((static_cast<unsigned>(type) << 4U) | (size & 15U));
@@ -36,13 +62,8 @@ void AppendPacked(std::string& pack, PackType type, std::string_view content) {
     size >>= 7;
   }
   pack.push_back(static_cast<char>(byte));
-  uLongf compressed = compressBound(content.size());
-  const std::size_t at = pack.size();
-  pack.resize(at + compressed);
-  QUORATE_CHECK(compress2(reinterpret_cast<Bytef*>(pack.data() + at), &compressed,
-                          reinterpret_cast<const Bytef*>(content.data()), content.size(),
-                          Z_BEST_SPEED) == Z_OK);
-  pack.resize(at + compressed);
+  thread_local Compressor compressor;
+  compressor.Append(content, pack);
 }
 
 }  // namespace

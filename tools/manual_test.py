@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests that tools/references.py and tools/check_links.py notice each kind of mistake."""
+"""Tests that tools/references.py, tools/chart.py and tools/check_links.py notice each kind of mistake."""
 
 import shutil
 import subprocess
@@ -7,6 +7,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
 SHIPPED = "packaging/quorate.toml"
@@ -55,6 +56,21 @@ class ManualTest(unittest.TestCase):
             with self.subTest(new):
                 self.assertIn(message, self.complaint("references.py", "--check"))
             (self.tree / name).write_text(before)
+
+    def test_the_chart_follows_the_bold_ratios(self) -> None:
+        (self.tree / "docs/images").mkdir(parents=True)
+        page = self.tree / "docs/performance.md"
+        rows = "## A & B\n**5x** in prose\n| `<fast>` | 1 ms, **0.1x** |\n| plain | 3x |\n| slow | **10x** |\n"
+        page.write_text(rows)
+        self.assertEqual(self.complaint("chart.py") + self.complaint("chart.py", "--check"), "")
+        chart = ElementTree.parse(self.tree / "docs/images/performance.svg")
+        self.assertEqual([text.text for text in chart.findall("{*}text")][-5:], ["A & B", "<fast>", "0.1x", "slow", "10x"])
+        fast, slow = ((int(bar.get("x", "")), int(bar.get("width", ""))) for bar in chart.findall("{*}rect[@x]"))
+        self.assertEqual(sum(fast), slow[0])
+        self.assertAlmostEqual(fast[1], slow[1], delta=1)
+        for changed, message in [(rows.replace("0.1x", "0.2x"), "out of date"), (rows.replace("0.1x", "0x"), "not between"), ("", "no bold ratio")]:
+            page.write_text(changed)
+            self.assertIn(message, self.complaint("chart.py", "--check"))
 
     def test_only_broken_links_are_reported(self) -> None:
         subprocess.run(["git", "init", "--quiet"], cwd=self.tree, check=True)

@@ -228,15 +228,19 @@ struct RocksDbStore::Impl {
     return std::optional(std::move(value));
   }
 
-  // Refuses every write after a failure, even if RocksDB would accept it.
   Status Write(const WriteBatch& batch, WriteOptions options) {
-    if (failure.happened()) {
-      return Error(Code::kInternal, "write the store: a write failed before");
-    }
     constexpr std::size_t kOverhead = 16;  // Of each change, of the marker, of the batch.
     rocksdb::WriteBatch encoded(batch.bytes() + (batch.changes().size() + 2) * kOverhead);
     for (const WriteBatch::Change& change : batch.changes()) {
       QUORATE_TRY(FromRocksDb(AddChange(change, handle(change.family), encoded), "encode a batch"));
+    }
+    return WriteEncoded(encoded, options);
+  }
+
+  // Refuses every write after a failure, even if RocksDB would accept it.
+  Status WriteEncoded(rocksdb::WriteBatch& encoded, WriteOptions options) {
+    if (failure.happened()) {
+      return Error(Code::kInternal, "write the store: a write failed before");
     }
     QUORATE_TRY(FromRocksDb(encoded.PutLogData(marker->Encode(synced)), "encode a batch"));
     rocksdb::WriteOptions write;
@@ -247,6 +251,13 @@ struct RocksDbStore::Impl {
     }
     // RocksDB writes a batch even if the sync of the previous log file failed.
     return failure.happened() ? Error(Code::kInternal, "write the store: a sync failed") : Ok();
+  }
+
+  Status ReportFailedWrite(Status written) {
+    if (!written) {
+      failure.Report(written.error());
+    }
+    return written;
   }
 
   void NoteSynced(std::uint64_t sequence) {
@@ -338,11 +349,7 @@ Status RocksDbStore::Write(WriteBatch batch, WriteOptions options) {
   if (impl_->read_only) {
     return Error(Code::kInternal, "write the store: it was opened to be read");
   }
-  Status written = impl_->Write(batch, options);
-  if (!written) {
-    impl_->failure.Report(written.error());
-  }
-  return written;
+  return impl_->ReportFailedWrite(impl_->Write(batch, options));
 }
 
 std::shared_ptr<const Snapshot> RocksDbStore::TakeSnapshot() const {
@@ -350,7 +357,10 @@ std::shared_ptr<const Snapshot> RocksDbStore::TakeSnapshot() const {
 }
 
 Status RocksDbStore::EraseDeleted(Family family, const std::function<Status()>& wait) {
-  return internal::EraseDeleted(*impl_->db, impl_->handles, *impl_->handle(family), wait);
+  const auto write = [this](rocksdb::WriteBatch& batch) {
+    return impl_->ReportFailedWrite(impl_->WriteEncoded(batch, {}));
+  };
+  return internal::EraseDeleted(*impl_->db, impl_->handles, *impl_->handle(family), write, wait);
 }
 
 Status RocksDbStore::VerifyTables() const {

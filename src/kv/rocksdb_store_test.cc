@@ -395,6 +395,37 @@ TEST_F(RocksDbStoreTest, ErasingRemovesATableThatAGetHasReleasedLast) {
   }
 }
 
+// One begins a write-ahead log while the other flushes a family. That family then holds the former log, even if empty.
+TEST_F(RocksDbStoreTest, ErasersThatOverlapEndOnAQuietStore) {
+  auto store = Open();
+  const auto erase = [&store] {
+    int waits = 0;
+    EXPECT_TRUE(store->EraseDeleted(Family::kLog, [&waits]() -> Status {
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+      return ++waits < 1000 ? Ok() : Status(Error(Code::kUnavailable, "a file stays for ever"));
+    }));
+  };
+  WriteBatch slow_to_flush;
+  for (int key = 0; key < 100'000; ++key) {
+    slow_to_flush.Put(Family::kState, std::to_string(key), "value");
+  }
+  ASSERT_TRUE(store->Write(std::move(slow_to_flush), {.sync = true}));
+  const fs::path first_log = NewestLog();
+  const auto is_next_log = [&first_log](const fs::path& file) {
+    return file.extension() == ".log" && file > first_log;
+  };
+
+  std::jthread first(erase);
+  while (std::ranges::none_of(fs::directory_iterator(path()), is_next_log)) {
+    std::this_thread::yield();
+  }
+  Put(*store, "a");
+  erase();
+  first.join();
+  store.reset();
+  EXPECT_TRUE(Open()->Get(Family::kLog, "a").value());
+}
+
 TEST_F(RocksDbStoreTest, PathThatCannotBeMadeIsAnErrorThatNamesIt) {
   const auto store = RocksDbStore::Open(folder_.path() + "/no/such/db", {}, logger_);
   ASSERT_FALSE(store);

@@ -53,23 +53,40 @@ Result<std::vector<fs::path>> ListFiles(const std::string& directory) {
                 : std::move(files);
 }
 
-// Whether one of `files` is still there although the store needs it no more. Of the logs, only those up to `last_log`
+bool IsLog(const fs::path& file) {
+  return file.extension() == ".log";
+}
+
+// Those of `files` that are still there although the store needs them no more. Of the logs, only those up to `last_log`
 // count: a later one may wait for a flush.
-bool HasLeftover(rocksdb::DB& db, const std::vector<fs::path>& files, std::uint64_t last_log) {
+std::vector<fs::path> Leftovers(rocksdb::DB& db, std::vector<fs::path> files,
+                                std::uint64_t last_log) {
   std::vector<rocksdb::LiveFileMetaData> tables;
   db.GetLiveFilesMetaData(&tables);
   const std::optional<std::uint64_t> current_log = CurrentLog(db);
   const auto is_needed = [&](const fs::path& file) {
-    if (file.extension() == ".log") {
+    if (IsLog(file)) {
       return *NumberOf(file) > last_log || *NumberOf(file) == current_log;
     }
     return std::ranges::any_of(
         tables, [&](const auto& table) { return table.relative_filename == file.filename(); });
   };
-  return std::ranges::any_of(files, [&](const fs::path& file) {
+  std::erase_if(files, [&](const fs::path& file) {
     std::error_code ignored;
-    return !is_needed(file) && fs::exists(file, ignored);
+    return is_needed(file) || !fs::exists(file, ignored);
   });
+  return files;
+}
+
+// Families are flushed one by one. A family holds a log if it got a batch meanwhile, or if its flush was running when the
+// next log began. In the second case it is empty, and only a new log releases the old one. RocksDB begins one only for a
+// family that has changed, so we delete a key of its own family, which has none.
+Status ReleaseLogs(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle*>& families,
+                   const std::function<Status(rocksdb::WriteBatch&)>& write) {
+  rocksdb::WriteBatch change;
+  QUORATE_TRY(FromRocksDb(change.Delete(db.DefaultColumnFamily(), "none"), "encode a batch"));
+  QUORATE_TRY(write(change));
+  return FromRocksDb(db.Flush({}, families), "flush");
 }
 
 // If a Get() was the last user of a replaced table, RocksDB leaves the file until its next flush. It has no call that only
@@ -82,7 +99,9 @@ Status DeleteObsoleteFiles(rocksdb::DB& db) {
 }  // namespace
 
 Status EraseDeleted(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle*>& families,
-                    rocksdb::ColumnFamilyHandle& family, const std::function<Status()>& wait) {
+                    rocksdb::ColumnFamilyHandle& family,
+                    const std::function<Status(rocksdb::WriteBatch&)>& write,
+                    const std::function<Status()>& wait) {
   const std::uint64_t now = db.GetLatestSequenceNumber();
   while (IsReadBefore(db, now)) {
     QUORATE_TRY(wait());
@@ -98,9 +117,12 @@ Status EraseDeleted(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHand
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   QUORATE_TRY(FromRocksDb(db.CompactRange(options, &family, nullptr, nullptr), "compact"));
   const std::vector<fs::path> files = QUORATE_TRY(ListFiles(db.GetName()));
-  while (HasLeftover(db, files, *last_log)) {
+  while (!Leftovers(db, files, *last_log).empty()) {
     QUORATE_TRY(wait());
     QUORATE_TRY(DeleteObsoleteFiles(db));
+    if (std::ranges::any_of(Leftovers(db, files, *last_log), IsLog)) {
+      QUORATE_TRY(ReleaseLogs(db, families, write));
+    }
   }
   return Ok();
 }

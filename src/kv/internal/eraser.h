@@ -13,8 +13,10 @@
 
 namespace quorate::kv::internal {
 
-// `wait` is called between two looks, and ends the call with its error.
+// `write` is the store's way to write a batch. `wait` is called between two looks, and ends the call with its error.
 Status EraseDeleted(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandle*>& families,
-                    rocksdb::ColumnFamilyHandle& family, const std::function<Status()>& wait);
+                    rocksdb::ColumnFamilyHandle& family,
+                    const std::function<Status(rocksdb::WriteBatch&)>& write,
+                    const std::function<Status()>& wait);
 
 }  // namespace quorate::kv::internal

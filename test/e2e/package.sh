@@ -6,9 +6,9 @@ CCACHE_DIR=$(ccache --get-config cache_dir) && export CCACHE_DIR
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-# One build serves both. Its folder is always the same, so that ccache makes the next run short.
+# One build serves both. It shares ccache with other builds, which needs their locale: ccache hashes LC_ALL.
 clone=$source_dir/build/package-clone
-rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && "$clone/tools/package" &&
+rm -rf "$clone" && git clone --quiet "file://$source_dir" "$clone" && env --unset LC_ALL "$clone/tools/package" &&
   "$clone/tools/install" package-check || exit 1
 PACKAGES=${PACKAGES:-$clone/build/packages}
 root=$work/root

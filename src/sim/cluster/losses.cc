@@ -2,15 +2,37 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
 #include "cluster/cluster_admin.h"
+#include "cluster/common/replica_ids.h"
 #include "cluster/recovery/recovery_file.h"
 #include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
 
 namespace quorate::sim {
+namespace {
+
+// The balancer may have moved a replica to a node that was lost a moment later.
+bool HasOtherVoters(const cluster::Survivors& survivors, PartitionId partition,
+                    const std::vector<NodeId>& voters) {
+  const auto is_other = [&voters](ReplicaId voter) {
+    return std::ranges::count(voters, cluster::NodeOf(voter)) == 0;
+  };
+  for (const cluster::NodeSummary& node : survivors.nodes()) {
+    for (const cluster::ReplicaSummary& replica : node.replicas) {
+      if (replica.partition == partition &&
+          (replica.voters.empty() || std::ranges::any_of(replica.voters, is_other))) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+}  // namespace
 
 // Nodes are lost for good, while one of the others may be behind or damaged.
 void SimulationRun::LoseMajority() {
@@ -37,21 +59,21 @@ void SimulationRun::LoseMajority() {
     place_.Remove(node);
   }
   network_.Heal();
-  std::vector<PartitionId> intact;
+  std::map<PartitionId, std::vector<NodeId>> intact;
   for (const auto& [partition, voters] : groups) {
     const auto survives = [nodes = place_.nodes()](NodeId id) {
       return std::ranges::count(nodes, id, &SimulatedNode::id) > 0;
     };
     if (undisturbed && std::ranges::count_if(voters, survives) >= 2) {
-      intact.push_back(partition);
+      intact.emplace(partition, voters);
     }
   }
   Recover(intact);
   Calm();
 }
 
-// False: the cluster needs no recovery.
-bool SimulationRun::Recover(const std::vector<PartitionId>& intact) {
+// `intact` has the voters of each group of which most have survived. False: the cluster needs no recovery.
+bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& intact) {
   RunFolder::Nodes running = place_.nodes();
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   std::stable_partition(running.begin(), running.end(), [](const auto& node) {
@@ -83,7 +105,8 @@ bool SimulationRun::Recover(const std::vector<PartitionId>& intact) {
     const cluster::RecoveryPlan plan = cluster::PlanRecovery(survivors.nodes()).value();
     Forgive(plan);
     for (const cluster::RecoveryPlan::Group& group : plan.groups) {
-      if (!group.untouched && std::ranges::count(intact, group.partition) > 0) {
+      if (!group.untouched && intact.contains(group.partition) &&
+          !HasOtherVoters(survivors, group.partition, intact.at(group.partition))) {
         place_.Fail(fmt::format("partition {} has a majority, and the recovery leaves it one voter",
                                 group.partition.value));
       }

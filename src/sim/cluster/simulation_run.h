@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -194,7 +195,7 @@ class SimulationRun {
 
   // losses.cc
   void LoseMajority();
-  bool Recover(const std::vector<PartitionId>& intact);
+  bool Recover(const std::map<PartitionId, std::vector<NodeId>>& intact);
   void Forgive(const cluster::RecoveryPlan& plan);
   void SplitHistory();
 

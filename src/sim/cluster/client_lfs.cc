@@ -128,12 +128,19 @@ Result<std::optional<git::LfsPointer>> SimulatedClient::ChooseLfsFile(
   if (prng_.OneIn(6)) {
     return std::optional(QUORATE_TRY(Upload(life, repository)));
   }
-  const std::lock_guard lock(repository.mutex);
+  std::unique_lock lock(repository.mutex);
   const std::vector<git::LfsPointer>& files = repository.uploaded;
   if (files.empty() || !prng_.OneIn(4)) {
     return std::optional<git::LfsPointer>();
   }
-  return std::optional(files[files.size() - 1 - prng_.Below(std::min(kRecent, files.size()))]);
+  const git::LfsPointer recent =
+      files[files.size() - 1 - prng_.Below(std::min(kRecent, files.size()))];
+  lock.unlock();
+  // It may have lost all uploads, and a repository that never had a file takes any pointer.
+  if (repository.forgiven) {
+    QUORATE_TRY(Upload(life, repository));
+  }
+  return std::optional(recent);
 }
 
 git::SmallPush SimulatedClient::MakeLfsPush(git::ObjectFormat format, const std::string& value,

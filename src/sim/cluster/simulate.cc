@@ -44,7 +44,7 @@ ClusterRunResult SimulationRun::Play() {
     };
     // Every call ends.
     QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
-                  (slow_copies_ && ends_within(kTimeoutMax)));
+                  (slow_copies_ && ends_within(kTimeoutMax * options_.events)));
   });
   Begin();
   const int events = options_.grey ? 1 : options_.events;

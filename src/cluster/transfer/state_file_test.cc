@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 
 #include "base/bytes.h"
@@ -39,7 +40,8 @@ TEST_F(StateFileTest, PiecesMayBeReadInAnyOrderAndSplitRecords) {
   Prng prng(1);
   std::vector<std::pair<std::string, std::string>> records;
   for (int i = 100; i < 200; ++i) {
-    records.emplace_back(std::to_string(i), std::string(prng.Below(3) * prng.Below(99), 'v'));
+    const std::uint64_t factor = prng.Below(3);
+    records.emplace_back(std::to_string(i), std::string(factor * prng.Below(99), 'v'));
     Put(5, records.back().first, records.back().second);
   }
   const std::string whole = StateFile(store_, PartitionId{5}).Read(0, 1 << 20).value();

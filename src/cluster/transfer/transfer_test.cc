@@ -164,8 +164,9 @@ class TransferTest : public ::testing::Test {
 
   // With sizes around the ends of pieces. Some have a head, are shorter than expected, or are missing.
   internal::TransferFile AddRandomFile() {
-    internal::TransferFile file =
-        AddFile(prng_.Below(6) * kPiece + prng_.Below(3) * prng_.Below(kPiece));
+    const std::uint64_t pieces = prng_.Below(6);
+    const std::uint64_t factor = prng_.Below(3);
+    internal::TransferFile file = AddFile(pieces * kPiece + factor * prng_.Below(kPiece));
     std::uint64_t& stored = stored_[file.name];
     stored = prng_.OneIn(5) ? prng_.Below(stored + 1) : stored;
     file.size = prng_.OneIn(3) ? internal::kUnknownSize : file.size;

@@ -23,9 +23,11 @@ TEST(ComputeDeltaTest, EveryDeltaProducesItsTarget) {
     const std::string base = RandomText(prng, size, round % 2 == 0 ? 2 : 256);
     std::string target = base;
     for (std::uint64_t edits = prng.Next() % 6; edits > 0; --edits) {
-      const std::string moved = base.substr(prng.Next() % (size + 1), prng.Next() % 80);
+      const std::size_t length = prng.Next() % 80;
+      const std::string moved = base.substr(prng.Next() % (size + 1), length);
       const std::size_t at = prng.Next() % (target.size() + 1);
-      target.replace(at, prng.Next() % 50, moved + RandomText(prng, moved.size() % 3 * 100));
+      const std::string added = RandomText(prng, moved.size() % 3 * 100);
+      target.replace(at, prng.Next() % 50, moved + added);
     }
     const std::string delta = ComputeDelta(base, target, 1 << 20).value();
     ASSERT_EQ(ApplyDelta(base, delta, 1 << 20).value(), target) << round;

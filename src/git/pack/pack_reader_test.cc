@@ -322,8 +322,8 @@ TEST_P(PackReaderTest, RandomPacksRoundTrip) {
     for (int i = 0; i < 20; ++i) {
       const std::size_t from = prng.Below(texts.size());
       std::string text = texts[from];
-      text.insert(prng.Below(text.size() + 1),
-                  std::string(1 + prng.Below(300), static_cast<char>('a' + i)));
+      const std::string added(1 + prng.Below(300), static_cast<char>('a' + i));
+      text.insert(prng.Below(text.size() + 1), added);
       text += std::to_string(i);
       const bool by_offset = prng.OneIn(2);
       ids.push_back(by_offset ? builder.OffsetDelta(ids[from], text)

@@ -289,7 +289,8 @@ void Storm::Weathering() {
     });
   }
   if (options_.replicas > 2 && prng_.OneIn(40)) {
-    ChangeMembers(Anyone(), Anyone());
+    const ReplicaId member = Anyone();
+    ChangeMembers(Anyone(), member);
   }
   if (prng_.OneIn(options_.turns_per_campaign)) {
     const ReplicaId id = Anyone();

@@ -106,7 +106,8 @@ TEST_F(RefAnswersTest, PatchedAnswersEqualTheReferences) {
   const std::vector<std::string> folders = {"refs/heads/a", "refs/heads/b/", "refs/keep/",
                                             "refs/keep/shown/", "refs/tags/v"};
   const auto any_name = [&] {
-    return folders[prng.Next() % folders.size()] + std::to_string(prng.Next() % 150);
+    const std::string number = std::to_string(prng.Next() % 150);
+    return folders[prng.Next() % folders.size()] + number;
   };
   const git::LsRefsRequest request{.prefixes = {"refs/heads/a1", "refs/heads/b/", "refs/keep/"}};
   git::HiddenRefs hidden;

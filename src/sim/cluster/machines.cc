@@ -96,7 +96,8 @@ void SimulationRun::FillOne() {
 
 void SimulationRun::SetClockOf(SimulatedNode& node) {
   if (const std::shared_ptr<NodeLife> life = node.life()) {
-    const auto ahead = std::chrono::seconds(2 << prng_.Below(20)) * (prng_.OneIn(2) ? 1 : -1);
+    const int sign = prng_.OneIn(2) ? 1 : -1;
+    const auto ahead = sign * std::chrono::seconds(2 << prng_.Below(20));
     Tell(fmt::format("the clock of {} jumps by {} s", node.name(), ahead.count()));
     life->world().clock.ahead = ahead;
     clock_was_wrong_ = true;

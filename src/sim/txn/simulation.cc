@@ -69,7 +69,7 @@ class Simulation {
         group_(GroupFor(options, oracle_)),
         trace_(group_.env(), options.trace),
         workload_(WorkloadFor(options)),
-        nemesis_(FaultsFor(options, prng_), group_, oracle_, trace_, prng_.Next()),
+        nemesis_(MakeNemesis()),
         check_(group_, oracle_) {
     oracle_.SetTrace(trace_);
     for (int number = 1; number <= options.clients; ++number) {
@@ -85,6 +85,10 @@ class Simulation {
   SimulationResult Run();
 
  private:
+  Nemesis MakeNemesis() {
+    const std::uint64_t seed = prng_.Next();
+    return {FaultsFor(options_, prng_), group_, oracle_, trace_, seed};
+  }
   bool well() const { return !oracle_.violation(); }
   void Turn(bool storm);
   void RunTasks(bool all);

@@ -126,7 +126,8 @@ void PlayAgainstModel(std::uint64_t seed) {
   SlowWindow slow;
   Lsn last{5};
   const auto random_key = [&prng] {
-    return std::string(1 + prng.Below(2), static_cast<char>('a' + prng.Below(4)));
+    const auto letter = static_cast<char>('a' + prng.Below(4));
+    return std::string(1 + prng.Below(2), letter);
   };
   for (int step = 0; step < 300; ++step) {
     const std::uint64_t dice = prng.Below(10);

@@ -77,7 +77,7 @@ Status TransactionManager::Open() {
       deps_, options_, *status_, *applied_, std::move(recovered->window), recovered->history_hash,
       *large_, std::bind_front(&TransactionManager::Deliver, this));
   apply_ = std::make_shared<internal::ApplyQueue>(
-      deps_.strand, deps_.storage,
+      deps_.strand, deps_.storage, deps_.clock,
       std::make_shared<internal::Applier>(deps_.partition, deps_.store, deps_.states, deps_.packs,
                                           applied_, options_.testing, deps_.on_keys),
       applied_, [weak = weak_from_this()](const internal::ApplyBatch& batch) {

@@ -158,7 +158,8 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
 // of maintenance, looks after those that wait.
 void TransactionManager::RefuseOverdueReaders() {
   deps_.strand.AssertCurrent();
-  const std::chrono::nanoseconds stands = deps_.clock.Monotonic() - apply_moved_at_;
+  const std::chrono::nanoseconds stands =
+      deps_.clock.Monotonic() - std::max(apply_moved_at_, apply_->advanced_at());
   const std::chrono::seconds work = TimeForBytes(apply_->applying_bytes() + large_->bytes());
   if (apply_->idle()) {
     RefuseReadersOfMissingEntries();

@@ -61,9 +61,39 @@ class TransactionManagerTest : public ::testing::Test {
     Commit(std::move(create));
   }
 
-  // Its pack cannot be installed, and apply stalls.
-  void PushForWhichThereIsNoSpace() {
+  Transaction BeginWithTags(int count) {
     Transaction push = Begin();
+    for (int i = 0; i < count; ++i) {
+      EXPECT_TRUE(push.StageRef(Move("refs/tags/" + std::to_string(i), {}, ValueOf('A'))));
+    }
+    return push;
+  }
+
+  // Returns the answer to a read that waits for an entry with many changes. They are staged after
+  // 9 seconds, and their write takes `writing`.
+  std::string ReadDuringSlowApply(std::chrono::seconds writing) {
+    Commit(BeginWithTags(300));
+    world_->front().process().storage().Shut();
+    CommitLog();
+    std::string told = "nothing";
+    manager().ReadSnapshot([&told](const Result<Snapshot>& snapshot) {
+      told = snapshot ? "read" : snapshot.error().message();
+    });
+    world_->env().Advance(std::chrono::seconds(9));
+    world_->disk.SetWriteGate([this, writing] {
+      world_->env().Pass(writing);
+      manager().RetryApply();  // As the node does in each round.
+      return true;
+    });
+    world_->front().process().storage().Open();
+    world_->Run();
+    world_->disk.SetWriteGate(nullptr);
+    return told;
+  }
+
+  // Its pack cannot be installed, and apply stalls.
+  void PushForWhichThereIsNoSpace(int tags = 0) {
+    Transaction push = BeginWithTags(tags);
     ASSERT_TRUE(push.StageRef(Move("refs/heads/a", {}, ValueOf('A'))));
     ASSERT_TRUE(push.StagePack(kTestRepo, world_->packs.NewInline("a")));
     world_->packs.FailNextInstall(Error(Code::kResourceExhausted, "no room"));
@@ -472,7 +502,7 @@ TEST_F(TransactionManagerTest, AReadWaitsForWhatIsCommittedAndEndsWithTheManager
 
 TEST_F(TransactionManagerTest, AReadBehindAFullDiskIsRefusedAfterAWhile) {
   Start();
-  PushForWhichThereIsNoSpace();
+  PushForWhichThereIsNoSpace(/*tags=*/300);  // Staging them again is no progress.
   CommitLog();
   world_->packs.SetDiskFull(true);
   std::vector<std::string> told;
@@ -540,6 +570,17 @@ TEST_F(TransactionManagerTest, AReadWaitsLongerForALargeEntryThanForADeadDisk) {
   EXPECT_EQ(told, "nothing");
   after(std::chrono::seconds(1));
   EXPECT_EQ(told, "the newest changes cannot be read yet: the disk does not answer");
+}
+
+TEST_F(TransactionManagerTest, AReadWaitsWhileASlowApplyAdvances) {
+  Start();
+  EXPECT_EQ(ReadDuringSlowApply(std::chrono::seconds(9)), "read");
+}
+
+TEST_F(TransactionManagerTest, AReadIsRefusedWhenASlowApplyStopsAdvancing) {
+  Start();
+  EXPECT_EQ(ReadDuringSlowApply(std::chrono::seconds(10)),
+            "the newest changes cannot be read yet: the disk does not answer");
 }
 
 TEST_F(TransactionManagerTest, NobodyWaitsForATermFenceBehindAFullDisk) {

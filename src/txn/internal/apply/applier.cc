@@ -243,11 +243,14 @@ class ChangeApplier {
 }  // namespace
 
 Status StageChanges(const LogRecord& record, Lsn lsn, StateBatch& state,
-                    const UnsafeOptions& testing) {
+                    const UnsafeOptions& testing, const OnStaged& on_staged) {
   QUORATE_TRY(FollowLink(record.link, lsn, state));
   ChangeApplier apply(record, lsn, state, testing);
   for (const Change& change : record.changes) {
     QUORATE_TRY(std::visit(apply, change));
+    if (on_staged) {
+      on_staged();
+    }
   }
   return Ok();
 }
@@ -256,9 +259,9 @@ bool IsMismatch(const Error& error) {
   return dynamic_cast<const MismatchDetail*>(error.detail()) != nullptr;
 }
 
-void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done) {
+void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done, const OnStaged& on_staged) {
   QUORATE_FAULT("txn.before_apply");
-  Status staged = Stage(items);
+  Status staged = Stage(items, on_staged);
   const std::optional<Position> position = state_.position();
   if (!position) {
     std::move(done)(std::move(staged), std::move(items));
@@ -277,13 +280,13 @@ void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done) {
 }
 
 // Those before one that fails are good, and stay in `state_`.
-Status Applier::Stage(std::vector<ApplyItem>& items) {
+Status Applier::Stage(std::vector<ApplyItem>& items, const OnStaged& on_staged) {
   const Lsn written = applied_->written().lsn;
   for (ApplyItem& item : items) {
     if (item.entry.lsn <= written) {
       continue;  // A second attempt.
     }
-    if (Status staged = StageEntry(item); !staged) {
+    if (Status staged = StageEntry(item, on_staged); !staged) {
       state_.DropEntry();
       return staged;
     }
@@ -295,7 +298,7 @@ Status Applier::Stage(std::vector<ApplyItem>& items) {
   return Ok();
 }
 
-Status Applier::StageEntry(ApplyItem& item) {
+Status Applier::StageEntry(ApplyItem& item, const OnStaged& on_staged) {
   const Lsn lsn = item.entry.lsn;
   QUORATE_CHECK(lsn == state_.position().value_or(applied_->written()).lsn.Next());
   if (OldestGeneration(lsn) > OldestGeneration(Lsn{lsn.value - 1})) {
@@ -310,7 +313,7 @@ Status Applier::StageEntry(ApplyItem& item) {
   if (!item.record) {
     item.record = QUORATE_TRY(DecodeRecord(item.entry.data));
   }
-  QUORATE_TRY(StageChanges(*item.record, lsn, state_, testing_));
+  QUORATE_TRY(StageChanges(*item.record, lsn, state_, testing_, on_staged));
   std::vector<KeyUpdate> updates;
   for (const Change& change : item.record->changes) {
     if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_keys_) {

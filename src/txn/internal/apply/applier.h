@@ -28,6 +28,9 @@ namespace quorate::txn::internal {
 
 using LocalPacks = std::vector<std::unique_ptr<objects::QuarantinedPack>>;
 
+// Called after each change that was put into a batch. May be empty.
+using OnStaged = std::function<void()>;
+
 // A committed entry on its way to the store.
 struct ApplyItem {
   consensus::Entry entry;
@@ -38,7 +41,7 @@ struct ApplyItem {
 
 // Puts the changes of the entry `lsn` into `state`. It installs no pack.
 Status StageChanges(const LogRecord& record, Lsn lsn, StateBatch& state,
-                    const UnsafeOptions& testing);
+                    const UnsafeOptions& testing, const OnStaged& on_staged = {});
 // Whether StageChanges() has failed because the entry was made for another state.
 bool IsMismatch(const Error& error);
 
@@ -69,11 +72,11 @@ class Applier {
   //   kCorruption          an entry does not fit the state, or a pack is damaged or missing
   //   kResourceExhausted   the disk has no space for a pack; the same items may be tried again
   //   others               the store or the file system failed; do not try again
-  void Apply(std::vector<ApplyItem> items, ApplyDone done);
+  void Apply(std::vector<ApplyItem> items, ApplyDone done, const OnStaged& on_staged = {});
 
  private:
-  Status Stage(std::vector<ApplyItem>& items);
-  Status StageEntry(ApplyItem& item);
+  Status Stage(std::vector<ApplyItem>& items, const OnStaged& on_staged);
+  Status StageEntry(ApplyItem& item, const OnStaged& on_staged);
   Status InstallPacks(ApplyItem& item);
   Status Flush();
   Status Written(Position position, const Status& written);

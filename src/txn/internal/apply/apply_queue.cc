@@ -7,13 +7,16 @@ namespace {
 
 constexpr std::size_t kBatchEntriesMax = 256;
 constexpr std::size_t kQueuedBatchBytesMax = 16 << 20;
+constexpr std::size_t kChangesPerProgress = 128;  // Each may read from the disk.
 
 }  // namespace
 
-ApplyQueue::ApplyQueue(env::Strand& strand, env::Strand& storage, std::shared_ptr<Applier> applier,
+ApplyQueue::ApplyQueue(env::Strand& strand, env::Strand& storage, const env::Clock& clock,
+                       std::shared_ptr<Applier> applier,
                        std::shared_ptr<const AppliedPosition> applied, OnBatch on_batch)
     : strand_(strand),
       storage_(storage),
+      clock_(clock),
       applier_(std::move(applier)),
       applied_(std::move(applied)),
       on_batch_(std::move(on_batch)) {
@@ -76,10 +79,10 @@ void ApplyQueue::Start() {
   }
   busy_ = true;
   applying_bytes_ = bytes;
-  storage_.Post([self = shared_from_this(), items = std::move(items)]() mutable {
+  storage_.Post([self = shared_from_this(), items = std::move(items),
+                 on_staged = stalled_ ? OnStaged() : WatchProgress()]() mutable {
     Applier& applier = *self->applier_;
-    applier.Apply(std::move(items), [self = std::move(self)](Status status,
-                                                             std::vector<ApplyItem> done) mutable {
+    auto finish = [self = std::move(self)](Status status, std::vector<ApplyItem> done) mutable {
       ApplyBatch batch{.applied = self->applied_->written(),
                        .status = std::move(status),
                        .committed_at = done.front().committed_at};
@@ -89,8 +92,17 @@ void ApplyQueue::Start() {
       env::Strand& strand = self->strand_;
       strand.Post([self = std::move(self), done = std::move(done),
                    batch = std::move(batch)]() mutable { self->Finish(std::move(done), batch); });
-    });
+    };
+    applier.Apply(std::move(items), std::move(finish), on_staged);
   });
+}
+
+OnStaged ApplyQueue::WatchProgress() {
+  return [this, changes = std::size_t{0}]() mutable {
+    if (++changes % kChangesPerProgress == 0) {
+      advanced_at_ = clock_.Monotonic();
+    }
+  };
 }
 
 void ApplyQueue::Finish(std::vector<ApplyItem> items, const ApplyBatch& batch) {

@@ -2,6 +2,7 @@
 // batches, one at a time, to the Applier, which begins on the storage strand.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <deque>
@@ -12,6 +13,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/thread_annotations.h"
+#include "env/clock.h"
 #include "env/strand.h"
 #include "txn/internal/apply/applier.h"
 
@@ -28,9 +30,10 @@ class ApplyQueue : public std::enable_shared_from_this<ApplyQueue> {
   // Called on the partition's strand after each batch.
   using OnBatch = std::function<void(const ApplyBatch& batch)>;
 
-  // The strands outlive it.
-  ApplyQueue(env::Strand& strand, env::Strand& storage, std::shared_ptr<Applier> applier,
-             std::shared_ptr<const AppliedPosition> applied, OnBatch on_batch);
+  // The strands and the clock outlive it.
+  ApplyQueue(env::Strand& strand, env::Strand& storage, const env::Clock& clock,
+             std::shared_ptr<Applier> applier, std::shared_ptr<const AppliedPosition> applied,
+             OnBatch on_batch);
 
   ApplyQueue(const ApplyQueue&) = delete;
   ApplyQueue& operator=(const ApplyQueue&) = delete;
@@ -48,18 +51,24 @@ class ApplyQueue : public std::enable_shared_from_this<ApplyQueue> {
   bool idle() const;
   // The size of the entries that are being applied now.
   std::size_t applying_bytes() const;
+  // When a batch with many changes last advanced. On a slow disk or a busy machine, one batch can
+  // take minutes. Repeating a batch on a full disk does not count.
+  std::chrono::nanoseconds advanced_at() const { return advanced_at_; }
   // The disk was full; nothing is applied until Retry() succeeds.
   bool stalled() const;
 
  private:
   void Start() QUORATE_REQUIRES(strand_);
+  OnStaged WatchProgress();
   void Finish(std::vector<ApplyItem> items, const ApplyBatch& batch);
 
   env::Strand& strand_;
   env::Strand& storage_;
+  const env::Clock& clock_;
   const std::shared_ptr<Applier> applier_;  // One call at a time, begun on storage_.
   const std::shared_ptr<const AppliedPosition> applied_;
   const OnBatch on_batch_;
+  std::atomic<std::chrono::nanoseconds> advanced_at_{};  // Written on storage_.
 
   std::deque<ApplyItem> waiting_ QUORATE_GUARDED_BY(strand_);
   bool busy_ QUORATE_GUARDED_BY(strand_) = false;

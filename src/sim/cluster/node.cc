@@ -51,6 +51,8 @@ void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds timeou
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(timeout.count() < 0 ? 20 : 1));
   }
+  // use_count() orders no memory. Releasing a copy does, after the releases of the clients.
+  std::shared_ptr(life).reset();
   life->Close();
 }
 

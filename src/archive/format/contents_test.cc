@@ -120,5 +120,22 @@ TEST_F(NewestManifestTest, ADeletedRepositoryWithLaterFilesStaysDeleted) {
   EXPECT_THAT(ReadContents(files_, {})->repositories, ::testing::IsEmpty());
 }
 
+TEST_F(NewestManifestTest, ADeletedRepositoryWithChangesFromAFastClockStaysDeleted) {
+  const PartitionId partition = world_.Create("a").value()->partition();
+  Push(*world_.Find("a").value(), "first");
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+  world_.clock.ahead = std::chrono::minutes(10);
+  ArchiveAll();
+  Rewrite(partition, FilesOf(partition, ".changes").front(), [](Segment& segment) {
+    for (txn::CommittedChange& change : segment.changes) {
+      change.time_unix_micros += std::chrono::microseconds(std::chrono::hours(1)).count();
+    }
+  });
+
+  EXPECT_THAT(ReadContents(files_, {})->repositories, ::testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace quorate::archive

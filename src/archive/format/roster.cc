@@ -137,8 +137,7 @@ class RosterReader {
     ByPartition newer = QUORATE_TRY(FindBySegments(server_.last.unix_micros, highest));
     for (auto& [partition, repository] : newer) {
       if (QUORATE_TRY(HadFirstPush(repository))) {
-        repository.is_unlisted = true;
-        Add(std::move(repository));
+        QUORATE_TRY(AddUnlisted(std::move(repository)));
       }
     }
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
@@ -164,10 +163,43 @@ class RosterReader {
     const Segment segment =
         QUORATE_TRY(ReadAnySegment(files_, partition, names))
             .value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)});
-    ArchivedRepository repository = RepositoryOf(partition, segment);
-    repository.is_unlisted = true;
-    Add(std::move(repository));
+    return AddUnlisted(RepositoryOf(partition, segment));
+  }
+
+  // A deleted repository also looks newer than the manifest if a clock was ahead when it was written.
+  Status AddUnlisted(ArchivedRepository repository) {
+    if (!listed_before_) {
+      listed_before_ = QUORATE_TRY(ReadListedBefore());
+    }
+    const auto listed = listed_before_->find(repository.partition);
+    if (listed == listed_before_->end() ||
+        listed->second.identity.random != repository.identity.random) {
+      repository.is_unlisted = true;
+      Add(std::move(repository));
+    }
     return Ok();
+  }
+
+  // The repositories in the manifests that the last one follows. The search ends at a file that is damaged or has
+  // expired, because one repository too many is the lesser harm.
+  Result<ByPartition> ReadListedBefore() const {
+    constexpr int kManifestsMax = 1000;
+    ByPartition listed;
+    std::optional<ServerFileName> name = server_.last;
+    for (int i = 0; i < kManifestsMax && name && name->timeline == server_.last.timeline; ++i) {
+      const Result<ServerFile> file = ReadServerFile(files_, *name);
+      if (!file && file.error().code() != Code::kCorruption) {
+        return file.error();
+      }
+      if (!file) {
+        break;
+      }
+      ServerRecords records;
+      file->ApplyTo(records);
+      listed.merge(QUORATE_TRY(ParseRepositories(records)));
+      name = file->follows.name.empty() ? std::nullopt : ServerFileName::Parse(file->follows.name);
+    }
+    return listed;
   }
 
   // Then it was deleted, or is of another history. Names have whole seconds, and the clocks of nodes differ.
@@ -253,6 +285,7 @@ class RosterReader {
   const Until& until_;
   std::map<std::string, ArchivedRepository> by_name_;
   std::set<PartitionId> partitions_;
+  std::optional<ByPartition> listed_before_;  // Read when it is first needed.
 };
 
 }  // namespace

@@ -180,17 +180,14 @@ class RosterReader {
     return Ok();
   }
 
-  // The repositories in the manifests that the last one follows. The search ends at a file that is damaged or has
-  // expired, because one repository too many is the lesser harm.
+  // The repositories in the manifests that the last one follows. The search ends at a file that cannot be
+  // read, because one repository too many is the lesser harm.
   Result<ByPartition> ReadListedBefore() const {
     constexpr int kManifestsMax = 1000;
     ByPartition listed;
     std::optional<ServerFileName> name = server_.last;
     for (int i = 0; i < kManifestsMax && name && name->timeline == server_.last.timeline; ++i) {
       const Result<ServerFile> file = ReadServerFile(files_, *name);
-      if (!file && file.error().code() != Code::kCorruption) {
-        return file.error();
-      }
       if (!file) {
         break;
       }

@@ -124,7 +124,7 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
                                           .identity = record.identity});
 }
 
-Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
   Contents contents{.server = QUORATE_TRY(LoadServerState(
@@ -137,7 +137,7 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until) {
   if (server.next && server.next->all && server.next->unix_micros <= until.manifest_unix_micros) {
     QUORATE_TRY(TakeRightsAfterGap(files, *server.next, contents));
   }
-  contents.repositories = QUORATE_TRY(ReadRoster(files, names, server, until));
+  contents.repositories = QUORATE_TRY(ReadRoster(files, names, server, until, unlisted));
   const bool is_newest = server.last.path() == names.back().path();
   const ServerRecords newest =
       is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;

@@ -52,8 +52,12 @@ struct Contents {
   std::int64_t newest_unix_micros = 0;           // Of all files below server/.
   std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
 };
+
+// Finding the repositories that are newer than all manifests costs a listing for each deleted one.
+enum class Unlisted : std::uint8_t { kFind, kSkip };
 // With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
-Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until);
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until,
+                              Unlisted unlisted = Unlisted::kFind);
 
 // Finds a repository by the name that it had at that moment, by a former name, or else by a name that it got later.
 // Null: there is none.

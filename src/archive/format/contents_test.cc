@@ -87,7 +87,14 @@ TEST_F(ReusedNameTest, ASecondRenameMakesUpForTheDamagedOne) {
               ::testing::ElementsAre(::testing::Field(&ArchivedRepository::name, "yard")));
 }
 
-using NewestManifestTest = ArchiveFixture;
+class NewestManifestTest : public ArchiveFixture {
+ protected:
+  void LoseManifestsAfter(std::size_t kept) {
+    while (ListServerFiles(files_)->size() > kept) {
+      ASSERT_TRUE(files_.Remove(ListServerFiles(files_)->back().path()));
+    }
+  }
+};
 
 TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
   ArchiveAll();
@@ -96,9 +103,7 @@ TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
   const PartitionId partition = repository->partition();
   const git::ObjectId main = Push(*repository, "first");
   ArchiveAll();
-  while (ListServerFiles(files_)->size() > kept) {
-    ASSERT_TRUE(files_.Remove(ListServerFiles(files_)->back().path()));
-  }
+  LoseManifestsAfter(kept);
   // As after `repo restore`.
   Rewrite(partition, FilesOf(partition, ".changes").front(),
           [](Segment& segment) { segment.changes.front().time_unix_micros = 1; });
@@ -107,6 +112,23 @@ TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
 
   ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + FilesOf(partition, ".changes").front(), ""));
   EXPECT_FALSE(Restore().at("unnamed-" + std::to_string(partition.value)).end);
+}
+
+TEST_F(NewestManifestTest, ALaterRepositoryIsFoundBelowAListedPartition) {
+  const PartitionId lower = world_.Create("unused").value()->partition();
+  ASSERT_TRUE(world_.Delete("unused"));
+  ASSERT_TRUE(world_.Create("listed"));
+  ArchiveAll();
+  const std::size_t kept = ListServerFiles(files_)->size();
+  const PartitionId partition = world_.Create("a").value()->partition();
+  const git::ObjectId main = Push(*world_.Find("a").value(), "first");
+  ArchiveAll();
+  LoseManifestsAfter(kept);
+  // As if a node with an earlier block of ids had created it.
+  std::filesystem::rename(target_ + "/" + FolderOf(partition), target_ + "/" + FolderOf(lower));
+
+  ASSERT_EQ(Restore().size(), 2U);
+  EXPECT_EQ(RestoredMain("a"), main);
 }
 
 TEST_F(NewestManifestTest, ADeletedRepositoryWithLaterFilesStaysDeleted) {

@@ -46,7 +46,8 @@ class RosterReader {
   RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until)
       : files_(files), server_(server), until_(until) {}
 
-  Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests) {
+  Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests,
+                                              Unlisted unlisted) {
     const ServerRecords whole =
         server_.complete_until == 0
             ? ServerRecords()
@@ -62,7 +63,9 @@ class RosterReader {
       AddOverwritten(before_damage, whole);
       AddAll(QUORATE_TRY(FindBySegments(server_.complete_until)));
     }
-    QUORATE_TRY(next == manifests.end() ? AddNewerThanManifests(manifests) : Ok());
+    if (next == manifests.end() && unlisted == Unlisted::kFind) {
+      QUORATE_TRY(AddNewerThanManifests(manifests));
+    }
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
     for (auto& [name, repository] : by_name_) {
@@ -125,45 +128,46 @@ class RosterReader {
     return Ok();
   }
 
-  // The server ended before their manifest, or the newest manifests are lost. Partition numbers only rise.
+  // The server ended before their manifest, or the newest manifests are lost. A new partition can have a low id,
+  // because each node takes ids from a block of its own.
   Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests) {
-    PartitionId highest{};
+    std::set<PartitionId> known = partitions_;
     for (const auto& [key, value] : server_.records) {
       if (key.starts_with(kRepositoryKeys)) {
-        const auto record = QUORATE_TRY(cluster::CatalogRecord::Decode(value));
-        highest = std::max(highest, record.partition);
-      }
-    }
-    ByPartition newer = QUORATE_TRY(FindBySegments(server_.last.unix_micros, highest));
-    for (auto& [partition, repository] : newer) {
-      if (QUORATE_TRY(HadFirstPush(repository))) {
-        QUORATE_TRY(AddUnlisted(std::move(repository)));
+        known.insert(QUORATE_TRY(cluster::CatalogRecord::Decode(value)).partition);
       }
     }
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
-      if (partition > highest && !partitions_.contains(partition)) {
-        QUORATE_TRY(AddIfWrittenLater(partition, manifests));
-      }
+      QUORATE_TRY(known.contains(partition) ? Ok() : AddIfNewer(partition, manifests));
     }
     return Ok();
   }
 
-  // Validates by the names of its files, because its changes may be unreadable, or restored with their former times.
-  Status AddIfWrittenLater(PartitionId partition, const std::vector<ServerFileName>& manifests) {
+  Status AddIfNewer(PartitionId partition, const std::vector<ServerFileName>& manifests) {
+    constexpr std::int64_t kClockSkewSecondsMax = 86'400;
     const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
     if (timelines.empty()) {
       return Ok();
     }
     const std::vector<SegmentName>& names = timelines.rbegin()->second;
     const std::int64_t begun = std::ranges::min(names, {}, &SegmentName::written).written;
-    if (begun < server_.last.unix_micros / 1'000'000 || begun > until_.unix_micros / 1'000'000 ||
-        QUORATE_TRY(WasListedLately(partition, manifests))) {
-      return Ok();
+    const std::int64_t listed_at = server_.last.unix_micros / 1'000'000;
+    if (begun != 0 && begun < listed_at - kClockSkewSecondsMax) {
+      return Ok();  // Most deleted repositories cost no more than this listing.
     }
-    const Segment segment =
-        QUORATE_TRY(ReadAnySegment(files_, partition, names))
-            .value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)});
-    return AddUnlisted(RepositoryOf(partition, segment));
+    const std::optional<Segment> segment = QUORATE_TRY(ReadAnySegment(files_, partition, names));
+    ArchivedRepository repository = RepositoryOf(
+        partition,
+        segment.value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)}));
+    if (segment && segment->changes.back().time_unix_micros >= server_.last.unix_micros &&
+        QUORATE_TRY(HadFirstPush(repository))) {
+      return AddUnlisted(std::move(repository));
+    }
+    // The names of its files count too, because its changes may be unreadable, or restored with their former times.
+    const bool is_written_later = begun >= listed_at && begun <= until_.unix_micros / 1'000'000;
+    return is_written_later && !QUORATE_TRY(WasListedLately(partition, manifests))
+               ? AddUnlisted(std::move(repository))
+               : Ok();
   }
 
   // A deleted repository also looks newer than the manifest if a clock was ahead when it was written.
@@ -259,10 +263,10 @@ class RosterReader {
   }
 
   // The unlisted repositories that have a position, or have changed since a time. The others were deleted.
-  Result<ByPartition> FindBySegments(std::int64_t since, PartitionId above = {}) const {
+  Result<ByPartition> FindBySegments(std::int64_t since) const {
     ByPartition found;
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
-      const Timelines timelines = partition <= above || partitions_.contains(partition)
+      const Timelines timelines = partitions_.contains(partition)
                                       ? Timelines()
                                       : QUORATE_TRY(ListTimelines(files_, partition));
       const std::optional<Segment> segment =
@@ -289,8 +293,9 @@ class RosterReader {
 
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
                                                    const std::vector<ServerFileName>& manifests,
-                                                   const ServerState& server, const Until& until) {
-  return RosterReader(files, server, until).Run(manifests);
+                                                   const ServerState& server, const Until& until,
+                                                   Unlisted unlisted) {
+  return RosterReader(files, server, until).Run(manifests, unlisted);
 }
 
 }  // namespace quorate::archive

@@ -16,6 +16,7 @@ namespace quorate::archive {
 // In the order of names, without positions and purges. `server` is the state that `manifests` have at `until`.
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
                                                    const std::vector<ServerFileName>& manifests,
-                                                   const ServerState& server, const Until& until);
+                                                   const ServerState& server, const Until& until,
+                                                   Unlisted unlisted);
 
 }  // namespace quorate::archive

@@ -281,7 +281,7 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
 
 // Damage fails this rehearsal. The next one finds a new manifest.
 Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist) {
-  Result<Contents> contents = ReadContents(files_, {});
+  Result<Contents> contents = ReadContents(files_, {}, Unlisted::kSkip);
   if (contents && contents->server.damage.empty()) {
     return std::move(contents->repositories);
   }

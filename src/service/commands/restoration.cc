@@ -25,11 +25,26 @@ const archive::ArchivedRepository* FindJustRenamed(const cluster::Node& node,
   return found == contents.repositories.end() ? nullptr : &*found;
 }
 
+// Skips the search for unlisted repositories if the manifest lists the one that has this name now.
+Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
+                                          const archive::ArchiveFiles& files,
+                                          const std::string& name, const archive::Until& until) {
+  if (const Result<cluster::StoredRepository> live = node.ReadStored(name)) {
+    archive::Contents listed =
+        QUORATE_TRY(archive::ReadContents(files, until, archive::Unlisted::kSkip));
+    if (std::ranges::count(listed.repositories, live->partition,
+                           &archive::ArchivedRepository::partition) > 0) {
+      return listed;
+    }
+  }
+  return archive::ReadContents(files, until);
+}
+
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                                  const archive::ArchiveFiles& files,
                                                  const std::string& from,
                                                  const archive::Until& until) {
-  const archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
+  const archive::Contents contents = QUORATE_TRY(ReadContentsFor(node, files, from, until));
   const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
   // Without a time the name has its present meaning, also right after two repositories have swapped theirs.

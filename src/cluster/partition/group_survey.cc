@@ -33,6 +33,15 @@ std::string ListOf(std::vector<NodeId> nodes) {
   return text.empty() ? "none" : text;
 }
 
+// Names no voters: after a recovery, the catalog knows only those with which a lost repository began.
+Error NoReplicaAnswers(const std::string& name) {
+  return {
+      Code::kConflict,
+      fmt::format("repository {0} has no majority: none of its replicas answers. Start the nodes "
+                  "that are down. If it is lost for good, run `quorate repo delete {0} --force`",
+                  name)};
+}
+
 SurveyedGroup ReportOpen(Partition& partition) {
   const auto status = partition.transactions().status();
   const txn::TransactionManager::Members members = partition.transactions().members();
@@ -170,7 +179,10 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
                               : SurveyedGroup{.partition = record.partition,
                                               .voters = NodesOf(descriptor ? descriptor->voters
                                                                            : record.first_members)};
-    QUORATE_TRY(cluster::CheckCanLose(report, "repository " + name, node, alive));
+    Status checked = cluster::CheckCanLose(report, "repository " + name, node, alive);
+    if (!checked) {
+      return found != groups.end() ? checked : Status(NoReplicaAnswers(name));
+    }
   }
   return Ok();
 }

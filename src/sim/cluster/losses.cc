@@ -152,9 +152,24 @@ void SimulationRun::Forgive(const cluster::RecoveryPlan& plan) {
     const bool unnamed = group == plan.groups.end() || group->repository.empty();
     const bool unknown =
         unnamed && !plan.groups.front().complete && repository->state == State::kThere;
-    if (unknown || (group != plan.groups.end() && group->from == NodeId{})) {
+    repository->is_lost = group != plan.groups.end() && group->from == NodeId{};
+    if (unknown || repository->is_lost) {
       Tell(repository->name + " is lost");
       repository->state = State::kDeleting;
+    }
+  }
+}
+
+void SimulationRun::DeleteLostAsAdvised(const std::string& refusal, NodeLife& through) {
+  for (const auto& repository : place_.repositories()) {
+    const auto name =
+        repository->is_lost ? through.node().FindName(repository->partition) : std::nullopt;
+    if (name && refusal.find("repo delete " + *name + " --force") != std::string::npos) {
+      auto [done, answer] = cluster::World::Promise<Status>();
+      through.node().DeleteRepository(*name, std::move(done), cluster::WithoutMajority::kDelete);
+      const Status deleted = answer.get();
+      Tell(fmt::format("{} is deleted by force: {}", *name,
+                       deleted ? "ok" : deleted.error().ToString()));
     }
   }
 }

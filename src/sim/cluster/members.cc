@@ -101,9 +101,13 @@ void SimulationRun::RemoveLost() {
 
 void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
   Eventually([&]() -> std::string {
-    const Status removed = through.life()->node().admin().RemoveNode(id);
+    const std::shared_ptr<NodeLife> life = through.life();
+    const Status removed = life->node().admin().RemoveNode(id);
     if (!removed && removed.error().code() == Code::kNotFound) {
       return {};
+    }
+    if (!removed) {
+      DeleteLostAsAdvised(removed.error().message(), *life);
     }
     return fmt::format("node {} has not left: {}", id.value,
                        removed ? "it leaves" : removed.error().ToString());

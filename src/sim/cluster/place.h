@@ -38,6 +38,7 @@ struct SimulatedRepository {
   bool is_fork = false;                 // It has the key kForkedKey from its beginning.
   std::atomic<bool> left_alone{false};  // Clients do not use it.
   std::atomic<bool> forgiven{false};    // It may have lost writes, as the fault model allows.
+  std::atomic<bool> is_lost{false};     // A recovery has announced that no replica is left.
   std::array<RegisterCheck, 2> keys{};
   RegisterCheck branch{};
   LockCheck lock{};

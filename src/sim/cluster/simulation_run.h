@@ -179,6 +179,7 @@ class SimulationRun {
   void ReplaceNode();
   void FinishLeaving();
   void RemoveLost();
+  void DeleteLostAsAdvised(const std::string& refusal, NodeLife& through);
   void ExpectRemoval(NodeId id, const SimulatedNode& through);
 
   // read_replicas.cc

@@ -28,10 +28,25 @@ struct Totals {
   std::set<std::string> packs_read;
 };
 
+Result<archive::Contents> ReadNeededContents(const archive::ArchiveFiles& files,
+                                             const archive::Until& until,
+                                             const ArchiveArguments& arguments) {
+  using archive::Unlisted;
+  if (!arguments.repository.empty()) {
+    archive::Contents listed = QUORATE_TRY(archive::ReadContents(files, until, Unlisted::kSkip));
+    if (QUORATE_TRY(archive::FindByName(files, listed, arguments.repository)) != nullptr) {
+      return listed;
+    }
+  }
+  return archive::ReadContents(files, until,
+                               arguments.skip_failing ? Unlisted::kFindOrPresume : Unlisted::kFind);
+}
+
 // What is to be restored. Fails before anything is written, if that is nothing.
 Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archive::Until& until,
-                                 const std::string& only) {
-  archive::Contents contents = QUORATE_TRY(archive::ReadContents(files, until));
+                                 const ArchiveArguments& arguments) {
+  const std::string& only = arguments.repository;
+  archive::Contents contents = QUORATE_TRY(ReadNeededContents(files, until, arguments));
   if (!only.empty()) {
     const archive::ArchivedRepository* const found =
         QUORATE_TRY(archive::FindByName(files, contents, only));
@@ -191,7 +206,7 @@ Status Restore(const ArchiveArguments& arguments) {
   const std::optional<archive::Until> begun =
       QUORATE_TRY(FindBegunRestore(arguments.data, what, files));
   until = begun.value_or(until);
-  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments.repository));
+  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,
                contents.newest_unix_micros > until.manifest_unix_micros
@@ -222,7 +237,7 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
-  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, ""));
+  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
   const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
   const Result<Totals> totals =
       RestoreInto(scratch, archived, contents, {.until = until, .is_trial = true});

@@ -54,7 +54,11 @@ struct Contents {
 };
 
 // Finding the repositories that are newer than all manifests costs a listing for each deleted one.
-enum class Unlisted : std::uint8_t { kFind, kSkip };
+enum class Unlisted : std::uint8_t {
+  kSkip,
+  kFind,
+  kFindOrPresume,  // A folder that cannot be examined counts as one, so that only its restore fails.
+};
 // With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until,
                               Unlisted unlisted = Unlisted::kFind);

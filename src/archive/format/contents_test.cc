@@ -131,6 +131,44 @@ TEST_F(NewestManifestTest, ALaterRepositoryIsFoundBelowAListedPartition) {
   EXPECT_EQ(RestoredMain("a"), main);
 }
 
+TEST_F(NewestManifestTest, TheLastUserOfANameKeepsItWhateverItsPartition) {
+  ArchiveAll();
+  const std::size_t kept = ListServerFiles(files_)->size();
+  std::vector<std::string> folders;
+  git::ObjectId main;
+  for (const char* content : {"first", "second", "third"}) {
+    ASSERT_TRUE(folders.empty() || world_.Delete("a"));
+    folders.push_back(target_ + "/" + FolderOf(world_.Create("a").value()->partition()));
+    main = Push(*world_.Find("a").value(), content);
+    ArchiveAll();
+  }
+  std::filesystem::rename(folders.front(), target_ + "/" + FolderOf(PartitionId{1000}));
+
+  const std::vector<ServerFileName> names = ListServerFiles(files_).value();
+  for (std::size_t i = kept; i < names.size(); ++i) {
+    ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + names[i].path(), "rotten"));
+  }
+  ASSERT_EQ(Restore().size(), 3U);
+  EXPECT_EQ(RestoredMain("a"), main);
+
+  LoseManifestsAfter(kept);
+  ASSERT_EQ(Restore().size(), 3U);
+  EXPECT_EQ(RestoredMain("a"), main);
+}
+
+TEST_F(NewestManifestTest, AFolderThatCannotBeListedFailsOnlyTheSearch) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  std::filesystem::create_directory_symlink("99", target_ + "/repositories/99");  // A loop.
+
+  const Result<Contents> searched = ReadContents(files_, {});
+  ASSERT_FALSE(searched);
+  EXPECT_THAT(searched.error().message(), ::testing::HasSubstr("--skip-failing"));
+  EXPECT_EQ(ReadContents(files_, {}, Unlisted::kSkip).value().repositories.size(), 1U);
+  EXPECT_EQ(ReadContents(files_, {}, Unlisted::kFindOrPresume).value().repositories.back().name,
+            "unnamed-99");
+}
+
 TEST_F(NewestManifestTest, ADeletedRepositoryWithLaterFilesStaysDeleted) {
   Push(*world_.Create("a").value(), "first");
   world_.clock.ahead = std::chrono::seconds(30);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -41,6 +42,27 @@ ArchivedRepository RepositoryOf(PartitionId partition, const Segment& segment) {
           .identity = {.random = segment.id}};
 }
 
+ArchivedRepository UnnamedRepository(PartitionId partition) {
+  return RepositoryOf(partition, {.repository = fmt::format("unnamed-{}", partition.value)});
+}
+
+Result<std::vector<SegmentName>> ListNewestTimeline(const ArchiveFiles& files,
+                                                    PartitionId partition) {
+  Timelines timelines = QUORATE_TRY(ListTimelines(files, partition));
+  return timelines.empty() ? std::vector<SegmentName>() : std::move(timelines.rbegin()->second);
+}
+
+// The second in which the last segment was written, and the time of its last change. A restored change keeps its former time.
+using LastUse = std::pair<std::int64_t, std::int64_t>;
+
+Result<LastUse> ReadLastUse(const ArchiveFiles& files, PartitionId partition) {
+  const std::vector<SegmentName> names = QUORATE_TRY(ListNewestTimeline(files, partition));
+  const std::optional<Segment> segment = QUORATE_TRY(ReadAnySegment(files, partition, names));
+  return segment ? LastUse(std::ranges::max(names, {}, &SegmentName::written).written,
+                           segment->changes.back().time_unix_micros)
+                 : LastUse();
+}
+
 class RosterReader {
  public:
   RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until)
@@ -53,7 +75,8 @@ class RosterReader {
             ? ServerRecords()
             : QUORATE_TRY(LoadServerState(files_, manifests, server_.complete_until)).records;
     const ByPartition before_damage = QUORATE_TRY(ParseRepositories(whole));
-    AddAll(QUORATE_TRY(ParseRepositories(server_.records, before_damage)));
+    const ByPartition listed = QUORATE_TRY(ParseRepositories(server_.records, before_damage));
+    QUORATE_TRY(AddAll(listed));
     // Also the first one after a recovery.
     const auto next = std::ranges::find(manifests, server_.last.path(), &ServerFileName::path) + 1;
     if (next != manifests.end() && next->unix_micros <= until_.manifest_unix_micros) {
@@ -61,10 +84,11 @@ class RosterReader {
     }
     if (!server_.damage.empty()) {
       AddOverwritten(before_damage, whole);
-      AddAll(QUORATE_TRY(FindBySegments(server_.complete_until)));
+      const ByPartition found = QUORATE_TRY(FindBySegments(server_.complete_until));
+      QUORATE_TRY(AddAll(found));
     }
-    if (next == manifests.end() && unlisted == Unlisted::kFind) {
-      QUORATE_TRY(AddNewerThanManifests(manifests));
+    if (next == manifests.end() && unlisted != Unlisted::kSkip) {
+      QUORATE_TRY(AddNewerThanManifests(manifests, unlisted));
     }
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
@@ -75,11 +99,22 @@ class RosterReader {
   }
 
  private:
-  // Of two with one name, the later one gets it.
-  void AddAll(const ByPartition& repositories) {
-    for (auto one = repositories.rbegin(); one != repositories.rend(); ++one) {
-      Add(one->second);
+  // Of several with one name, the one that has used it last gets it.
+  Status AddAll(const ByPartition& repositories) {
+    std::map<std::string, int> claims;
+    for (const auto& [partition, repository] : repositories) {
+      ++claims[repository.name];
     }
+    std::set<std::pair<LastUse, PartitionId>, std::greater<>> order;
+    for (const auto& [partition, repository] : repositories) {
+      const LastUse use =
+          claims[repository.name] > 1 ? QUORATE_TRY(ReadLastUse(files_, partition)) : LastUse();
+      order.emplace(use, partition);
+    }
+    for (const auto& [use, partition] : order) {
+      Add(repositories.at(partition));
+    }
+    return Ok();
   }
 
   void Add(ArchivedRepository repository) {
@@ -130,58 +165,68 @@ class RosterReader {
 
   // The server ended before their manifest, or the newest manifests are lost. A new partition can have a low id,
   // because each node takes ids from a block of its own.
-  Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests) {
+  Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests, Unlisted unlisted) {
     std::set<PartitionId> known = partitions_;
     for (const auto& [key, value] : server_.records) {
       if (key.starts_with(kRepositoryKeys)) {
         known.insert(QUORATE_TRY(cluster::CatalogRecord::Decode(value)).partition);
       }
     }
+    ByPartition newer;
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
-      QUORATE_TRY(known.contains(partition) ? Ok() : AddIfNewer(partition, manifests));
+      const Status examined =
+          known.contains(partition) ? Ok() : CollectIfNewer(partition, manifests, newer);
+      if (examined) {
+        continue;
+      }
+      if (unlisted != Unlisted::kFindOrPresume) {
+        return Error(examined.error().code(),
+                     fmt::format("cannot tell whether {} is a new or a deleted repository: {}. "
+                                 "`quorate restore --skip-failing` goes on without it",
+                                 FolderOf(partition), examined.error().message()));
+      }
+      newer[partition] = UnnamedRepository(partition);
     }
-    return Ok();
+    return AddAll(newer);
   }
 
-  Status AddIfNewer(PartitionId partition, const std::vector<ServerFileName>& manifests) {
+  Status CollectIfNewer(PartitionId partition, const std::vector<ServerFileName>& manifests,
+                        ByPartition& newer) {
     constexpr std::int64_t kClockSkewSecondsMax = 86'400;
-    const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
-    if (timelines.empty()) {
+    const std::vector<SegmentName> names = QUORATE_TRY(ListNewestTimeline(files_, partition));
+    if (names.empty()) {
       return Ok();
     }
-    const std::vector<SegmentName>& names = timelines.rbegin()->second;
     const std::int64_t begun = std::ranges::min(names, {}, &SegmentName::written).written;
     const std::int64_t listed_at = server_.last.unix_micros / 1'000'000;
     if (begun != 0 && begun < listed_at - kClockSkewSecondsMax) {
       return Ok();  // Most deleted repositories cost no more than this listing.
     }
     const std::optional<Segment> segment = QUORATE_TRY(ReadAnySegment(files_, partition, names));
-    ArchivedRepository repository = RepositoryOf(
-        partition,
-        segment.value_or(Segment{.repository = fmt::format("unnamed-{}", partition.value)}));
-    if (segment && segment->changes.back().time_unix_micros >= server_.last.unix_micros &&
-        QUORATE_TRY(HadFirstPush(repository))) {
-      return AddUnlisted(std::move(repository));
-    }
+    ArchivedRepository repository =
+        segment ? RepositoryOf(partition, *segment) : UnnamedRepository(partition);
+    bool is_newer = segment &&
+                    segment->changes.back().time_unix_micros >= server_.last.unix_micros &&
+                    QUORATE_TRY(HadFirstPush(repository));
     // The names of its files count too, because its changes may be unreadable, or restored with their former times.
-    const bool is_written_later = begun >= listed_at && begun <= until_.unix_micros / 1'000'000;
-    return is_written_later && !QUORATE_TRY(WasListedLately(partition, manifests))
-               ? AddUnlisted(std::move(repository))
-               : Ok();
+    if (!is_newer && begun >= listed_at && begun <= until_.unix_micros / 1'000'000) {
+      is_newer = !QUORATE_TRY(WasListedLately(partition, manifests));
+    }
+    if (is_newer && !QUORATE_TRY(WasListedBefore(repository))) {
+      repository.is_unlisted = true;
+      newer[partition] = std::move(repository);
+    }
+    return Ok();
   }
 
   // A deleted repository also looks newer than the manifest if a clock was ahead when it was written.
-  Status AddUnlisted(ArchivedRepository repository) {
+  Result<bool> WasListedBefore(const ArchivedRepository& repository) {
     if (!listed_before_) {
       listed_before_ = QUORATE_TRY(ReadListedBefore());
     }
     const auto listed = listed_before_->find(repository.partition);
-    if (listed == listed_before_->end() ||
-        listed->second.identity.random != repository.identity.random) {
-      repository.is_unlisted = true;
-      Add(std::move(repository));
-    }
-    return Ok();
+    return listed != listed_before_->end() &&
+           listed->second.identity.random == repository.identity.random;
   }
 
   // The repositories in the manifests that the last one follows. The search ends at a file that cannot be
@@ -266,13 +311,11 @@ class RosterReader {
   Result<ByPartition> FindBySegments(std::int64_t since) const {
     ByPartition found;
     for (const PartitionId partition : QUORATE_TRY(ListPartitions(files_))) {
-      const Timelines timelines = partitions_.contains(partition)
-                                      ? Timelines()
-                                      : QUORATE_TRY(ListTimelines(files_, partition));
-      const std::optional<Segment> segment =
-          timelines.empty()
-              ? std::nullopt
-              : QUORATE_TRY(ReadAnySegment(files_, partition, timelines.rbegin()->second));
+      if (partitions_.contains(partition)) {
+        continue;
+      }
+      const std::vector<SegmentName> names = QUORATE_TRY(ListNewestTimeline(files_, partition));
+      const std::optional<Segment> segment = QUORATE_TRY(ReadAnySegment(files_, partition, names));
       if (segment && (segment->changes.back().time_unix_micros >= since ||
                       server_.records.contains(PositionKeyOf(partition)))) {
         found[partition] = RepositoryOf(partition, *segment);

@@ -32,8 +32,11 @@ Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
   if (const Result<cluster::StoredRepository> live = node.ReadStored(name)) {
     archive::Contents listed =
         QUORATE_TRY(archive::ReadContents(files, until, archive::Unlisted::kSkip));
-    if (std::ranges::count(listed.repositories, live->partition,
-                           &archive::ArchivedRepository::partition) > 0) {
+    // The archive may be that of another cluster, which has the same partition ids.
+    const auto is_live = [&](const archive::ArchivedRepository& archived) {
+      return archived.name == name && archived.partition == live->partition;
+    };
+    if (std::ranges::any_of(listed.repositories, is_live)) {
       return listed;
     }
   }

@@ -76,6 +76,15 @@ TEST_F(ClusterTest, DataThatKnowsNoOtherNodeDoesNotServeAloneAfterAJoin) {
   EXPECT_FALSE(again.Open());
 }
 
+TEST_F(ClusterTest, ANodeThatIsStoppedWhileItJoinsAsksNoFurtherAddress) {
+  World& joining = Prepare(0);
+  joining.options.join = {AddressOf(1), AddressOf(2)};
+  joining.options.cancelled = [&joining] { return joining.logger.Count("cannot join yet") > 0; };
+
+  EXPECT_EQ(joining.Open().error().code(), Code::kCancelled);
+  EXPECT_EQ(joining.logger.Count("cannot join yet"), 1);
+}
+
 TEST_F(ClusterTest, ASingleNodeIsNotRemoved) {
   EXPECT_EQ(Start(0).node->admin().RemoveNode(NodeId{1}).error().message(),
             "no other node would be left");

@@ -167,6 +167,9 @@ Result<bool> Joiner::AskAll(const std::vector<std::string>& entries, std::uint64
       }
       round.Add(entry, address, *refusal);
       LogRefusal(address, refusal->message());
+      if (deps_.options.cancelled()) {  // Each further address may take kJoinTimeout.
+        return Error(Code::kCancelled, "the node is stopping");
+      }
     }
   }
   return false;

@@ -1,11 +1,17 @@
 #include "env/posix/child_limits.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <system_error>
@@ -32,6 +38,27 @@ std::uint64_t AnonymousPagesOf(pid_t process) {
   std::uint64_t shared = 0;
   std::ifstream(fmt::format("/proc/{}/statm", process)) >> size >> resident >> shared;
   return resident - std::min(shared, resident);
+}
+
+std::atomic<int> own_statm = -1;
+std::atomic<std::uint64_t> resident_pages_max = 0;
+
+// Safe in a signal handler. 0: not known.
+std::uint64_t ReadOwnResidentPages() {
+  std::array<char, 64> text{};
+  std::uint64_t pages = 0;
+  if (::pread(own_statm, text.data(), text.size(), 0) > 0) {
+    std::from_chars(std::find(text.begin(), text.end() - 1, ' ') + 1, text.end(), pages);
+  }
+  return pages;
+}
+
+void ExitIfTooLarge(int /*signal*/) {
+  const int interrupted_errno = errno;
+  if (ReadOwnResidentPages() > resident_pages_max) {
+    ::_exit(kOutOfMemoryStatus);
+  }
+  errno = interrupted_errno;
 }
 
 }  // namespace
@@ -61,6 +88,22 @@ bool LimitOwnMemory(std::uint64_t more_bytes) {
   const ::rlimit limit = {.rlim_cur = bytes, .rlim_max = bytes};
   // EPERM: a lower limit holds already.
   return pages > 0 && (::setrlimit(RLIMIT_AS, &limit) == 0 || errno == EPERM);
+}
+
+bool ExitBeyondOwnMemory(std::uint64_t more_bytes) {
+  own_statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  const std::uint64_t pages = ReadOwnResidentPages();
+  resident_pages_max = pages + more_bytes / static_cast<std::uint64_t>(::getpagesize());
+  struct ::sigaction action {};
+  action.sa_handler = ExitIfTooLarge;
+  action.sa_flags = SA_RESTART;
+  // In processor time, so the check keeps pace on a busy machine, and costs an idle process nothing.
+  constexpr ::timespec kPeriod = {.tv_sec = 0, .tv_nsec = 2'000'000};
+  const ::itimerspec every = {.it_interval = kPeriod, .it_value = kPeriod};
+  ::timer_t timer{};
+  return pages > 0 && ::sigaction(SIGALRM, &action, nullptr) == 0 &&
+         ::timer_create(CLOCK_PROCESS_CPUTIME_ID, nullptr, &timer) == 0 &&
+         ::timer_settime(timer, 0, &every, nullptr) == 0;
 }
 
 std::uint64_t MeasureDescendants() {

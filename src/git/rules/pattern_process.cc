@@ -69,8 +69,9 @@ class PatternMatcher {
     std::int64_t count = 0;
     std::from_chars(milliseconds.begin(), milliseconds.end(), count);
     deadline_ = OwnProcessorTime();
-    const bool limited =
-        env::LimitOwnMemory(kPatternMemoryBytesMax) && AllowMore(std::chrono::milliseconds(count));
+    // After a failed allocation, regcomp() of glibc 2.36 can free memory twice.
+    const bool limited = env::ExitBeyondOwnMemory(kPatternMemoryBytesMax) &&
+                         AllowMore(std::chrono::milliseconds(count));
     return limited ? PatternAnswer::kYes : PatternAnswer::kNoLimits;
   }
 
@@ -166,7 +167,7 @@ Result<bool> PatternProcess::Ask(char kind, std::string_view text) {
       return PatternsTookTooLong(time_);
     }
     // SIGSEGV: the stack could not grow.
-    return status == 128 + SIGSEGV
+    return status == env::kOutOfMemoryStatus || status == 128 + SIGSEGV
                ? PatternsNeedTooMuchMemory()
                : Error(Code::kUnavailable, fmt::format("its process ended with status {}", status));
   }

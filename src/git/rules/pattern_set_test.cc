@@ -13,6 +13,7 @@
 
 #include "base/prng.h"
 #include "env/posix/child.h"
+#include "env/posix/child_limits.h"
 #include "git/testing/no_children.h"
 
 namespace quorate::git {
@@ -190,12 +191,24 @@ TEST_F(PatternSetTest, AMalformedPatternIsNamed) {
 }
 
 TEST_F(PatternSetTest, MemoryIsLimited) {
-  // A sanitizer's allocator ends the process instead, or has its memory reserved already.
-  EXPECT_THAT(Answer({"((a{1,500}){1,500}){1,500}"}, "a", std::chrono::seconds(20)),
-              ::testing::StartsWith("pattern '((a{1,500}){1,500}){1,500}': it"));
+  EXPECT_THAT(
+      Answer({"((a{1,500}){1,500}){1,500}"}, "a", std::chrono::seconds(20)),
+      ::testing::StartsWith("pattern '((a{1,500}){1,500}){1,500}': it needs more than 256 MiB"));
   EXPECT_THAT(Answer({"[一-😀]\\B"}, "a"), HasSubstr("more than 100000 characters"));
   EXPECT_THAT(Answer({"a"}, std::string(kMatchedTextBytesMax + 1, 'a')),
               HasSubstr("more than 65536 bytes"));
+}
+
+// With a limit on allocations, this pattern made regcomp() free memory twice.
+TEST_F(PatternSetTest, TheChildExitsAtTheMemoryLimitWithoutACrash) {
+  env::ChildOptions options;
+  options.argv = {"/proc/self/exe", std::string(kPatternProcessArgument)};
+  options.pipe_stdin = true;
+  options.pipe_stdout = true;
+  const auto child = children_.Launch(options).value();
+  using namespace std::string_literals;
+  ASSERT_TRUE(child->Write("L60000\0P((a{1,100}){1,100}){1,100}\0\0"s));
+  EXPECT_EQ(child->Wait().value(), env::kOutOfMemoryStatus);
 }
 
 TEST_F(PatternSetTest, TimeIsLimited) {

@@ -127,10 +127,12 @@ test_expect_success 'text, diff, blame and search decode alike' '
 test_expect_success 'a folder has its README, and Markdown beyond a limit stays text' '
   same "$(member markdown path html text)" None,None,None &&
   echo "![a](b.png)<script>c</script>" >"$w/src/about.md" && ln -s src/about.md "$w/ReadMe.md" && echo "<b>" >"$w/texts/README" &&
+  { printf "<div><p>" && printf "<b a=%d>" {1..3000} && printf "<p>x%.0s" {1..20000}; } >"$w/greedy.md" &&
   printf ">%.0s" {1..200} >"$w/deep.md" && cp "$w/long" "$w/long.md" && publish documents &&
   same "$(member markdown path html text)" "src/about.md,<p><img alt=\"a\" data-path=\"src/b.png\"></p>,None" &&
   same "$(member "markdown?path=texts" html text problem)" "None,<b>,None" &&
   member "markdown?path=deep.md" html problem text | grep "^None,.*too deeply.,>>>" &&
+  member "markdown?path=greedy.md" html problem | grep --extended-regexp "^None,.*(out of memory|seconds to render)" &&
   member "markdown?path=long.md" html cut problem | grep "^None,True,.*larger than 1 MiB"'
 
 test_expect_success 'links, submodules and LFS pointers say what they stand for' '

@@ -81,15 +81,6 @@ void LimitChild(pid_t child, const ChildOptions& options) {
   std::ofstream(fmt::format("/proc/{}/oom_score_adj", child)) << 1000;
 }
 
-bool LimitOwnMemory(std::uint64_t more_bytes) {
-  rlim_t pages = 0;
-  std::ifstream("/proc/self/statm") >> pages;
-  const rlim_t bytes = pages * static_cast<rlim_t>(::getpagesize()) + more_bytes;
-  const ::rlimit limit = {.rlim_cur = bytes, .rlim_max = bytes};
-  // EPERM: a lower limit holds already.
-  return pages > 0 && (::setrlimit(RLIMIT_AS, &limit) == 0 || errno == EPERM);
-}
-
 bool ExitBeyondOwnMemory(std::uint64_t more_bytes) {
   own_statm = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
   const std::uint64_t pages = ReadOwnResidentPages();

@@ -13,12 +13,10 @@ namespace quorate::env {
 // ended, or a limit that the system refuses, is not an error.
 void LimitChild(pid_t child, const ChildOptions& options);
 
-// For a child that is this program. What it has mapped already, such as its libraries, does not count.
-bool LimitOwnMemory(std::uint64_t more_bytes);
-
-// The same for code that must never see an allocation fail. The process exits with kOutOfMemoryStatus a few
-// milliseconds after its resident memory has passed the limit. Uses SIGALRM.
 inline constexpr int kOutOfMemoryStatus = 12;
+
+// For a child that is this program. It exits with kOutOfMemoryStatus a few milliseconds after its resident memory has
+// grown by `more_bytes`. No allocation fails, because libraries corrupt memory or crash then. Uses SIGALRM.
 bool ExitBeyondOwnMemory(std::uint64_t more_bytes);
 
 // The memory of all descendants of this process, without mapped files. 0 if /proc does not list children.

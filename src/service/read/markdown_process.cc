@@ -31,6 +31,7 @@ Result<std::string> ProblemOfRendering(int status) {
       return std::string("its HTML is too long or nested too deeply");
     case 128 + SIGPROF:
       return fmt::format("it needs more than {} seconds to render", kMarkdownSecondsMax);
+    case env::kOutOfMemoryStatus:
     case 128 + SIGSEGV:
     case 128 + SIGABRT:
       return std::string("the renderer has run out of memory or failed on it");
@@ -68,14 +69,14 @@ Result<std::string> RenderInChild(Worker& worker, std::string_view input) {
 int RunMarkdownProcess() {
   const ::itimerval timer = {.it_interval = {},
                              .it_value = {.tv_sec = kMarkdownSecondsMax, .tv_usec = 0}};
-  if (!env::LimitOwnMemory(kMarkdownMemoryBytesMax) ||
+  if (!env::ExitBeyondOwnMemory(kMarkdownMemoryBytesMax) ||
       ::setitimer(ITIMER_PROF, &timer, nullptr) != 0) {
     return 1;
   }
   std::ios::sync_with_stdio(false);
   std::ostringstream input;
   input << std::cin.rdbuf();
-  ::prctl(PR_SET_DUMPABLE, 0);  // Gumbo crashes when an allocation fails. That needs no core dump.
+  ::prctl(PR_SET_DUMPABLE, 0);  // A crash that a user's text causes needs no core dump.
   std::string_view text = input.view();
   const std::string_view folder = query::TakeLine(text, '\0');
   const std::optional<std::string> html = query::MarkdownToHtml(text, folder);

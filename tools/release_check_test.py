@@ -51,6 +51,11 @@ class ReleaseCheckTest(unittest.TestCase):
         self.check(1, "tsan-1", "*build tsan all", "false")
         self.assertEqual(self.calls(), ["tools/build tsan quorate", "tools/build tsan all"])
 
+    def test_repeats_only_the_failed_share_of_the_cluster_seeds(self) -> None:
+        self.check(1, "cluster-seeds", "*--shard 3/*", "false")
+        self.check(0, "cluster-seeds")
+        self.assertEqual(self.calls(), ["tools/test --slow --tests-regex ^cluster_sim.seeds_to_.*$ --shard 3/4"])
+
     def test_a_pass_holds_for_one_commit(self) -> None:
         self.check(0, "soak")
         first = self.shell("git rev-parse HEAD && git commit --allow-empty --message second")[:8]

@@ -294,6 +294,7 @@ void SimulationRun::CutAllPower() {
       place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
       return;
     }
+    CheckEnd();  // Waits for the other copies, which would start again after the next cut.
   }
 }
 

@@ -38,7 +38,8 @@ Error NoReplicaAnswers(const std::string& name) {
   return {
       Code::kConflict,
       fmt::format("repository {0} has no majority: none of its replicas answers. Start the nodes "
-                  "that are down. If it is lost for good, run `quorate repo delete {0} --force`",
+                  "that are down. If it is lost for good, run `quorate repo delete {0} --force`: "
+                  "replicas that are only cut off then accept pushes which are lost",
                   name)};
 }
 

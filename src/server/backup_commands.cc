@@ -86,9 +86,15 @@ Status BackupList(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  Status searched = Ok();
   if (!arguments.in_full) {
-    const archive::Contents contents = QUORATE_TRY(archive::ReadContents(archived, until));
-    for (const archive::ArchivedRepository& repository : contents.repositories) {
+    Result<archive::Contents> contents = archive::ReadContents(archived, until);
+    if (!contents) {  // A folder that cannot be read must not hide the others.
+      searched = contents.error();
+      contents =
+          QUORATE_TRY(archive::ReadContents(archived, until, archive::Unlisted::kFindOrPresume));
+    }
+    for (const archive::ArchivedRepository& repository : contents->repositories) {
       cli::Print("{}\n", repository.name);
     }
     std::fflush(stdout);
@@ -97,7 +103,7 @@ Status BackupList(const ArchiveArguments& arguments) {
       QUORATE_TRY(archive::TakeInventory(
           archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles)),
       arguments.in_full);
-  return Ok();
+  return searched;
 }
 
 Status BackupExpire(const ArchiveArguments& arguments) {

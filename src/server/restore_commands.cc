@@ -28,14 +28,16 @@ struct Totals {
   std::set<std::string> packs_read;
 };
 
+// A folder that cannot be read does not prevent the restore of one repository that is found elsewhere.
 Result<archive::Contents> ReadNeededContents(const archive::ArchiveFiles& files,
                                              const archive::Until& until,
                                              const ArchiveArguments& arguments) {
   using archive::Unlisted;
   if (!arguments.repository.empty()) {
-    archive::Contents listed = QUORATE_TRY(archive::ReadContents(files, until, Unlisted::kSkip));
-    if (QUORATE_TRY(archive::FindByName(files, listed, arguments.repository)) != nullptr) {
-      return listed;
+    archive::Contents contents =
+        QUORATE_TRY(archive::ReadContents(files, until, Unlisted::kFindOrPresume));
+    if (QUORATE_TRY(archive::FindByName(files, contents, arguments.repository)) != nullptr) {
+      return contents;
     }
   }
   return archive::ReadContents(files, until,

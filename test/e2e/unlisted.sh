@@ -7,27 +7,43 @@ archive=$work/archive
 mkdir "$archive"
 printf '[backup]\ntarget = "%s"\n' "$archive" >"$work/config"
 
-# archive_push NAME: a planned stop waits for the archive.
-archive_push() {
-  start_node old "$work/old" --create-on-push true --config "$work/config" && other_pids+=("$node_pid") &&
-    git -C w push --quiet "$node_url/$1.git" main && kill "$node_pid" && wait "$node_pid"
-}
+start_old() { start_node old "$work/old" --create-on-push true --config "$work/config" && other_pids+=("$node_pid"); }
+stop_old() { kill "$node_pid" && wait "$node_pid"; } # A planned stop waits for the archive.
+repo() { "$QUORATE" repo "$@" --server "unix:$work/old/admin.sock"; }
+push_to() { git -C w push --quiet "$node_url/$1.git" main; }
+has_last_commit() { same "$(git ls-remote "$node_url/$1.git" main | cut -f1)" "$(git -C w rev-parse main)"; }
 
 test_expect_success 'a repository is restored although its manifests are lost' '
-  git init --quiet w && test_commit w one && archive_push listed && cp -r "$archive/server" manifests &&
-  test_commit w two && archive_push unlisted && rm -r "$archive/server" && mv manifests "$archive/server" &&
+  git init --quiet w && test_commit w one && start_old && push_to listed && push_to twice && push_to former &&
+  repo rename former renamed && stop_old && cp -r "$archive/server" manifests &&
+  test_commit w two && start_old && push_to unlisted && repo delete twice && push_to twice &&
+  repo create former --reuse-name && push_to former && stop_old && rm -r "$archive/server" && mv manifests "$archive/server" &&
   "$QUORATE" restore "$archive" --data alone --repository unlisted | grep "newer than the newest manifest"'
 
 test_expect_success 'another server finds it, though its own has the partition id of a listed one' '
   start_node new "$work/new" && other_pids+=("$node_pid") && "$QUORATE" repo create unlisted --server "$node_url" &&
   "$QUORATE" repo restore unlisted --archive "$archive" --as back --server "unix:$work/new/admin.sock" &&
-  same "$(git ls-remote "$node_url/back.git" main | cut -f1)" "$(git -C w rev-parse main)"'
+  has_last_commit back'
+
+test_expect_success 'the restore of a listed repository points to its unlisted successor' '
+  "$QUORATE" restore "$archive" --data first --repository twice >said && spare=$(grep -o "twice.displaced-[0-9]*" said) &&
+  "$QUORATE" restore "$archive" --data second --repository "$spare" &&
+  start_node second "$PWD/second" && other_pids+=("$node_pid") && has_last_commit "$spare"'
+
+test_expect_success 'a server that has the successor restores that one' '
+  start_node old "$work/old" && other_pids+=("$node_pid") && repo restore twice --archive "$archive" --as back && has_last_commit back'
+
+test_expect_success 'a reused former name means the unlisted repository' '
+  "$QUORATE" restore "$archive" --data reused --repository former &&
+  start_node reused "$PWD/reused" && other_pids+=("$node_pid") && has_last_commit former'
 
 test_expect_success 'a folder that cannot be listed does not prevent the restore of the others' '
   ln -s 999 "$archive/repositories/999" && "$QUORATE" restore "$archive" --data one --repository listed &&
   test_must_fail "$QUORATE" restore "$archive" --data all 2>said && grep "repositories/999.*--skip-failing" said &&
   test_must_fail "$QUORATE" restore "$archive" --data all --skip-failing >said && grep "^unnamed-999: DAMAGED" said &&
-  start_node all "$PWD/all" && other_pids+=("$node_pid") &&
-  same "$(git ls-remote "$node_url/unlisted.git" main | cut -f1)" "$(git -C w rev-parse main)"'
+  start_node all "$PWD/all" && other_pids+=("$node_pid") && has_last_commit unlisted'
+
+test_expect_success 'backup list shows the others, and then fails' '
+  test_must_fail "$QUORATE" backup list "$archive" >names 2>said && grep -x unlisted names && grep repositories/999 said'
 
 test_done

@@ -162,9 +162,11 @@ Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Co
                                              const std::string& name) {
   const auto former = contents.server.records.find(access::KeyOfFormerName(name).Encode());
   const std::string& present = former == contents.server.records.end() ? name : former->second;
-  for (const ArchivedRepository& archived : contents.repositories) {
-    if (archived.name == present) {
-      return &archived;
+  // A repository that the manifest does not list may have reused a former name.
+  for (const std::string& wanted : {name, present}) {
+    const auto found = std::ranges::find(contents.repositories, wanted, &ArchivedRepository::name);
+    if (found != contents.repositories.end()) {
+      return &*found;
     }
   }
   // Reads each later file, because the repository may have been deleted since.

@@ -42,6 +42,7 @@ struct ArchivedRepository {
   std::optional<Contest> contest{};  // The last one that the manifests know.
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
+  std::vector<std::string> displaced{};  // The spare names of the others that claim `name`.
   std::optional<Awaited> awaited{};
   bool is_unlisted = false;  // It is newer than all manifests.
 };

@@ -90,6 +90,11 @@ class RosterReader {
     if (next == manifests.end() && unlisted != Unlisted::kSkip) {
       QUORATE_TRY(AddNewerThanManifests(manifests, unlisted));
     }
+    for (const auto& [name, repository] : by_name_) {
+      if (const auto holder = by_name_.find(repository.displaced_from); holder != by_name_.end()) {
+        holder->second.displaced.push_back(name);
+      }
+    }
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
     for (auto& [name, repository] : by_name_) {

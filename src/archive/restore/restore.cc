@@ -82,6 +82,10 @@ class Restorer {
                       "one was renamed or deleted",
                       archived_.displaced_from));
     }
+    for (const std::string& other : archived_.displaced) {
+      restored_.warnings.push_back(fmt::format(
+          "another repository also had this name, perhaps later; the archive has it as {}", other));
+    }
     if (archived_.is_unlisted) {
       restored_.warnings.emplace_back(
           "it is newer than the newest manifest, so its default branch may be wrong, and later "

@@ -10,13 +10,14 @@
 namespace quorate::service {
 namespace {
 
-// The manifest has a rename only a moment after this node.
-const archive::ArchivedRepository* FindJustRenamed(const cluster::Node& node,
-                                                   const archive::Contents& contents,
-                                                   const std::string& name) {
+// The manifest has a rename or a creation only a moment after this node.
+const archive::ArchivedRepository* FindLive(const cluster::Node& node,
+                                            const archive::Contents& contents,
+                                            const std::string& name) {
   const Result<cluster::StoredRepository> live = node.ReadStored(name);
   const auto is_same = [&live](const archive::ArchivedRepository& archived) {
-    return live && !live->identity.first_name.empty() && archived.partition == live->partition &&
+    return live && (live->identity.random != 0 || !live->identity.first_name.empty()) &&
+           archived.partition == live->partition &&
            archived.identity.random == live->identity.random &&
            archived.identity.NameInSegments(archived.name) ==
                (live->identity.random == 0 ? live->identity.first_name : archived.name);
@@ -51,12 +52,11 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
   const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
   // Without a time the name has its present meaning, also right after two repositories have swapped theirs.
-  const archive::ArchivedRepository* renamed =
-      named == nullptr || until.unix_micros == archive::kLatest
-          ? FindJustRenamed(node, contents, from)
-          : nullptr;
-  if (renamed != nullptr || named != nullptr) {
-    return renamed != nullptr ? *renamed : *named;
+  const archive::ArchivedRepository* live =
+      named == nullptr || until.unix_micros == archive::kLatest ? FindLive(node, contents, from)
+                                                                : nullptr;
+  if (live != nullptr || named != nullptr) {
+    return live != nullptr ? *live : *named;
   }
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "

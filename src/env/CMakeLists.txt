@@ -62,13 +62,14 @@ quorate_module(env
     posix/timers_test.cc
     posix/wait_test.cc
     testing/manual_env_test.cc
+    testing/paths_below_test.cc
     testing/power_cut_files_test.cc
   TEST_DEPS env_testing
   DEPS base
   PRIVATE_EXTERNAL prometheus-cpp::core spdlog::spdlog nlohmann_json::nlohmann_json)
 
 quorate_testing(env
-  HEADERS testing/fake_metrics.h testing/file_system_wrapper.h testing/full_disk.h testing/gated_strand.h testing/loggers.h testing/manual_env.h
+  HEADERS testing/fake_metrics.h testing/file_system_wrapper.h testing/full_disk.h testing/gated_strand.h testing/loggers.h testing/manual_env.h testing/paths_below.h
           testing/power_cut_files.h testing/scripted_children.h testing/scripted_http_server.h testing/fake_mounts.h testing/temporary_folder.h
   SOURCES testing/fake_metrics.cc testing/gated_strand.cc testing/loggers.cc testing/manual_env.cc
           testing/power_cut_files.cc)

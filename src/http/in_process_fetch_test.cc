@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "cluster/testing/rot.h"
 #include "git/testing/pack_builder.h"
 #include "http/testing/server_world.h"
 #include "http/transport/inflate.h"
@@ -207,11 +208,10 @@ TEST_F(InProcessFetchTest, ALargeFetchHoldsAPermitOfItsOwnUntilItsClientLeaves) 
 TEST_F(InProcessFetchTest, DamageAfterTheFirstByteEndsTheAnswerWithAMessage) {
   const std::string body = PushNoise(3);
   ASSERT_THAT(Refs(), HasSubstr("noise"));  // The pack is installed.
-  for (const auto& file :
-       std::filesystem::recursive_directory_iterator(folder_.path() + "/data/partitions")) {
-    if (file.path().extension() == ".pack" && file.file_size() > (3 << 20)) {
-      std::filesystem::permissions(file.path(), std::filesystem::perms::owner_all);
-      std::fstream(file.path(), std::ios::in | std::ios::out).seekp(5 << 19) << "rotten";
+  for (const auto& file : cluster::ListPacks(folder_.path() + "/data")) {
+    if (std::filesystem::file_size(file) > (3 << 20)) {
+      std::filesystem::permissions(file, std::filesystem::perms::owner_all);
+      std::fstream(file, std::ios::in | std::ios::out).seekp(5 << 19) << "rotten";
     }
   }
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/fault_point.h"
+#include "env/testing/paths_below.h"
 #include "git/testing/pack_builder.h"
 #include "http/testing/server_world.h"
 
@@ -54,10 +55,8 @@ class PushFailureTest : public ServerTest {
   // Returns the number of quarantines and staged packs on disk.
   std::size_t Leftovers() const {
     std::size_t found = 0;
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(
-             folder_.path() + "/data/partitions",
-             std::filesystem::directory_options::skip_permission_denied)) {
-      const std::string parent = entry.path().parent_path().filename().string();
+    for (const auto& path : env::PathsBelow(folder_.path() + "/data/partitions")) {
+      const std::string parent = path.parent_path().filename().string();
       found += parent == "incoming" || parent == "staged" ? 1 : 0;
     }
     return found;

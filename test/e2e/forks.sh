@@ -7,6 +7,7 @@ source "$(dirname "$0")/lib.sh"
 printf '[timeouts]\nhooks_ms = 120000\n' >"$work/config"
 start_server --create-on-push true --config "$work/config" || exit 1
 repo() { "$QUORATE" repo "$@" --server "$url"; }
+used_bytes() { cut -f1 <(du --summarize --bytes "$data") | grep .; } # du fails if a file vanishes.
 directories=("$data")
 for ((node = 2; node <= ${QUORATE_NODES:-1}; node++)); do directories+=("$data-$node"); done
 # has_bytes TEXT: some file of a node has it, as Git compresses a blob.
@@ -28,8 +29,8 @@ END
 test_expect_success 'a fork has the branches and tags of its origin, and takes no space' '
   git init --quiet w && head -c 3000000 /dev/urandom >w/large && git -C w add large && test_commit w first && git -C w tag -a -m "a tag" v1 && git -C w branch side &&
   git -C w push --quiet "$url/team/tool.git" main side v1 main:refs/pull/1/head && git ls-remote "$url/team/tool.git" | grep -v refs/pull >expected &&
-  before=$(du --summarize --bytes "$data" | cut -f1) && repo fork team/tool ann/tool && git ls-remote "$url/ann/tool.git" >found && same "$(<found)" "$(<expected)" &&
-  after=$(du --summarize --bytes "$data" | cut -f1) && ((after - before < 1000000)) && git clone --quiet "$url/ann/tool.git" fork && git -C fork fsck --strict &&
+  before=$(used_bytes) && repo fork team/tool ann/tool && git ls-remote "$url/ann/tool.git" >found && same "$(<found)" "$(<expected)" &&
+  after=$(used_bytes) && ((after - before < 1000000)) && git clone --quiet "$url/ann/tool.git" fork && git -C fork fsck --strict &&
   test_must_fail repo fork team/tool ann/tool 2>said && grep "exists already" said && test_must_fail repo fork none other 2>said && grep "no repository none" said'
 
 test_expect_success 'each goes its own way, and may be deleted' '

@@ -17,7 +17,7 @@ print(*sorted(voters), *({1, 2, 3, 4} - set(voters)))') && voters=("${nodes[@]:0
 # at NODE: the URL of the repository there.
 at() { echo "http://ann:$token@${url_of[$1]#http://}/team/art.git"; }
 # stored NODE FILE: prints the path of its bytes.
-stored() { find "$work/data-$1/partitions" -name "$(lfs_id "$2")" | grep .; }
+stored() { grep . <(find "$work/data-$1/partitions" -name "$(lfs_id "$2")"); } # find fails if a folder vanishes.
 lose() { kill -KILL "${pid[$1]}" && { wait "${pid[$1]}" || true; } 2>/dev/null; }
 
 # The fourth node is drained, or the balancer would give it the replica of a node whose disk was just full.

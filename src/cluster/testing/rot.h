@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "env/testing/paths_below.h"
 #include "git/pack/pack_format.h"
 
 namespace quorate::cluster {
@@ -15,16 +16,12 @@ namespace quorate::cluster {
 // The packs of the replicas in a data directory, in order. Files may come and go meanwhile.
 inline std::vector<std::filesystem::path> ListPacks(const std::string& data) {
   std::vector<std::filesystem::path> packs;
-  std::error_code gone;
-  for (std::filesystem::recursive_directory_iterator at(data, gone); !gone && at != end(at);
-       at.increment(gone)) {
-    const std::filesystem::path& path = at->path();
+  for (const std::filesystem::path& path : env::PathsBelow(data)) {
     if (path.extension() == ".pack" && path.parent_path().filename() == "pack" &&
         path.filename().string().starts_with("pack-")) {
       packs.push_back(path);
     }
   }
-  std::ranges::sort(packs);
   return packs;
 }
 

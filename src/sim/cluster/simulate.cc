@@ -243,6 +243,12 @@ void SimulationRun::Tend() {
   }
 }
 
+bool SimulationRun::IsRestartDue() const {
+  return std::ranges::any_of(place_.all_nodes(), [this](const auto& node) {
+    return node->WantsRestart() && node.get() != leaving_;
+  });
+}
+
 void SimulationRun::StopClients() {
   for (std::jthread& client : clients_) {
     client.request_stop();
@@ -335,10 +341,7 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
   std::uint64_t copied = 0;
   while (!place_.failure()) {
     Tend();
-    const bool restarts = std::ranges::any_of(place_.all_nodes(), [this](const auto& node) {
-      return node->WantsRestart() && node.get() != leaving_;
-    });
-    const std::string trouble = restarts ? "a node restarts" : find_trouble();
+    const std::string trouble = IsRestartDue() ? "a node restarts" : find_trouble();
     if (trouble.empty()) {
       return;
     }
@@ -348,7 +351,10 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
-    if (waited > timeout) {
+    if (waited > timeout && timeout == kTimeout && IsRestartDue()) {
+      // A server restarts at once. Here the restart waits for this thread, whose call may have waited for that node.
+      timeout += std::chrono::ceil<std::chrono::seconds>(waited);
+    } else if (waited > timeout) {
       const std::uint64_t now = slow_copies_ ? CountBytesOfCopies(place_) : 0;
       if (now == 0 || now == std::exchange(copied, now) || waited > kTimeoutMax) {
         place_.Fail("the cluster does not come to rest: " + trouble);

@@ -70,6 +70,7 @@ class SimulationRun {
   SimulatedNode& AddNode();
   void Start(SimulatedNode& node);
   void Tend();
+  bool IsRestartDue() const;
   void StopClients();
   void Repair();
   void CutAllPower();

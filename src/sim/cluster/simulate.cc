@@ -20,7 +20,9 @@ namespace quorate::sim {
 namespace {
 
 constexpr int kClients = 4;
-constexpr int kRoused = 5;  // Requests.
+constexpr int kRoused = 5;                        // Requests.
+constexpr std::chrono::milliseconds kRest(4000);  // Of a client, at most.
+constexpr std::chrono::milliseconds kBusyRest(100);
 constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 constexpr std::uint64_t kQuotasOneIn = 4;
@@ -113,7 +115,7 @@ void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
 // Returns the number of nodes.
 std::size_t SimulationRun::ChooseCluster() {
   if (options_.grey) {
-    rest_ = milliseconds(4000);
+    rest_ = kRest;
     return std::array<std::size_t, 6>{3, 3, 3, 3, 4, 5}[prng_.Below(6)];
   }
   const bool busy = options_.busy || options_.seed % kBusyOneIn == 0;
@@ -125,7 +127,7 @@ std::size_t SimulationRun::ChooseCluster() {
   const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs a process.
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
   store_ = busy ? SimulatedNode::Store::kRocksDb : SimulatedNode::Store::kMemory;
-  rest_ = milliseconds(busy ? 100 : 4000);
+  rest_ = busy ? kBusyRest : kRest;
   if (options_.archives || options_.seed % kArchivesOneIn == 0) {
     targets_ = std::make_unique<ClientTargets>(options_.folder + "/archive");
   }
@@ -163,7 +165,7 @@ void SimulationRun::Begin() {
       SimulatedClient client(place_, prng.Next());
       while (!stop.stop_requested()) {
         client.Act();
-        place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.count()))));
+        place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.load().count()))));
       }
     });
   }
@@ -360,6 +362,7 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
         place_.Fail("the cluster does not come to rest: " + trouble);
       }
       timeout += kTimeout;
+      rest_ = kRest;  // Busy clients write faster than a slowed copy reads.
     }
     Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }

@@ -4,6 +4,7 @@
 // One thread plays it. Clients and errands have threads of their own.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -216,7 +217,7 @@ class SimulationRun {
   std::size_t inline_bytes_max_ = 0;
   bool crowded_ = false;  // Few repositories may be open.
   bool slow_copies_ = false;
-  milliseconds rest_{0};  // Of a client.
+  std::atomic<milliseconds> rest_;  // Of a client.
   bool zones_ = false;
   SimulatedNode::Store store_ = SimulatedNode::Store::kMemory;
   int last_repository_ = 0;

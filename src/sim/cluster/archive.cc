@@ -6,12 +6,15 @@
 #include <chrono>
 #include <filesystem>
 #include <map>
+#include <set>
 #include <thread>
 #include <utility>
 
+#include "archive/format/lfs_copies.h"
 #include "archive/restore/check_files.h"
 #include "archive/restore/server_restore.h"
 #include "archive/storage/folder.h"
+#include "env/testing/paths_below.h"
 #include "sim/cluster/client.h"
 #include "sim/cluster/followers.h"
 
@@ -195,6 +198,16 @@ std::string SimulatedArchive::FindDamage() {
                      [&found](const archive::FileDamage& damage) { found = damage.message; })
                : Status(contents.error());
   return checked ? found : checked.error().ToString();
+}
+
+std::uint64_t SimulatedArchive::CountLfsFiles() const {
+  std::set<std::string> stems;
+  for (const std::filesystem::path& path : env::PathsBelow(folder_)) {
+    if (const auto copy = archive::LfsCopy::Parse(path.filename().string())) {
+      stems.insert(copy->stem);
+    }
+  }
+  return stems.size();
 }
 
 std::string FindLag(const RunFolder& place) {

@@ -47,6 +47,8 @@ class SimulatedArchive {
   std::string FindWrongRestore(const Moment& moment, NodeLife& empty);
   std::string FindDamage();
 
+  std::uint64_t CountLfsFiles() const;  // Several copies of a file count once.
+
  private:
   const std::string folder_;
   env::PosixFileSystem files_;

@@ -337,10 +337,16 @@ void SimulationRun::Calm() {
 }
 
 void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {
+  Eventually(find_trouble, [this] { return slow_copies_ ? CountBytesOfCopies(place_) : 0; });
+}
+
+// The time is extended as long as `count_progress` changes.
+void SimulationRun::Eventually(const std::function<std::string()>& find_trouble,
+                               const std::function<std::uint64_t()>& count_progress) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
   std::chrono::seconds timeout = kTimeout;
-  std::uint64_t copied = 0;
+  std::uint64_t progress = 0;
   while (!place_.failure()) {
     Tend();
     const std::string trouble = IsRestartDue() ? "a node restarts" : find_trouble();
@@ -357,8 +363,8 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
       // A server restarts at once. Here the restart waits for this thread, whose call may have waited for that node.
       timeout += std::chrono::ceil<std::chrono::seconds>(waited);
     } else if (waited > timeout) {
-      const std::uint64_t now = slow_copies_ ? CountBytesOfCopies(place_) : 0;
-      if (now == 0 || now == std::exchange(copied, now) || waited > kTimeoutMax) {
+      const std::uint64_t now = count_progress();
+      if (now == 0 || now == std::exchange(progress, now) || waited > kTimeoutMax) {
         place_.Fail("the cluster does not come to rest: " + trouble);
       }
       timeout += kTimeout;

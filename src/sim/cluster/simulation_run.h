@@ -78,6 +78,8 @@ class SimulationRun {
   void Calm();
   void ExpectReaders();
   void Eventually(const std::function<std::string()>& find_trouble);
+  void Eventually(const std::function<std::string()>& find_trouble,
+                  const std::function<std::uint64_t()>& count_progress);
   void CheckEnd();
 
   // events.cc

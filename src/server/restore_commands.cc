@@ -28,20 +28,15 @@ struct Totals {
   std::set<std::string> packs_read;
 };
 
-// A folder that cannot be read does not prevent the restore of one repository that is found elsewhere.
 Result<archive::Contents> ReadNeededContents(const archive::ArchiveFiles& files,
                                              const archive::Until& until,
                                              const ArchiveArguments& arguments) {
-  using archive::Unlisted;
-  if (!arguments.repository.empty()) {
-    archive::Contents contents =
-        QUORATE_TRY(archive::ReadContents(files, until, Unlisted::kFindOrPresume));
-    if (QUORATE_TRY(archive::FindByName(files, contents, arguments.repository)) != nullptr) {
-      return contents;
-    }
+  if (arguments.skip_failing) {
+    return archive::ReadContents(files, until, archive::Unlisted::kFindOrPresume);
   }
-  return archive::ReadContents(files, until,
-                               arguments.skip_failing ? Unlisted::kFindOrPresume : Unlisted::kFind);
+  return arguments.repository.empty()
+             ? archive::ReadContents(files, until)
+             : archive::ReadContentsWith(files, until, arguments.repository);
 }
 
 // What is to be restored. Fails before anything is written, if that is nothing.
@@ -57,7 +52,7 @@ Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archi
                                                 "`quorate backup list` shows what it has",
                                                 only));
     }
-    contents.repositories = std::vector{*found};
+    contents.repositories = std::vector{archive::SingleOut(contents, *found)};
     QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
   }
   const auto has_push = [&](const archive::ArchivedRepository& one) {

@@ -10,6 +10,7 @@ printf '[backup]\ntarget = "%s"\n' "$archive" >"$work/config"
 start_old() { start_node old "$work/old" --create-on-push true --config "$work/config" && other_pids+=("$node_pid"); }
 stop_old() { kill "$node_pid" && wait "$node_pid"; } # A planned stop waits for the archive.
 repo() { "$QUORATE" repo "$@" --server "unix:$work/old/admin.sock"; }
+restore_on_new() { "$QUORATE" repo restore "$@" --archive "$archive" --server "unix:$work/new/admin.sock" 2>&1; }
 push_to() { git -C w push --quiet "$node_url/$1.git" main; }
 has_last_commit() { same "$(git ls-remote "$node_url/$1.git" main | cut -f1)" "$(git -C w rev-parse main)"; }
 
@@ -22,13 +23,16 @@ test_expect_success 'a repository is restored although its manifests are lost' '
 
 test_expect_success 'another server finds it, though its own has the partition id of a listed one' '
   start_node new "$work/new" && other_pids+=("$node_pid") && "$QUORATE" repo create unlisted --server "$node_url" &&
-  "$QUORATE" repo restore unlisted --archive "$archive" --as back --server "unix:$work/new/admin.sock" &&
-  has_last_commit back'
+  "$QUORATE" repo create twice --server "$node_url" &&
+  restore_on_new unlisted --as back && has_last_commit back'
 
 test_expect_success 'the restore of a listed repository points to its unlisted successor' '
   "$QUORATE" restore "$archive" --data first --repository twice >said && spare=$(grep -o "twice.displaced-[0-9]*" said) &&
   "$QUORATE" restore "$archive" --data second --repository "$spare" &&
   start_node second "$PWD/second" && other_pids+=("$node_pid") && has_last_commit "$spare"'
+
+test_expect_success 'so does a server whose own repository has the same name and partition id' '
+  restore_on_new twice --as again | grep twice.displaced'
 
 test_expect_success 'a server that has the successor restores that one' '
   start_node old "$work/old" && other_pids+=("$node_pid") && repo restore twice --archive "$archive" --as back && has_last_commit back'
@@ -45,5 +49,14 @@ test_expect_success 'a folder that cannot be listed does not prevent the restore
 
 test_expect_success 'backup list shows the others, and then fails' '
   test_must_fail "$QUORATE" backup list "$archive" >names 2>said && grep -x unlisted names && grep repositories/999 said'
+
+test_expect_success 'a server restores another repository, and warns of that folder' '
+  restore_on_new listed --as listed | grep "may have this name.*repositories/999" &&
+  test_must_fail restore_on_new unknown --as unknown >said && grep "cannot tell.*repositories/999" said'
+
+test_expect_success 'a damaged successor is not passed over silently' '
+  rm "$archive/repositories/999" && folder=repositories/${spare##*-}/ && truncate --size 9 "$archive/$folder"* &&
+  "$QUORATE" restore "$archive" --data damaged --repository twice | grep "may have this name.*$folder" &&
+  repo restore twice --archive "$archive" --as damaged 2>&1 | grep "may have this name.*$folder"'
 
 test_done

@@ -183,6 +183,25 @@ Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Co
   return static_cast<const ArchivedRepository*>(nullptr);
 }
 
+Result<Contents> ReadContentsWith(const ArchiveFiles& files, const Until& until,
+                                  const std::string& name) {
+  Contents contents = QUORATE_TRY(ReadContents(files, until, Unlisted::kFindOrPresume));
+  if (std::ranges::none_of(contents.repositories, &ArchivedRepository::is_unnamed) ||
+      QUORATE_TRY(FindByName(files, contents, name)) != nullptr) {
+    return contents;
+  }
+  return ReadContents(files, until);
+}
+
+ArchivedRepository SingleOut(const Contents& contents, ArchivedRepository one) {
+  for (const ArchivedRepository& other : contents.repositories) {
+    if (other.is_unnamed && !one.is_unnamed) {
+      one.unnamed_others.push_back(other.partition);
+    }
+  }
+  return one;
+}
+
 Result<std::vector<SegmentName>> FindTimeline(const ArchiveFiles& files,
                                               const ArchivedRepository& archived,
                                               const Until& until) {

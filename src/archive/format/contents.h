@@ -45,6 +45,8 @@ struct ArchivedRepository {
   std::vector<std::string> displaced{};  // The spare names of the others that claim `name`.
   std::optional<Awaited> awaited{};
   bool is_unlisted = false;  // It is newer than all manifests.
+  bool is_unnamed = false;   // Its files cannot be read, and `name` is a spare one.
+  std::vector<PartitionId> unnamed_others{};  // Set by SingleOut().
 };
 
 struct Contents {
@@ -68,6 +70,13 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until,
 // Null: there is none.
 Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,
                                              const std::string& name);
+
+// For the restore of one repository. A folder that cannot be examined is an error only if `name` is not found elsewhere.
+Result<Contents> ReadContentsWith(const ArchiveFiles& files, const Until& until,
+                                  const std::string& name);
+
+// Prepares `one` to be restored alone. That restore warns of unnamed repositories, which may have reused its name.
+ArchivedRepository SingleOut(const Contents& contents, ArchivedRepository one);
 
 // Nothing: the key is none of a repository that clients can find.
 Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,

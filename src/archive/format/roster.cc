@@ -43,7 +43,10 @@ ArchivedRepository RepositoryOf(PartitionId partition, const Segment& segment) {
 }
 
 ArchivedRepository UnnamedRepository(PartitionId partition) {
-  return RepositoryOf(partition, {.repository = fmt::format("unnamed-{}", partition.value)});
+  ArchivedRepository repository =
+      RepositoryOf(partition, {.repository = fmt::format("unnamed-{}", partition.value)});
+  repository.is_unnamed = true;
+  return repository;
 }
 
 Result<std::vector<SegmentName>> ListNewestTimeline(const ArchiveFiles& files,

@@ -86,6 +86,12 @@ class Restorer {
       restored_.warnings.push_back(fmt::format(
           "another repository also had this name, perhaps later; the archive has it as {}", other));
     }
+    if (const auto& others = archived_.unnamed_others; !others.empty()) {
+      restored_.warnings.push_back(
+          fmt::format("a newer repository may have this name, because {}{} cannot be read",
+                      FolderOf(others.front()),
+                      others.size() > 1 ? fmt::format(" and {} more", others.size() - 1) : ""));
+    }
     if (archived_.is_unlisted) {
       restored_.warnings.emplace_back(
           "it is newer than the newest manifest, so its default branch may be wrong, and later "

@@ -35,13 +35,14 @@ Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
         QUORATE_TRY(archive::ReadContents(files, until, archive::Unlisted::kSkip));
     // The archive may be that of another cluster, which has the same partition ids.
     const auto is_live = [&](const archive::ArchivedRepository& archived) {
-      return archived.name == name && archived.partition == live->partition;
+      return archived.name == name && archived.partition == live->partition &&
+             archived.identity.random == live->identity.random;
     };
     if (std::ranges::any_of(listed.repositories, is_live)) {
       return listed;
     }
   }
-  return archive::ReadContents(files, until);
+  return archive::ReadContentsWith(files, until, name);
 }
 
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
@@ -56,7 +57,7 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
       named == nullptr || until.unix_micros == archive::kLatest ? FindLive(node, contents, from)
                                                                 : nullptr;
   if (live != nullptr || named != nullptr) {
-    return live != nullptr ? *live : *named;
+    return archive::SingleOut(contents, live != nullptr ? *live : *named);
   }
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "

@@ -49,6 +49,22 @@ TEST_F(ClusterDiskTest, AFullNodeStoresNothingUntilItHasRoom) {
   EXPECT_EQ(Read(*nodes_[2], "a", "k"), "last");
 }
 
+TEST_F(ClusterDiskTest, AReadDoesNotWaitForEntriesThatAFullNodeDrops) {
+  Replicate("a");
+  const auto found_before = Open(*nodes_[2], "a");
+  Fill(2);
+  Status read;
+  int value = 100;
+  ASSERT_TRUE(Eventually([&] {
+    EXPECT_TRUE(Write(*nodes_[0], "a", "k", std::to_string(++value)));
+    const auto found = World::Read(*found_before, "k");
+    read = found ? Ok() : Status(found.error());
+    return !read;
+  }));
+  EXPECT_EQ(read.error().code(), Code::kUnavailable);
+  EXPECT_NE(read.error().message(), "the newest changes have not reached this node") << "timeout";
+}
+
 TEST_F(ClusterDiskTest, WithoutAMajorityThatHasRoomOnlyReadsGoOn) {
   Replicate("a");
   Fill(2);

@@ -300,7 +300,7 @@ TEST_F(FailoverTest, AFullNodeHasOthersCreateAndFork) {
   *fork.mutable_repository() = Project("fork.git");
   *fork.mutable_source_repository() = Project();
   EXPECT_EQ(Call(2, "RepositoryService/CreateFork", fork).verdict(), "OK");
-  EXPECT_TRUE(Eventually([&] { return Find(2, "main", Project("fork.git")) == "found"; }));
+  EXPECT_EQ(Find(2, "main", Project("fork.git")), "found");
 
   Fill(0);
   Fill(1);

@@ -249,6 +249,9 @@ class TransactionManager final : private log::StateMachine,
   void ReadKnown(Callback<Result<Snapshot>> done, Position committed = {});
   // The same without a majority. It lacks answered commits whose entries have not arrived.
   void ReadStale(Callback<Result<Snapshot>> done);
+  // Any thread. The caller knows that this replica gets no entries for now. Fails the reads that already wait for
+  // one with kUnavailable, so that their clients can use another replica.
+  void ExpectNoEntries();
 
   // Any thread. Takes a snapshot of what is applied on this replica, however old that is.
   Result<Snapshot> LocalSnapshot() const;

@@ -1,6 +1,7 @@
 // What TransactionManager answers to readers.
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -178,7 +179,7 @@ void TransactionManager::RefuseOverdueReaders() {
   FailReaders(Error(Code::kUnavailable, "the newest changes cannot be read yet: " + why));
 }
 
-// The leader has said how far the log is, but the entries do not arrive: the node was cut off since, or waits for a copy.
+// The leader has said how far the log is, but the entries do not arrive: the node was cut off since, or waits for a pack.
 // Readers that need earlier entries have waited longer.
 void TransactionManager::RefuseReadersOfMissingEntries() {
   deps_.strand.AssertCurrent();
@@ -197,6 +198,18 @@ void TransactionManager::RefuseReadersOfMissingEntries() {
     std::move(reader.done)(
         Error(Code::kUnavailable, "the newest changes have not reached this node"));
   }
+}
+
+void TransactionManager::ExpectNoEntries() {
+  deps_.strand.Post([self = shared_from_this()] {
+    self->deps_.strand.AssertCurrent();
+    auto& readers = self->readers_;
+    while (!readers.empty() && readers.rbegin()->first > self->deps_.log.status().committed) {
+      Reader reader = std::move(readers.extract(std::prev(readers.end())).mapped());
+      std::move(reader.done)(
+          Error(Code::kUnavailable, "the replica on this node is behind; try again"));
+    }
+  });
 }
 
 void TransactionManager::WakeReaders() {

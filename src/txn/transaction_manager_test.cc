@@ -549,6 +549,34 @@ TEST_F(TransactionManagerTest, AReadOfEntriesThatNeverArriveIsRefused) {
   }
 }
 
+TEST_F(TransactionManagerTest, OnlyReadsOfMissingEntriesFailIfNoneIsExpected) {
+  Start();
+  Transaction transaction = Begin();
+  ASSERT_TRUE(transaction.StageKey("key", std::nullopt, "value"));
+  Commit(std::move(transaction));
+  world_->front().process().storage().Shut();
+  CommitLog();
+  std::string of_committed = "waits";
+  std::string of_missing = "waits";
+  const auto read = [this](std::string& answer) {
+    manager().ReadSnapshot([&answer](const Result<Snapshot>& snapshot) {
+      answer = snapshot ? "read" : snapshot.error().message();
+    });
+    world_->Run();
+  };
+  read(of_committed);
+  log().Lag();
+  read(of_missing);
+
+  manager().ExpectNoEntries();
+  world_->Run();
+  EXPECT_EQ(of_missing, "the replica on this node is behind; try again");
+  EXPECT_EQ(of_committed, "waits");
+  world_->front().process().storage().Open();
+  world_->Run();
+  EXPECT_EQ(of_committed, "read");
+}
+
 TEST_F(TransactionManagerTest, AReadWaitsLongerForALargeEntryThanForADeadDisk) {
   Start();
   Transaction large = Begin();

@@ -96,7 +96,7 @@ bool LaggingReplicas::Rests(const Partition& partition) const {
   return partition.id() != kMetaPartition && LacksSpace(partition.id()) && !IsNeeded(partition);
 }
 
-bool LaggingReplicas::Drops(const Partition& partition, std::string_view message) {
+bool LaggingReplicas::Drops(Partition& partition, std::string_view message) {
   if (partition.fetches_for_log() &&
       std::ranges::count(partition.transactions().members().learners, partition.replica()) > 0) {
     const MutexLock lock(mutex_);
@@ -116,15 +116,26 @@ bool LaggingReplicas::Drops(const Partition& partition, std::string_view message
     case consensus::MessageType::kAppend:
     case consensus::MessageType::kHeartbeat:
     case consensus::MessageType::kSnapshot:
-      return deps_.health.FullHere().value_or(kRestsAfter) >= kRestsAfter && Rests(partition);
+      if (deps_.health.FullHere().value_or(kRestsAfter) < kRestsAfter || !Rests(partition)) {
+        return false;
+      }
+      partition.transactions().ExpectNoEntries();
+      return true;
     default:
       return false;
   }
 }
 
 void LaggingReplicas::NoteOffer(PartitionId partition) {
-  const MutexLock lock(mutex_);
-  Use(partition).offers.Note(deps_.clock.Monotonic());
+  MutexLock lock(mutex_);
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  Streak& offers = Use(partition).offers;
+  offers.Note(now);
+  const bool is_long = offers.IsLong(now);
+  lock.Unlock();
+  if (const std::shared_ptr<Partition> open = is_long ? deps_.registry.Find(partition) : nullptr) {
+    open->transactions().ExpectNoEntries();
+  }
 }
 
 void LaggingReplicas::NoteCopied(PartitionId partition) {

@@ -12,6 +12,9 @@
 // A resting replica drops what its leader sends, as a network may, so the log does not fill the rest of the disk. It
 // still votes. The leader sees a member that is away, and keeps no log for it.
 //
+// A read may have begun here before the replica lagged. If the replica rests or waits for a copy, the entries that the
+// read needs will not come, so it fails at once.
+//
 // Safe from any thread. Nothing blocks. Lags() and Drops() take no lock while all replicas keep up.
 #pragma once
 
@@ -50,7 +53,7 @@ class LaggingReplicas {
 
   bool Lags(PartitionId partition) const;
   // Whether the open replica must not get this message of the engine.
-  bool Drops(const Partition& partition, std::string_view message);
+  bool Drops(Partition& partition, std::string_view message);
 
   // The leader has offered a copy. It repeats that until the replica has one.
   void NoteOffer(PartitionId partition);

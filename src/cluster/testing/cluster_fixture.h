@@ -139,7 +139,7 @@ class ClusterTest : public ::testing::Test {
   }
   static std::string Read(World& node, const std::string& name, const std::string& key) {
     std::string answer = "no repository";
-    // A replica that lacks entries closes, to be replaced by a copy.
+    // A replica that lacks entries waits for a copy, and then closes.
     Eventually([&] {
       const std::shared_ptr<Repository> repository = Open(node, name);
       if (repository == nullptr) {
@@ -147,7 +147,8 @@ class ClusterTest : public ::testing::Test {
       }
       const auto value = World::Read(*repository, key);
       answer = value ? value->value_or("nothing") : value.error().ToString();
-      return value || value.error().message() != "the partition is closing";
+      return value || (value.error().message() != "the partition is closing" &&
+                       !value.error().message().starts_with("the replica on this node is behind"));
     });
     return answer;
   }

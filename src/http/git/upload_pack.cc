@@ -9,6 +9,7 @@
 #include "http/git/git_channel.h"
 #include "http/transport/uri.h"
 #include "service/fetch/fetch_session.h"
+#include "service/read_repository.h"
 
 namespace quorate::http {
 namespace {
@@ -54,8 +55,9 @@ Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
     co_await SendListing(exchange, std::move(head), *std::move(answer));
     co_return true;
   }
-  if (repository != nullptr && repository->closing().stop_requested() &&
-      !frontend.services.stopping.load()) {
+  if (repository != nullptr && !frontend.services.stopping.load() &&
+      service::HasLostReplica(frontend.services.deps.node, repository->name(),
+                              repository->closing(), answer.error())) {
     co_return false;
   }
   co_await SendError(exchange, answer.error());
@@ -79,6 +81,7 @@ Awaitable<bool> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
   exchange.body().LimitBytes(frontend.options.negotiation_bytes_max);
   exchange.body().Keep(kRepeatedFetchBytesMax);
   const std::stop_token closing = (*repository)->closing();
+  const std::string name = (*repository)->name();
   service::FetchNotes notes;
   const Status answered = co_await service::RunFetch(
       frontend.services, context, *std::move(repository), VersionOf(exchange), channel, notes);
@@ -87,8 +90,9 @@ Awaitable<bool> HandleUploadPack(const Frontend& frontend, Exchange& exchange,
   if (answered) {
     co_return true;
   }
-  if (closing.stop_requested() && !frontend.services.stopping.load() &&
-      !exchange.response().started() && exchange.body().is_kept_whole()) {
+  if (!frontend.services.stopping.load() && !exchange.response().started() &&
+      exchange.body().is_kept_whole() &&
+      service::HasLostReplica(frontend.services.deps.node, name, closing, answered.error())) {
     exchange.body().Rewind();
     co_return false;
   }

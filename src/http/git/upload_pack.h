@@ -11,7 +11,7 @@
 namespace quorate::http {
 
 // For fetches and pushes; `repository` is that of Advertise(). Returns false, without an answer, if
-// this replica has just been closed.
+// this replica has just been closed, or has begun to lag.
 Awaitable<bool> HandleInfoRefs(const Frontend& frontend, Exchange& exchange,
                                const service::RequestContext& context, const std::string& name,
                                service::RepositoryHandle repository, git::Service git_service);

@@ -21,9 +21,10 @@ Status ServeAt(NodeLife& life, const SimulatedRequest& request,
     return unknown ? Error(Code::kOutcomeUnknown, open.error().message()) : open.error();
   }
   const Status served = request.serve({.life = life, .open = *open, .context = context});
-  // As `http` does for references: the replica may have moved away during the read.
+  // As `http` does for references: the replica may have moved away or begun to lag during the read.
   if (!served && served.error().code() == Code::kUnavailable &&
-      request.effect == service::Effect::kReads && (*open)->closing().stop_requested()) {
+      request.effect == service::Effect::kReads &&
+      service::HasLostReplica(life.node(), (*open)->name(), (*open)->closing(), served.error())) {
     *open = nullptr;
     QUORATE_TRY(request.find(life));
   }

@@ -13,7 +13,7 @@
 // still votes. The leader sees a member that is away, and keeps no log for it.
 //
 // A read may have begun here before the replica lagged. If the replica rests or waits for a copy, the entries that the
-// read needs will not come, so it fails at once.
+// read needs will not come, so it fails at the next dropped message or offer.
 //
 // Safe from any thread. Nothing blocks. Lags() and Drops() take no lock while all replicas keep up.
 #pragma once

@@ -218,6 +218,7 @@ quorate_module(service
   TESTS
     commands/move_refs_test.cc
     commands/rename_test.cc
+    commands/transact_test.cc
     download/git_tar_test.cc
     download/zip_writer_test.cc
     fetch/ref_answers_test.cc

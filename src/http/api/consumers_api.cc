@@ -13,7 +13,6 @@
 #include "http/transport/uri.h"
 #include "net/hop.h"
 #include "service/commands/transact.h"
-#include "txn/blocking.h"
 #include "txn/changes.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
@@ -150,9 +149,7 @@ Status ChangeConsumer(const Request& request,
 }
 
 Result<Json> ShowConsumer(cluster::Repository& repository, const std::string& consumer) {
-  txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-  const service::RepositoryView view =
-      QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
+  const service::RepositoryView view = QUORATE_TRY(service::ViewAfterCommit(repository));
   return ConsumerJson(QUORATE_TRY(txn::FindConsumer(view.snapshot, view.info.id, consumer)), view);
 }
 

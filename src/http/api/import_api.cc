@@ -14,7 +14,7 @@
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/import_state.h"
-#include "txn/blocking.h"
+#include "service/commands/transact.h"
 
 namespace quorate::http {
 namespace {
@@ -58,8 +58,7 @@ Result<Json> ImportJson(const Request& request, const service::RepositoryView& v
 }
 
 Result<Json> ChangedImportJson(const Request& request, cluster::Repository& repository) {
-  txn::Snapshot changed = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-  return ImportJson(request, QUORATE_TRY(service::ViewOf(repository, std::move(changed))), "");
+  return ImportJson(request, QUORATE_TRY(service::ViewAfterCommit(repository)), "");
 }
 
 }  // namespace

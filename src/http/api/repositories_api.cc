@@ -13,6 +13,7 @@
 #include "service/commands/fork.h"
 #include "service/commands/rename.h"
 #include "service/commands/repository_commands.h"
+#include "service/commands/transact.h"
 #include "service/letter_case.h"
 #include "service/push/default_branch.h"
 #include "txn/blocking.h"
@@ -172,8 +173,7 @@ Result<Json> ChangeRepository(Request& request) {
   QUORATE_TRY(service::Authorize(request.node().access(), request.context, service::Action::kPush,
                                  request.name));
   QUORATE_TRY(service::SetDefaultBranch(request.services, request.context, repository, branch));
-  txn::Snapshot changed = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-  return Describe(request, QUORATE_TRY(service::ViewOf(repository, std::move(changed))), 0);
+  return Describe(request, QUORATE_TRY(service::ViewAfterCommit(repository)), 0);
 }
 
 Result<Json> PostFork(Request& request) {

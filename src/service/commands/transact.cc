@@ -25,4 +25,13 @@ Result<txn::CommitOutcome> Transact(const Services& services, const RequestConte
   }
 }
 
+Result<RepositoryView> ViewAfterCommit(cluster::Repository& repository) {
+  Result<txn::Snapshot> snapshot = txn::AwaitSnapshot(repository.transactions());
+  if (!snapshot) {
+    return Error(Code::kOutcomeUnknown, "the change is committed, but its result cannot be read: " +
+                                            snapshot.error().message());
+  }
+  return ViewOf(repository, *std::move(snapshot));
+}
+
 }  // namespace quorate::service

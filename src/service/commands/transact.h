@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "service/authorize.h"
+#include "service/read_repository.h"
 #include "service/request_context.h"
 #include "service/services.h"
 #include "txn/transaction.h"
@@ -23,5 +24,9 @@ Result<txn::CommitOutcome> Transact(const Services& services, const RequestConte
                                     Action action, cluster::Repository& repository,
                                     Attempts attempts,
                                     const std::function<Status(txn::Transaction&)>& stage);
+
+// The current state, for the answer to a command that has committed. Blocks. If this replica cannot catch up, the
+// error is kOutcomeUnknown, because the read's own error would promise that nothing was done.
+Result<RepositoryView> ViewAfterCommit(cluster::Repository& repository);
 
 }  // namespace quorate::service

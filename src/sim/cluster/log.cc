@@ -93,7 +93,7 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   if (event == "removal refused" || (misses && !log_.IsDamaged(node_))) {
     log_.NoteSurprise(node_ + ": " + line);
   }
-  if (event == "partition copied") {
+  if (event == "copying a partition") {
     log_.CountCopy();
   }
   if (event == "directory copied") {

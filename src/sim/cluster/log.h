@@ -42,7 +42,7 @@ class RunLog {
   bool IsDamaged(const std::string& node) const;
   // The node has lost its disk.
   void Forget(const std::string& node);
-  // How many copies of replicas have ended.
+  // How many copies of replicas have begun.
   int copies() const { return copies_; }
   void CountCopy() { ++copies_; }
 

@@ -296,8 +296,6 @@ void SimulationRun::CutAllPower() {
       return;
     }
     // A reader may have waited for the copy of a replica that was far behind. That says nothing of elections.
-    std::this_thread::sleep_for(
-        std::chrono::milliseconds(100));  // A copy serves before it is logged.
     if (!may_repeat || log_.copies() == copies) {
       place_.Fail(fmt::format("all can be read only {:.3f} s after a power cut", taken.count()));
       return;

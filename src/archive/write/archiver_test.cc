@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -16,8 +17,10 @@
 #include <vector>
 
 #include "archive/testing/archive_fixture.h"
+#include "archive/write/positions.h"
 #include "env/testing/file_system_wrapper.h"
 #include "git/config/repository_config.h"
+#include "txn/blocking.h"
 #include "txn/changes.h"
 
 namespace quorate::archive {
@@ -145,6 +148,24 @@ TEST_F(ArchiverTest, ALostPackIsMadeUpFor) {
   ArchiveAll();
   EXPECT_TRUE(Restore()["a"].end);
   EXPECT_EQ(RestoredMain("a"), second);
+}
+
+TEST_F(ArchiverTest, ACommandRecordsItsPositionAlthoughAnotherWriterIsFaster) {
+  const PartitionId partition = world_.Create("a").value()->partition();
+  txn::TransactionManager& meta = world_.node->meta();
+  const auto record = [&](std::uint64_t last) {
+    ArchivedPosition position{.archive = "id", .transaction_id = "transaction"};
+    position.segment.range.last = Lsn{last};
+    const Status recorded = RecordPositionAmidOthers(meta, partition, position, {});
+    EXPECT_TRUE(recorded) << recorded.error().ToString();
+  };
+  for (std::uint64_t last = 2; last <= 40; last += 2) {
+    std::thread other(record, last - 1);
+    record(last);
+    other.join();
+    const auto found = FindPosition(txn::AwaitSnapshot(meta).value(), partition, "id").value();
+    EXPECT_EQ(found.value_or(ArchivedPosition()).lsn(), Lsn{last});
+  }
 }
 
 TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {

@@ -130,6 +130,19 @@ Status RecordPositions(txn::TransactionManager& meta,
   return values.empty() ? Ok() : CommitKeys(meta, values, cancelled, expected);
 }
 
+Status RecordPositionAmidOthers(txn::TransactionManager& meta, PartitionId partition,
+                                const ArchivedPosition& position,
+                                const std::stop_token& cancelled) {
+  constexpr int kPositionAttempts = 10;
+  for (int attempt = 1;; ++attempt) {
+    Status recorded = RecordPositions(meta, {{partition, position}}, cancelled);
+    if (recorded || recorded.error().code() != Code::kConflict || attempt == kPositionAttempts) {
+      return recorded;
+    }
+    txn::AwaitWinners(meta, recorded.error());
+  }
+}
+
 Status RecordPurge(txn::TransactionManager& meta, PartitionId partition,
                    const std::vector<git::ObjectId>& objects, std::chrono::microseconds now,
                    const std::stop_token& cancelled) {

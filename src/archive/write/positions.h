@@ -64,6 +64,9 @@ Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction tr
 Status RecordPositions(txn::TransactionManager& meta,
                        const std::map<PartitionId, ArchivedPosition>& positions,
                        const std::stop_token& cancelled);
+// The same for a command, which has no next round: it tries again if an archiver has written the position meanwhile.
+Status RecordPositionAmidOthers(txn::TransactionManager& meta, PartitionId partition,
+                                const ArchivedPosition& position, const std::stop_token& cancelled);
 Status RecordPurge(txn::TransactionManager& meta, PartitionId partition,
                    const std::vector<git::ObjectId>& objects, std::chrono::microseconds now,
                    const std::stop_token& cancelled);

@@ -96,7 +96,7 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
         .segment = tip->name,
         .transaction_id = tip->transaction_id,
         .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
-    QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
+    QUORATE_TRY(RecordPositionAmidOthers(node.meta(), stored.partition, position, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
     QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
   }

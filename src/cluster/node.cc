@@ -302,6 +302,10 @@ Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, NodeEnv env) {
   return std::unique_ptr<Node>(new Node(std::move(impl)));
 }
 
+const env::WallClock& Node::wall_clock() const {
+  return impl_->wall_clock();
+}
+
 NodeId Node::id() const {
   return impl_->id();
 }

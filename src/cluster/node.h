@@ -57,6 +57,9 @@ class Node {
   bool is_read_replica() const;
   std::string cluster_id() const;  // 16 bytes. A recovery makes a new one.
 
+  // The time of day, for every job that deletes or schedules.
+  const env::WallClock& wall_clock() const;
+
   // The rules are in git/repository_name.h. kInvalidArgument says which one is broken.
   static Status CheckRepositoryName(std::string_view name);
 

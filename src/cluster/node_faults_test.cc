@@ -82,6 +82,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
                                        .mounts = world_.mounts,
                                        .children = world_.children,
                                        .clock = world_.clock,
+                                       .wall = world_.wall,
                                        .timers = world_.timers,
                                        .random = world_.random,
                                        .logger = world_.logger,

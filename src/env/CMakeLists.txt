@@ -31,6 +31,7 @@ quorate_module(env
     thread.h
     volume.h
     wait.h
+    wall_clock.h
   SOURCES
     posix/child.cc
     posix/child_limits.cc
@@ -48,6 +49,7 @@ quorate_module(env
     posix/thread_pool.cc
     posix/timers.cc
     posix/wait.cc
+    wall_clock.cc
   TESTS
     posix/child_test.cc
     posix/clock_test.cc

@@ -74,6 +74,7 @@ Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
                                                   .mounts = local->mounts_,
                                                   .children = local->children_,
                                                   .clock = local->clock_,
+                                                  .wall = local->wall_,
                                                   .timers = local->timers_,
                                                   .random = local->random_,
                                                   .logger = local->logger_,

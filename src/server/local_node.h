@@ -14,6 +14,7 @@
 #include "env/posix/random.h"
 #include "env/posix/spdlog_logger.h"
 #include "env/posix/timers.h"
+#include "env/wall_clock.h"
 #include "server/config.h"
 #include "server/executor.h"
 
@@ -39,6 +40,7 @@ class LocalNode {
 
   const Config config_;
   env::PosixClock clock_;
+  env::WallClock wall_{clock_};
   env::SpdlogLogger logger_{clock_, {.level = env::Severity::kError, .json = false}};
   env::PrometheusMetrics metrics_;
   env::PosixRandom random_;

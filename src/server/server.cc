@@ -186,6 +186,7 @@ Status Server::StartNode(const Options& options) {
                                                     .mounts = mounts_,
                                                     .children = children_,
                                                     .clock = deps_.clock,
+                                                    .wall = wall_,
                                                     .timers = timers_,
                                                     .random = random_,
                                                     .logger = deps_.logger,

@@ -31,6 +31,7 @@
 #include "env/posix/prometheus_metrics.h"
 #include "env/posix/random.h"
 #include "env/posix/timers.h"
+#include "env/wall_clock.h"
 #include "gitlab/server.h"
 #include "hooks/scripts.h"
 #include "hooks/webhooks.h"
@@ -122,6 +123,7 @@ class Server {
   std::atomic<bool> stopping_ = false;
   // Until then the cluster that this node has bootstrapped counts as new.
   std::atomic<std::chrono::nanoseconds> new_until_{std::chrono::nanoseconds::min()};
+  env::WallClock wall_{deps_.clock};
   StopNotice stop_notice_{deps_.clock};
 
   env::PrometheusMetrics metrics_;

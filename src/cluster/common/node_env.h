@@ -18,6 +18,7 @@
 #include "env/random.h"
 #include "env/strand.h"
 #include "env/volume.h"
+#include "env/wall_clock.h"
 #include "kv/group_writer.h"
 #include "kv/store.h"
 #include "log/log_store.h"
@@ -45,14 +46,15 @@ struct NodeEnv {
   env::Mounts& mounts;
   env::ChildLauncher& children;
   const env::Clock& clock;
+  env::WallClock& wall;  // Reads `clock`. The node tells it about its start and about other nodes.
   env::Timers& timers;
   env::Random& random;
   env::Logger& logger;
   env::Metrics& metrics;
 
   NodeEnv WithFiles(env::FileSystem& other) const {
-    return {core,     storage, log,    remote, watch,  other,  mounts,
-            children, clock,   timers, random, logger, metrics};
+    return {core,     storage, log,  remote, watch,  other,  mounts,
+            children, clock,   wall, timers, random, logger, metrics};
   }
 
   // For background work on one of the pools above.

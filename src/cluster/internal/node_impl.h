@@ -78,6 +78,7 @@ class Node::Impl {
 
   NodeId id() const { return records_->identity()->node; }
   std::string cluster_id() const { return records_->identity()->cluster; }
+  const env::WallClock& wall_clock() const { return env_.wall; }
   OtherNodes* others() { return others_.get(); }
   void FindRepository(const std::string& name, FindDone done);
   void DeleteRepository(std::string name, WithoutMajority without_majority,

@@ -171,6 +171,7 @@ class World {
             .mounts = mounts,
             .children = its_children,
             .clock = clock,
+            .wall = wall,
             .timers = timers,
             .random = random,
             .logger = its_logger,
@@ -184,6 +185,7 @@ class World {
   env::ScriptedChildren children;
   env::ChildLauncher* launcher = &children;
   SetClock clock;
+  env::WallClock wall{clock};
   env::PosixRandom random;
   env::RecordingLogger logger;
   env::FakeMetrics metrics;

@@ -1,4 +1,4 @@
-// Time never decreases within a partition's log, whatever the clocks of its leaders say.
+// Time decreases within a partition's log only after an entry from far in the future.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -13,8 +13,7 @@
 namespace quorate::txn {
 namespace {
 
-constexpr std::chrono::hours kBack{1};
-constexpr std::int64_t kMicrosPerHour = 3'600'000'000;
+constexpr std::chrono::seconds kBack{30};
 
 // Commits a transaction and returns the time of its entry.
 std::int64_t CommitOne(World& world, ScriptedLog* log = nullptr) {
@@ -56,6 +55,27 @@ TEST(EntryTimeTest, DoesNotDecreaseWhenTheClockIsSetBackNorAtARestart) {
   EXPECT_GT(CommitOne(world), first);
 }
 
+TEST(EntryTimeTest, ATimeFarInTheFutureIsNotInherited) {
+  const std::unique_ptr<LogMode> local = NewLocalMode();
+  World world(*local, std::nullopt);
+  ASSERT_TRUE(world.Open());
+  world.Run();
+  const std::int64_t wrong = CommitOne(world);
+
+  world.env().SetWallBack(std::chrono::hours(1));
+  const std::int64_t right = CommitOne(world);
+  EXPECT_LT(right, wrong);
+  EXPECT_EQ(right, world.env().WallUnix().count());
+
+  ASSERT_TRUE(world.manager().SyncObjects());  // Cuts the log.
+  world.Run();
+  world.Stop();
+  ASSERT_TRUE(world.Open());
+  world.Run();
+  world.env().SetWallBack(kBack);
+  EXPECT_EQ(CommitOne(world), right) << "a small step back is bridged again";
+}
+
 TEST(EntryTimeTest, ANewLeaderContinuesFromTheTimeOfTheLastOne) {
   ScriptedMode mode;
   World world(mode, std::nullopt);
@@ -64,7 +84,7 @@ TEST(EntryTimeTest, ANewLeaderContinuesFromTheTimeOfTheLastOne) {
   world.RunOnStrand([&mode] { mode.log().Lead(); });
   internal::LogRecord ahead;
   ahead.transaction_id = std::string(kTransactionIdBytes, 'x');
-  ahead.time_unix_micros = CommitOne(world, &mode.log()) + kMicrosPerHour;
+  ahead.time_unix_micros = CommitOne(world, &mode.log()) + std::chrono::microseconds(kBack).count();
   const std::int64_t newest = ahead.time_unix_micros;
 
   world.RunOnStrand([&mode] { mode.log().Depose(); });

@@ -15,6 +15,7 @@
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
+#include "env/wall_clock.h"
 
 namespace quorate::sim {
 namespace {
@@ -333,7 +334,13 @@ Result<std::string> SimulatedClient::ReadAll(NodeLife& life, SimulatedRepository
   }
   auto history = QUORATE_TRY(current.History(open->id(), kBranch, std::size_t{1} << 20));
   std::ranges::sort(history, {}, &txn::RefEvent::lsn);
-  if (!std::ranges::is_sorted(history, {}, &txn::RefEvent::time_unix_micros)) {
+  // After a time far in the future, any entry may go back to the right one.
+  const auto steps_back = [](const txn::RefEvent& one, const txn::RefEvent& next) {
+    return next.lsn == one.lsn.Next() && next.time_unix_micros < one.time_unix_micros &&
+           !env::WallClock::IsFarAhead(std::chrono::microseconds(one.time_unix_micros),
+                                       std::chrono::microseconds(next.time_unix_micros));
+  };
+  if (std::ranges::adjacent_find(history, steps_back) != history.end()) {
     Validate(life, repository.name, "time decreases in its history");
   }
   for (const txn::RefEvent& event : history) {

@@ -13,6 +13,7 @@
 #include "txn/entry_packs.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/verification/window_keys.h"
+#include "env/wall_clock.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -369,13 +370,14 @@ LogRecord Sequencer::BeginRecord(const Transaction::State& transaction) const {
   LogRecord record;
   record.transaction_id = transaction.id.bytes;
   record.actor = transaction.options.actor;
-  // Time never decreases within a log, although the clocks of its leaders differ. Restored changes keep their times.
-  const std::chrono::microseconds earliest = QUORATE_INJECTED(options_.testing, trust_the_clock)
-                                                 ? std::chrono::microseconds(0)
-                                                 : window_->newest_time();
+  // The clocks of the leaders differ a little, and time does not decrease for that. A time far ahead came from a wrong
+  // clock, and is not inherited. Restored changes keep their times.
+  const std::chrono::microseconds now = deps_.clock.WallUnix();
+  const bool inherits = !env::WallClock::IsFarAhead(window_->last_time(), now) &&
+                        !QUORATE_INJECTED(options_.testing, trust_the_clock);
   record.time_unix_micros = transaction.options.time_unix_micros != 0
                                 ? transaction.options.time_unix_micros
-                                : std::max(deps_.clock.WallUnix(), earliest).count();
+                                : (inherits ? std::max(now, window_->last_time()) : now).count();
   record.options_once = !transaction.options.push_options.empty() && options_.stores_options_once &&
                         options_.stores_options_once();
   record.link = LinkOf(record);

@@ -149,7 +149,7 @@ Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds
   }
   QUORATE_TRY(CompleteConfigHistory(deps));
   found.window = ReadWindow(deps.log_store, deps.partition, found.applied.lsn, bounds);
-  if (found.window->newest_time() == std::chrono::microseconds(0)) {  // The log has no transaction.
+  if (found.window->last_time() == std::chrono::microseconds(0)) {  // The log has no transaction.
     found.window->NoteTime(
         QUORATE_TRY(ReadNewestTime(deps.partition, found.applied.lsn, deps.store)));
   }

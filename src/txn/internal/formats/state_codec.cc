@@ -444,21 +444,21 @@ Result<Lsn> ReadObjectsDurable(PartitionId partition, const kv::Reader& reader) 
 
 Result<std::chrono::microseconds> ReadNewestTime(PartitionId partition, Lsn applied,
                                                  const kv::Reader& reader) {
-  std::int64_t newest = 0;
+  std::pair<Lsn, std::int64_t> newest;
   const std::uint64_t oldest = OldestGeneration(applied);
-  for (std::uint64_t generation = GenerationOf(applied); newest == 0; --generation) {
+  for (std::uint64_t generation = GenerationOf(applied); newest.second == 0; --generation) {
     const std::string prefix = TransactionKey(partition, generation, "");
     const auto it = reader.NewIterator(kv::Family::kState, prefix, PrefixEnd(prefix));
     for (; it->Valid(); it->Next()) {
       const CommittedTransaction transaction = QUORATE_TRY(DecodeTransaction(it->value()));
-      newest = std::max(newest, transaction.time_unix_micros);
+      newest = std::max(newest, std::pair(transaction.lsn, transaction.time_unix_micros));
     }
     QUORATE_TRY(it->status());
     if (generation == oldest) {
       break;
     }
   }
-  return std::chrono::microseconds(newest);
+  return std::chrono::microseconds(newest.second);
 }
 
 std::string EncodeHistoryHash(std::uint64_t hash) {

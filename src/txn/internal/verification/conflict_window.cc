@@ -80,7 +80,7 @@ void ConflictWindow::Add(const EntryInfo& info, const std::vector<Write>& writes
   Entry& entry = entries_.emplace_back(
       Entry{.lsn = info.lsn,
             .transaction = {},
-            .time = std::max(info.time, newest_time_),  // A restored change is no older entry.
+            .time = std::max(info.time, highest_time_),  // A restored change is no older entry.
 
             .log_bytes_up_to = before + info.log_bytes,
             .first = nullptr});

@@ -81,9 +81,12 @@ class ConflictWindow {
   std::size_t Trim(const WindowBounds& bounds, Lsn applied, Lsn needed,
                    std::chrono::microseconds now, std::size_t log_bytes_max = SIZE_MAX);
 
-  // The highest time of all entries that were ever added, and of those before them (NoteTime()).
-  std::chrono::microseconds newest_time() const { return newest_time_; }
-  void NoteTime(std::chrono::microseconds time) { newest_time_ = std::max(newest_time_, time); }
+  // The time of the last entry that was added, or of the last one before them (NoteTime()).
+  std::chrono::microseconds last_time() const { return last_time_; }
+  void NoteTime(std::chrono::microseconds time) {
+    last_time_ = time;
+    highest_time_ = std::max(highest_time_, time);
+  }
 
   Lsn floor() const { return floor_; }
   // Number of versions, and their memory.
@@ -145,7 +148,8 @@ class ConflictWindow {
   std::size_t size_ = 0;
   std::size_t record_bytes_ = 0;
   std::uint64_t log_bytes_evicted_ = 0;
-  std::chrono::microseconds newest_time_{0};
+  std::chrono::microseconds last_time_{0};
+  std::chrono::microseconds highest_time_{0};
 };
 
 }  // namespace quorate::txn::internal

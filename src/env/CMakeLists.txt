@@ -66,6 +66,7 @@ quorate_module(env
     testing/manual_env_test.cc
     testing/paths_below_test.cc
     testing/power_cut_files_test.cc
+    wall_clock_test.cc
   TEST_DEPS env_testing
   DEPS base
   PRIVATE_EXTERNAL prometheus-cpp::core spdlog::spdlog nlohmann_json::nlohmann_json)

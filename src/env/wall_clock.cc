@@ -80,7 +80,7 @@ microseconds WallClock::Read() const {
   return now;
 }
 
-std::optional<std::string> WallClock::FindDoubt() const {
+std::optional<std::string> WallClock::FindWarning() const {
   const microseconds ahead = state_.ahead_of_most.value_or(microseconds(0));
   if (std::chrono::abs(ahead) > kDifferenceMax) {
     return fmt::format("its clock is {} {} other nodes", DescribeDifference(ahead),
@@ -91,14 +91,21 @@ std::optional<std::string> WallClock::FindDoubt() const {
     return fmt::format("its clock has jumped {} {}", DescribeDifference(jump),
                        jump > microseconds(0) ? "ahead" : "back");
   }
-  const nanoseconds running = clock_.Monotonic() - state_.started_at;
-  if (state_.awaits_others && running < kCompareWithin) {
-    return "its clock has not been compared with other nodes yet";
-  }
-  if (state_.long_stop && running < kDoubtFor) {
+  if (state_.long_stop && !AwaitsOthers() && clock_.Monotonic() - state_.started_at < kDoubtFor) {
     return fmt::format("by its clock it was stopped for {}", DescribeDifference(*state_.long_stop));
   }
   return std::nullopt;
+}
+
+bool WallClock::AwaitsOthers() const {
+  return state_.awaits_others && clock_.Monotonic() - state_.started_at < kCompareWithin;
+}
+
+std::optional<std::string> WallClock::FindDoubt() const {
+  if (AwaitsOthers()) {
+    return "its clock has not been compared with other nodes yet";
+  }
+  return FindWarning();
 }
 
 microseconds WallClock::Now() const {
@@ -121,6 +128,12 @@ std::optional<std::string> WallClock::Doubt() const {
   const MutexLock lock(mutex_);
   Read();
   return FindDoubt();
+}
+
+std::optional<std::string> WallClock::Warning() const {
+  const MutexLock lock(mutex_);
+  Read();
+  return FindWarning();
 }
 
 bool WallClock::HasPassed(microseconds stored, microseconds period) const {

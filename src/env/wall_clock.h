@@ -62,6 +62,8 @@ class WallClock {
   Result<std::chrono::microseconds> Cutoff(std::chrono::microseconds age) const;
   // Why the clock is in doubt, as a sentence about the node, such as "its clock has jumped 2h ahead".
   std::optional<std::string> Doubt() const;
+  // The same for operators: it leaves out the wait for the other nodes after each start.
+  std::optional<std::string> Warning() const;
 
   // For schedules: whether `period` has passed since a stored time. No job waits for a time far in the future.
   bool HasPassed(std::chrono::microseconds stored, std::chrono::microseconds period) const;
@@ -92,6 +94,8 @@ class WallClock {
   };
 
   std::chrono::microseconds Read() const QUORATE_REQUIRES(mutex_);
+  bool AwaitsOthers() const QUORATE_REQUIRES(mutex_);
+  std::optional<std::string> FindWarning() const QUORATE_REQUIRES(mutex_);
   std::optional<std::string> FindDoubt() const QUORATE_REQUIRES(mutex_);
 
   const Clock& clock_;

@@ -105,9 +105,15 @@ void FollowLoop::NoteClosed() {
   }
 }
 
+// A pause that began in the future began under a wrong clock.
+bool FollowLoop::IsPauseOver(const Progress& progress) const {
+  return deps_.node.wall_clock().HasPassed(
+      progress.noted, std::chrono::seconds(progress.at.next_unix) - progress.noted);
+}
+
 bool FollowLoop::IsDue(const Progress& progress, bool changed) const {
   const bool pause_ends = progress.at.paused_at != Lsn{} && (changed || progress.closed);
-  return progress.unfinished && !progress.running && (progress.at.next_unix <= Now() || pause_ends);
+  return progress.unfinished && !progress.running && (IsPauseOver(progress) || pause_ends);
 }
 
 std::set<FollowLoop::Work> FollowLoop::BeginLed() {
@@ -141,7 +147,7 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
   std::erase_if(progress_, [&](const auto& entry) {
     const auto& [work, progress] = entry;
     return !progress.running && !progress.unfinished && !led.contains(work) &&
-           progress.at.next_unix <= Now();
+           IsPauseOver(progress);
   });
 }
 
@@ -200,6 +206,7 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
   Progress& after = progress_[work];
   after.running = false;
   after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};
+  after.noted = deps_.node.wall_clock().Now();
   after.unfinished = after.closed || after.at.seen == Lsn{};
   after.must_open = after.must_open || (must_open && !done);
   if (done) {

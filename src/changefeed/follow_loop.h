@@ -12,6 +12,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -64,7 +65,6 @@ class FollowLoop {
     cluster::Node& node;
     env::StrandPool& pool;  // May block.
     env::Timers& timers;
-    const env::Clock& clock;
     env::Logger& logger;
   };
   // The rounds need a thread too, so the pool should have one more than `limits.total`.
@@ -89,7 +89,8 @@ class FollowLoop {
     bool closed = false;      // The repository was closed after the last task began.
     bool must_open = false;   // Its log may have changes that the stored state lacks.
     FollowProgress at;
-    std::string failure;  // What was logged last, until a task succeeds.
+    std::chrono::microseconds noted{};  // When the task returned `at`.
+    std::string failure;                // What was logged last, until a task succeeds.
   };
 
   void Poll();
@@ -100,6 +101,7 @@ class FollowLoop {
   void NoteClosed();
   std::set<Work> BeginLed();
   void BeginOthers(const std::set<Work>& led);
+  bool IsPauseOver(const Progress& progress) const;
   bool IsDue(const Progress& progress, bool changed) const;
   void Begin(const Work& work, Progress& progress, bool led) QUORATE_REQUIRES(mutex_);
   void StartWaiting() QUORATE_REQUIRES(mutex_);
@@ -108,7 +110,7 @@ class FollowLoop {
   Result<FollowProgress> Follow(const Work& work);
   Result<FollowProgress> FollowClosed(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
-  std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
 
   Follower& follower_;
   const Deps deps_;

@@ -38,16 +38,13 @@ class FollowLoopTest : public ::testing::Test, public Follower {
 
   // Runs the loop until `condition` holds. The clock runs fast, so pauses end at once.
   bool RunUntil(const std::function<bool()>& condition) {
-    FollowLoop loop(*this,
-                    {.node = *world_.node,
-                     .pool = pool_,
-                     .timers = world_.timers,
-                     .clock = clock_,
-                     .logger = world_.logger},
-                    {.total = 2, .per_receiver = 1});
+    FollowLoop loop(
+        *this,
+        {.node = *world_.node, .pool = pool_, .timers = world_.timers, .logger = world_.logger},
+        {.total = 2, .per_receiver = 1});
     loop.Start();
     for (int i = 0; i < 6000 && !condition(); ++i) {
-      clock_.ahead = std::chrono::minutes(i);
+      world_.clock.ahead = std::chrono::minutes(i);
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
     return condition();
@@ -55,7 +52,6 @@ class FollowLoopTest : public ::testing::Test, public Follower {
 
   env::TemporaryFolder folder_;
   cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
-  cluster::SetClock clock_;
   env::ThreadPool pool_{{.name = "follow", .threads = 3}};
   std::function<bool()> prepare_ = [] { return true; };
   std::function<Result<FollowProgress>()> follow_bad_ = [] { return FollowProgress{}; };

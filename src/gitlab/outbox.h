@@ -82,7 +82,7 @@ class Outbox final : private changefeed::Follower {
   void RemoveSoon(service::RepositoryHandle repository, const std::string& transaction);
   void RemoveDue();
   void Remove(const Removal& removal);
-  std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
 
   const service::ServiceDeps& deps_;
   const GitLabOptions& options_;

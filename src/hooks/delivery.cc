@@ -41,6 +41,7 @@ std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_un
 std::int64_t PauseAfter(std::uint32_t failures, std::int64_t asked, std::size_t seed) {
   constexpr std::array<std::int64_t, 5> kPauses = {5, 30, 120, 600, 1800};
   constexpr std::int64_t kAskedMax = 86'400;
+  static_assert(kAskedMax + kAskedMax / 5 == kPauseSecondsMax);
   const std::int64_t pause =
       std::clamp(asked, kPauses.at(std::min<std::size_t>(failures, kPauses.size() - 1)), kAskedMax);
   return pause + static_cast<std::int64_t>(seed % static_cast<std::size_t>(pause / 5 + 1));

@@ -31,6 +31,7 @@ using SendDelivery = std::function<decltype(Send)>;
 // Seconds until the next attempt after `failures` earlier ones. `asked` is the receiver's Retry-After, or 0. Different
 // `seed`s spread the attempts, so that a receiver that is back does not get those of all repositories at once.
 std::int64_t PauseAfter(std::uint32_t failures, std::int64_t asked, std::size_t seed);
+inline constexpr std::int64_t kPauseSecondsMax = 103'680;  // Of its results.
 
 // The host in a URL. kInvalidArgument: it is no http:// or https:// URL.
 Result<std::string> HostOf(const std::string& url);

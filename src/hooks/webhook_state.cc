@@ -1,11 +1,14 @@
 #include "hooks/webhook_state.h"
 
+#include <algorithm>
+#include <chrono>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/bytes.h"
+#include "hooks/delivery.h"
 #include "hooks/target.h"
 #include "proto/webhook.pb.h"
 #include "txn/blocking.h"
@@ -36,6 +39,11 @@ Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId reposit
       return Lsn{};
     }
   }
+}
+
+bool WasClockAhead(const proto::WebhookState& record, std::chrono::microseconds now) {
+  const std::int64_t failed = std::max(record.failed_unix(), record.next_unix() - kPauseSecondsMax);
+  return env::WallClock::IsFarAhead(std::chrono::seconds(failed), now);
 }
 
 bool BelongsTo(const proto::WebhookState& record, const access::Webhook& webhook) {
@@ -71,7 +79,9 @@ Result<std::map<std::string, std::string>> FindFormerPositions(const txn::Snapsh
 }  // namespace
 
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
-                               const std::string& name, const access::Webhook& webhook) {
+                               const std::string& name, const access::Webhook& webhook,
+                               const env::WallClock& clock) {
+  const std::chrono::microseconds now = clock.Now();
   const auto former = QUORATE_TRY(FindFormerPositions(snapshot, name, webhook));
   const auto stored = former.empty() ? QUORATE_TRY(snapshot.FindKey(KeyOf(name)))
                                      : std::optional(former.begin()->second);
@@ -80,14 +90,20 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
     return WebhookState{.delivered = Lsn{record.delivered()},
                         .moves_delivered = record.moves_delivered(),
                         .attempts = record.attempts(),
-                        .next_unix = record.next_unix(),
+                        .next_unix = WasClockAhead(record, now) ? 0 : record.next_unix(),
                         .reason = record.reason(),
                         .skipped = {.count = record.refused(),
                                     .last = Lsn{record.last_refused()},
-                                    .reason = record.last_refusal()}};
+                                    .reason = record.last_refusal()},
+                        .failed_unix = record.failed_unix()};
   }
-  return WebhookState{.delivered = QUORATE_TRY(
-                          LastChangeBefore(snapshot, repository, webhook.created_unix_micros))};
+  // No change would follow a creation in the future. Some earlier changes may be sent instead.
+  std::chrono::microseconds created(webhook.created_unix_micros);
+  if (env::WallClock::IsFarAhead(created, now)) {
+    created = now - std::chrono::hours(1);
+  }
+  return WebhookState{.delivered =
+                          QUORATE_TRY(LastChangeBefore(snapshot, repository, created.count()))};
 }
 
 Status WriteState(cluster::Repository& repository, const std::string& name,
@@ -102,6 +118,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   record.set_moves_delivered(state.moves_delivered);
   record.set_attempts(state.attempts);
   record.set_next_unix(state.next_unix);
+  record.set_failed_unix(state.failed_unix);
   record.set_reason(state.reason);
   record.set_refused(state.skipped.count);
   record.set_last_refused(state.skipped.last.value);

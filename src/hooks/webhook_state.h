@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/node.h"
+#include "env/wall_clock.h"
 #include "txn/snapshot.h"
 
 namespace quorate::hooks {
@@ -34,6 +35,7 @@ struct WebhookState {
   std::int64_t next_unix = 0;  // When the next attempt is due.
   std::string reason{};        // Why the last one failed.
   SkippedEvents skipped{};
+  std::int64_t failed_unix = 0;  // When the last attempt failed.
 
   // Continues at another position. This forgets the failures: a target that makes progress gets the shortest pause.
   void MoveTo(Lsn change, std::uint64_t moves = 0) {
@@ -47,9 +49,10 @@ struct WebhookState {
 };
 
 // The stored state, or that of a webhook that has just been created: it starts with the first change after its
-// creation. Blocks.
+// creation. A pause that began under a clock that was ahead is over. Blocks.
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
-                               const std::string& name, const access::Webhook& webhook);
+                               const std::string& name, const access::Webhook& webhook,
+                               const env::WallClock& clock);
 // Commits the state. With `unchanged_since`, kConflict if the stored state differs from the one there. Blocks.
 Status WriteState(cluster::Repository& repository, const std::string& name,
                   const access::Webhook& webhook, const WebhookState& state,

@@ -93,8 +93,8 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
     return FollowProgress{};  // The leader changed while the task waited for a thread.
   }
   const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
-  const WebhookState stored =
-      QUORATE_TRY(ReadState(snapshot, repository->id(), name, target->second.webhook));
+  const WebhookState stored = QUORATE_TRY(
+      ReadState(snapshot, repository->id(), name, target->second.webhook, deps_.node.wall_clock()));
   if (stored.next_unix > Now()) {
     // The next entry may be that of `webhook redeliver`.
     return FollowProgress{.next_unix = stored.next_unix, .paused_at = snapshot.lsn()};
@@ -163,7 +163,8 @@ Status Webhooks::SkipIfRefused(Task& task, Lsn change, Status sent) {
 void Webhooks::NoteFailure(Task& task, const Error& error) {
   WebhookState& state = task.state;
   const std::size_t seed = std::hash<std::string>()(task.repository.name() + task.name);
-  state.next_unix = Now() + PauseAfter(state.attempts, task.retry_after, seed);
+  state.failed_unix = Now();
+  state.next_unix = state.failed_unix + PauseAfter(state.attempts, task.retry_after, seed);
   state.attempts += 1;
   state.reason = error.message();
   if (IsRefusal(error)) {
@@ -217,8 +218,8 @@ Result<std::optional<std::int64_t>> Webhooks::FindDue(const cluster::StoredRepos
   if (target == targets.end()) {
     return std::optional<std::int64_t>();
   }
-  const WebhookState state =
-      QUORATE_TRY(ReadState(repository.snapshot, repository.id, name, target->second.webhook));
+  const WebhookState state = QUORATE_TRY(ReadState(
+      repository.snapshot, repository.id, name, target->second.webhook, deps_.node.wall_clock()));
   const auto change = QUORATE_TRY(repository.snapshot.FindChangeAfter(
       repository.id, state.delivered, txn::ChangeKinds::kWithoutLfs));
   return change ? std::optional(state.next_unix) : std::nullopt;

@@ -60,11 +60,7 @@ class Webhooks final : public changefeed::Follower {
         deps_(deps),
         sender_(options_.allowed, deps.clock, deps.metrics, deps.send),
         loop_(*this,
-              {.node = deps.node,
-               .pool = deps.pool,
-               .timers = deps.timers,
-               .clock = deps.clock,
-               .logger = deps.logger},
+              {.node = deps.node, .pool = deps.pool, .timers = deps.timers, .logger = deps.logger},
               {.total = kThreads - 1, .per_receiver = 8}) {}
 
   void Start() { loop_.Start(); }
@@ -99,7 +95,7 @@ class Webhooks final : public changefeed::Follower {
   void NoteFailure(Task& task, const Error& error);
   Status Store(const Task& task);
   void Recall(Task& task);
-  std::int64_t Now() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
 
   const WebhooksOptions options_;
   const Deps deps_;

@@ -32,14 +32,16 @@ class WebhooksTest : public RepositoryTest {
                        .scripts = scripts_,
                        .pool = pool_,
                        .timers = world_.timers,
-                       .clock = clock_,
+                       .clock = world_.clock,
                        .logger = world_.logger,
                        .metrics = world_.metrics});
     webhooks_->Start();
   }
 
   access::Webhook Webhook() { return world_.node->access().Webhooks().at("ci"); }
-  WebhookState State() { return ReadState(Snapshot(), repository_->id(), "ci", Webhook()).value(); }
+  WebhookState State() {
+    return ReadState(Snapshot(), repository_->id(), "ci", Webhook(), world_.wall).value();
+  }
 
   // Pushes three tags, of which the receiver takes two.
   void FailWithinAPush() {
@@ -69,7 +71,7 @@ class WebhooksTest : public RepositoryTest {
   // Ends the pause, and returns one member of the first `count` events.
   std::vector<nlohmann::json> Await(std::size_t count, const std::string& pointer) {
     Accept(count);
-    clock_.ahead = std::chrono::minutes(5);
+    world_.clock.ahead = std::chrono::minutes(5);
     std::vector<nlohmann::json> values;
     EXPECT_TRUE(Eventually([&] {
       const MutexLock lock(mutex_);
@@ -96,7 +98,6 @@ class WebhooksTest : public RepositoryTest {
     return http_client::LoopbackServer::Reply{.status = accepts ? 204 : failure_};
   }};
   WebhookProxy proxy_;
-  cluster::SetClock clock_;
   env::ThreadPool pool_{{.name = "hooks", .threads = 2}};
   Scripts scripts_{{}, {.files = world_.files, .children = launcher_, .pool = pool_}};
   std::optional<Webhooks> webhooks_;
@@ -116,6 +117,22 @@ TEST_F(WebhooksTest, ALaterRepositoryIsFollowedFromItsStartWhateverTheClocksShow
   repository_ = world_.Create("later").value();
   Push({"refs/heads/main"}, "text");
   EXPECT_EQ(State().delivered, Lsn{});
+}
+
+TEST_F(WebhooksTest, APauseFromTheFutureIsNotWaitedFor) {
+  world_.clock.ahead = std::chrono::hours(5);
+  FailWithinAPush();
+  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
+}
+
+TEST_F(WebhooksTest, AWebhookFromTheFutureGetsThePresentPushes) {
+  world_.clock.ahead = std::chrono::days(365);
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  world_.clock.ahead = std::chrono::days(0);
+  Push({"refs/tags/a"}, "text");
+  StartWebhooks();
+  EXPECT_THAT(Await(1, "/ref"), ElementsAre("refs/tags/a"));
 }
 
 TEST_F(WebhooksTest, ThePositionWithinAPushOutlastsARestart) {

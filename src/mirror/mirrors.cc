@@ -8,10 +8,10 @@ namespace quorate::mirror {
 Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::StrandPool& pool)
     : deps_(services.deps),
       runner_(std::move(hosts), services, pool, board_),
-      schedule_(deps_.node, deps_.clock, board_),
-      follower_(deps_.node, deps_.clock, board_, runner_),
+      schedule_(deps_.node, board_),
+      follower_(deps_.node, board_, runner_),
       tasks_({pool, deps_.timers, deps_.clock, deps_.logger, deps_.metrics}),
-      loop_(follower_, {deps_.node, pool, deps_.timers, deps_.clock, deps_.logger},
+      loop_(follower_, {deps_.node, pool, deps_.timers, deps_.logger},
             {.total = 4, .per_receiver = 2}) {
 }
 
@@ -87,7 +87,7 @@ void Mirrors::UpdateMetrics() {
   constexpr const char* kAge = "quorate_mirror_success_age_seconds";
   constexpr const char* kInterval = "quorate_mirror_interval_seconds";
   constexpr const char* kBehind = "quorate_mirror_behind";
-  const std::int64_t now = deps_.clock.WallUnix() / std::chrono::seconds(1);
+  const std::int64_t now = deps_.node.wall_clock().NowSeconds();
   std::set<env::Labels> outdated = std::exchange(exported_, {});
   for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
     for (const access::Mirror& mirror : *mirrors) {

@@ -35,7 +35,7 @@ Result<bool> PushFollower::StartOutdated(const cluster::StoredRepository& reposi
       if (status.failures == 0) {
         // The run is due now, so the mirror becomes late if it hangs.
         status.next_unix =
-            std::min<std::int64_t>(status.next_unix, clock_.WallUnix() / std::chrono::seconds(1));
+            std::min<std::int64_t>(status.next_unix, node_.wall_clock().NowSeconds());
         board_.Merge({{mirror.id, status}});
         runner_.Start({.repository = repository.partition, .mirror = mirror.id});
       }
@@ -57,7 +57,7 @@ Result<std::optional<std::int64_t>> PushFollower::FindDue(
   constexpr std::chrono::seconds kPause(5);
   std::optional<std::int64_t> due;
   if (!QUORATE_TRY(StartOutdated(repository))) {
-    due = (clock_.WallUnix() + kPause) / std::chrono::seconds(1);
+    due = node_.wall_clock().NowSeconds() + kPause.count();
   }
   return due;
 }

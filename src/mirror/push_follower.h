@@ -15,8 +15,8 @@ namespace quorate::mirror {
 class PushFollower final : public changefeed::Follower {
  public:
   // All outlive it.
-  PushFollower(cluster::Node& node, const env::Clock& clock, StatusBoard& board, Runner& runner)
-      : node_(node), clock_(clock), board_(board), runner_(runner) {}
+  PushFollower(cluster::Node& node, StatusBoard& board, Runner& runner)
+      : node_(node), board_(board), runner_(runner) {}
 
   bool Prepare() override { return node_.access().has_mirrors(); }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
@@ -30,7 +30,6 @@ class PushFollower final : public changefeed::Follower {
   Result<bool> StartOutdated(const cluster::StoredRepository& repository);
 
   cluster::Node& node_;
-  const env::Clock& clock_;
   StatusBoard& board_;
   Runner& runner_;
 };

@@ -32,7 +32,7 @@ std::vector<Schedule::Due> Schedule::FindDue(
       alive.insert(node.id);
     }
   }
-  const std::int64_t now = clock_.WallUnix() / std::chrono::seconds(1);
+  const std::int64_t now = node_.wall_clock().NowSeconds();
   std::vector<Due> due;
   for (const auto& [repository, mirrors] : all) {
     for (const access::Mirror& mirror : *mirrors) {
@@ -84,8 +84,8 @@ void Schedule::Poll() {
 
 void Schedule::NoteNoReplica(const access::Mirror& mirror) {
   const Error reason(Code::kUnavailable, "no node with a replica of the repository answers");
-  RunStatus status = StatusAfter(board_.Find(mirror.id), mirror, reason, 0,
-                                 clock_.WallUnix() / std::chrono::microseconds(1));
+  RunStatus status =
+      StatusAfter(board_.Find(mirror.id), mirror, reason, 0, node_.wall_clock().Now().count());
   status.node = node_.id();
   board_.Merge({{mirror.id, status}});
 }

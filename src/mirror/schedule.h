@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "cluster/node.h"
-#include "env/clock.h"
 #include "mirror/calls.h"
 #include "mirror/status.h"
 
@@ -20,8 +19,7 @@ NodeId ChooseNode(const Answers& answers, const std::string& repository);
 class Schedule {
  public:
   // All outlive it.
-  Schedule(cluster::Node& node, const env::Clock& clock, StatusBoard& board)
-      : node_(node), clock_(clock), board_(board) {}
+  Schedule(cluster::Node& node, StatusBoard& board) : node_(node), board_(board) {}
 
   // Blocks.
   void Poll();
@@ -37,7 +35,6 @@ class Schedule {
   void NoteNoReplica(const access::Mirror& mirror);
 
   cluster::Node& node_;
-  const env::Clock& clock_;
   StatusBoard& board_;
   std::set<std::uint64_t> running_;  // At the last poll.
 };

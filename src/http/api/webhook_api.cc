@@ -50,8 +50,8 @@ Result<Json> ShowWebhookStates(Request& request) {
     if (!hooks::Reaches(request.node().access(), target, request.name)) {
       continue;
     }
-    const hooks::WebhookState state =
-        QUORATE_TRY(hooks::ReadState(view.snapshot, view.info.id, hook, webhook));
+    const hooks::WebhookState state = QUORATE_TRY(
+        hooks::ReadState(view.snapshot, view.info.id, hook, webhook, request.node().wall_clock()));
     const auto waiting = QUORATE_TRY(txn::ReadChanges(
         view.snapshot, {.repository = view.info.id, .name = hook, .acknowledged = state.delivered},
         kWaitingMax, txn::ChangeKinds::kWithoutLfs));

@@ -59,7 +59,8 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
   RepositoryHandle repository = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(find));
   txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
   hooks::WebhookState state =
-      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), target.webhook));
+      QUORATE_TRY(hooks::ReadState(snapshot, repository->id(), StoredName(name), target.webhook,
+                                   services.deps.node.wall_clock()));
   return Queue{.target = std::move(target),
                .repository = std::move(repository),
                .snapshot = std::move(snapshot),

@@ -113,7 +113,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
   QUORATE_TRY(CheckMayHaveMirror(node.access(), subject.repository.name()));
   access::Mirror mirror = QUORATE_TRY(Define(wanted));
   mirror.added_by = subject.context.caller.user;
-  mirror.created_unix = subject.services.deps.clock.WallUnix() / std::chrono::seconds(1);
+  mirror.created_unix = subject.services.deps.node.wall_clock().NowSeconds();
   mirror.calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
   const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
   if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {

@@ -114,8 +114,7 @@ Status LfsCopier::Download(const git::LfsPointer& file, const LfsLink& link) {
   received.push_back(QUORATE_TRY(receiver->Finish()));
   ++outcome_.lfs_files;
   return txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(received),
-                             run_.context().actor,
-                             services_.deps.clock.WallUnix() / std::chrono::microseconds(1));
+                             run_.context().actor, services_.deps.node.wall_clock().Now().count());
 }
 
 Status LfsCopier::Upload(const git::LfsPointer& file, const LfsActions& actions) {

@@ -66,8 +66,8 @@ void Runner::StartWaiting() {
 
 void Runner::Execute(const Order& order, const access::Mirror& mirror,
                      const std::stop_token& cancelled) {
-  const env::Clock& clock = services_.deps.clock;
-  const std::int64_t began = clock.WallUnix() / std::chrono::seconds(1);
+  const env::WallClock& clock = node_.wall_clock();
+  const std::int64_t began = clock.NowSeconds();
   const RunStatus before = board_.Find(mirror.id);
   const Result<Outcome> result = CatchExceptions([&]() -> Result<Outcome> {
     ThreadFiber fiber;
@@ -82,8 +82,7 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   if (cancelled.stop_requested()) {
     return;
   }
-  RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began,
-                                clock.WallUnix() / std::chrono::microseconds(1));
+  RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
   after.node = node_.id();
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
   board_.Merge({{mirror.id, after}});
@@ -121,7 +120,9 @@ void Runner::Report(const Order& order, const access::Mirror& mirror, const RunS
                 {{"repository", repository}, {"mirror", mirror.name}, {"reason", after.problem}});
   }
   // So the age of a lasting failure survives a restart of all nodes. The next failure tries again.
-  if (after.success_unix > mirror.success_unix && node_.CheckContact()) {
+  const bool is_wrong = env::WallClock::IsFarAhead(std::chrono::seconds(mirror.success_unix),
+                                                   node_.wall_clock().Now());
+  if ((after.success_unix > mirror.success_unix || is_wrong) && node_.CheckContact()) {
     access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
     static_cast<void>(
         EditMirror(node_, changes, order.repository, mirror.id,

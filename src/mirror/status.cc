@@ -1,10 +1,12 @@
 #include "mirror/status.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/utf8.h"
+#include "env/wall_clock.h"
 #include "hooks/delivery.h"
 #include "service/remote/remote.h"
 
@@ -76,8 +78,13 @@ std::string_view StateOf(const access::Mirror& mirror, const RunStatus& status,
 
 std::int64_t SecondsWithoutSuccess(const access::Mirror& mirror, const RunStatus& status,
                                    std::int64_t now_unix) {
-  return std::max<std::int64_t>(
-      0, now_unix - std::max({status.success_unix, mirror.success_unix, mirror.created_unix}));
+  std::int64_t last = 0;
+  for (const std::int64_t time : {status.success_unix, mirror.success_unix, mirror.created_unix}) {
+    const bool is_wrong =
+        env::WallClock::IsFarAhead(std::chrono::seconds(time), std::chrono::seconds(now_unix));
+    last = is_wrong ? last : std::max(last, time);
+  }
+  return last == 0 ? 0 : std::max<std::int64_t>(0, now_unix - last);
 }
 
 void StatusBoard::Merge(const RunStatuses& statuses) {
@@ -90,7 +97,11 @@ void StatusBoard::Merge(const RunStatuses& statuses) {
     } else if (status.ended_unix_micros == known.ended_unix_micros) {
       known.next_unix = std::min(known.next_unix, status.next_unix);
     }
-    known.success_unix = success;
+    // A success after the next run has the time of a clock that was ahead.
+    const bool is_wrong =
+        known.next_unix != 0 && env::WallClock::IsFarAhead(std::chrono::seconds(success),
+                                                           std::chrono::seconds(known.next_unix));
+    known.success_unix = is_wrong ? known.success_unix : success;
   }
 }
 

@@ -64,6 +64,14 @@ TEST(MirrorStatusTest, TheReasonHasNoCredential) {
   EXPECT_TRUE(RunAt(1, {}, {.credential = "word:"}, error).problem.starts_with("no [hidden],"));
 }
 
+TEST(MirrorStatusTest, ASuccessInTheFutureHidesNoLaterFailure) {
+  const access::Mirror mirror{.every_seconds = 60, .created_unix = 10, .success_unix = 9'000'000};
+  StatusBoard board;
+  board.Merge({{7, RunAt(9'000'000, {}, mirror, Outcome())}});
+  board.Merge({{7, RunAt(100, board.Find(7), mirror, Outcome())}});
+  EXPECT_EQ(SecondsWithoutSuccess(mirror, board.Find(7), 5000), 4900);
+}
+
 TEST(MirrorStatusTest, ALateReportKeepsTheNewerFailureAndAddsItsSuccess) {
   StatusBoard board;
   board.Merge({{7, RunAt(200, {}, {}, Error(Code::kInternal, "down"))}});

@@ -86,7 +86,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .repositories = local_.repositories,
                   .survey = survey_,
                   .links = network_.links}),
-      orders_(local_.meta, base_.env.clock),
+      orders_(local_.meta, base_.env.wall),
       release_({.clock = base_.env.clock,
                 .registry = base_.registry,
                 .catalog = local_.catalog,

@@ -60,7 +60,7 @@ class Node::Impl {
         volumes_(env_.mounts, disk_times_.get()),
         guard_({.reserve = {.bytes = options_.free_bytes_min, .files = options_.free_files_min}},
                volumes_, env_.clock, env_.metrics),
-        version_(options_.version, env_.clock, env_.logger,
+        version_(options_.version, env_.wall, env_.logger,
                  [this](std::uint32_t version) { UseVersion(version); }),
         begun_(env_.clock.Monotonic()) {}
 

@@ -97,6 +97,12 @@ Status CheckNoneBehind(const std::vector<NodeBehind>& behind, std::uint32_t vers
                                                fmt::join(reasons, "; ")));
 }
 
+// Then the node announces itself again, so that the version does not wait for that time.
+bool IsFromTheFuture(const Announcement& announcement, const env::WallClock& clock) {
+  return !clock.Doubt() &&
+         env::WallClock::IsFarAhead(std::chrono::microseconds(announcement.since), clock.Now());
+}
+
 }  // namespace
 
 Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta) {
@@ -129,11 +135,10 @@ Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, peer::Li
 Status ClusterVersion::Announce() {
   const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
   const std::optional<std::string> before = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
-  if (NumberIn(before) == own_) {
+  if (NumberIn(before) == own_ && !IsFromTheFuture(Announcement::Parse(before), clock_)) {
     return Ok();
   }
-  return Store(before,
-               Announcement{.version = own_, .since = clock_.WallUnix().count()}.ToString());
+  return Store(before, Announcement{.version = own_, .since = clock_.Now().count()}.ToString());
 }
 
 // Earlier releases announce nothing while they are alone. But every start of a sole voter begins the next term, so a
@@ -147,12 +152,13 @@ Status ClusterVersion::AnnounceAlone() {
   const std::optional<std::string> stored = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
   const Announcement before = Announcement::Parse(stored);
   const Term term = snapshot.position().term;
-  if (before.version == own_ && before.term == term) {
+  const bool holds = before.version == own_ && !IsFromTheFuture(before, clock_);
+  if (holds && before.term == term) {
     return Ok();
   }
-  const bool continues = before.version == own_ && before.term.Next() == term;
+  const bool continues = holds && before.term.Next() == term;
   const Announcement now{
-      .version = own_, .since = continues ? before.since : clock_.WallUnix().count(), .term = term};
+      .version = own_, .since = continues ? before.since : clock_.Now().count(), .term = term};
   return Store(stored, now.ToString());
 }
 

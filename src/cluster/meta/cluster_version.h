@@ -24,8 +24,8 @@
 #include "base/result.h"
 #include "cluster/common/descriptions.h"
 #include "cluster/common/versions.h"
-#include "env/clock.h"
 #include "env/logger.h"
+#include "env/wall_clock.h"
 #include "peer/links.h"
 #include "txn/transaction_manager.h"
 
@@ -38,7 +38,7 @@ class ClusterVersion {
  public:
   // `own` is the newest version that this node understands. `on_upgrade` gets the version in use when it is known and
   // when it rises.
-  ClusterVersion(std::uint32_t own, const env::Clock& clock, env::Logger& logger,
+  ClusterVersion(std::uint32_t own, const env::WallClock& clock, env::Logger& logger,
                  std::function<void(std::uint32_t)> on_upgrade)
       : own_(own), clock_(clock), logger_(logger), on_upgrade_(std::move(on_upgrade)) {}
 
@@ -75,7 +75,7 @@ class ClusterVersion {
   Status Store(const std::optional<std::string>& before, const std::string& announcement);
 
   const std::uint32_t own_;
-  const env::Clock& clock_;
+  const env::WallClock& clock_;
   env::Logger& logger_;
   const std::function<void(std::uint32_t)> on_upgrade_;
   std::atomic<std::uint32_t> in_use_{1};

@@ -27,7 +27,8 @@ Status UpgradeFinalizer::RaiseIfDue() {
   }
   QUORATE_TRY(version_.AnnounceAlone());
   const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
-  if (!upgraded || env_.clock.WallUnix() - *upgraded < may_go_back_for_) {
+  // The rise cannot be undone, so it waits while the clock is in doubt.
+  if (!upgraded || *upgraded > QUORATE_TRY(env_.wall.Cutoff(may_go_back_for_))) {
     return Ok();
   }
   return version_.Require(version_.own());
@@ -42,7 +43,7 @@ Result<std::optional<FinalizationDescription>> UpgradeFinalizer::Describe() cons
   if (finalization.held_back_by.empty()) {
     // A node that answers and has not announced itself is about to.
     const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
-    finalization.time = (upgraded.value_or(env_.clock.WallUnix()) + may_go_back_for_).count();
+    finalization.time = (upgraded.value_or(env_.wall.Now()) + may_go_back_for_).count();
   }
   for (const Protection& protection : kProtections) {
     if (protection.version > version_.in_use()) {

@@ -48,7 +48,7 @@ class UpgradeFinalizerTest : public ClusterTest {
   }
   void SetClocks(std::chrono::microseconds ahead) {
     for (const auto& node : nodes_) {
-      node->clock.ahead = ahead;
+      node->PassTo(ahead);
     }
   }
 
@@ -118,7 +118,11 @@ TEST_F(UpgradeFinalizerTest, ASingleNodeWaitsAcrossRestartsAndAnewAfterGoingBack
             std::chrono::days(30));
   EXPECT_EQ(node.node->version_in_use(), 1U);
 
-  SetClocks(std::chrono::days(33));
+  node.clock.ahead = std::chrono::days(34);
+  EXPECT_TRUE(Eventually([&] { return node.logger.Count("because its clock has jumped") > 0; }));
+  EXPECT_EQ(node.node->version_in_use(), 1U);
+
+  SetClocks(std::chrono::days(34));
   EXPECT_TRUE(Eventually([&] { return node.node->version_in_use() == kNewest; }));
 }
 

@@ -60,13 +60,13 @@ Status ManualMoves::ForEach(const std::function<void(PartitionId, const Record&)
 }
 
 bool ManualMoves::IsOld(const Record& record) const {
-  return clock_.WallUnix() - record.at > kRemembered;
+  return clock_.HasPassed(record.at, kRemembered) && !clock_.Doubt();
 }
 
 Status ManualMoves::Order(PartitionId partition, const MemberMove& move) {
   txn::TransactionOptions options;
   options.actor = "quorate";
-  const auto now = std::chrono::duration_cast<std::chrono::seconds>(clock_.WallUnix());
+  const auto now = std::chrono::duration_cast<std::chrono::seconds>(clock_.Now());
   return RetryOnConflict([&]() -> Status {
     QUORATE_TRY(txn::AwaitSnapshot(meta_));
     txn::Transaction transaction = QUORATE_TRY(meta_.Begin(options));

@@ -17,7 +17,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/placement/member_plan.h"
-#include "env/clock.h"
+#include "env/wall_clock.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
@@ -30,7 +30,7 @@ class ManualMoves {
   using Moves = std::map<PartitionId, MemberMove>;
 
   // Both outlive it.
-  ManualMoves(txn::TransactionManager& meta, const env::Clock& clock)
+  ManualMoves(txn::TransactionManager& meta, const env::WallClock& clock)
       : meta_(meta), clock_(clock) {}
 
   ManualMoves(const ManualMoves&) = delete;
@@ -57,7 +57,7 @@ class ManualMoves {
   void Replace(PartitionId partition, const Record& record, std::optional<std::string> value);
 
   txn::TransactionManager& meta_;
-  const env::Clock& clock_;
+  const env::WallClock& clock_;
 };
 
 }  // namespace quorate::cluster

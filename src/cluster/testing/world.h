@@ -74,6 +74,12 @@ class World {
     }
   }
 
+  // The clock moves as if the time had passed. Setting `clock.ahead` alone is a jump, which the node doubts.
+  void PassTo(std::chrono::microseconds ahead) {
+    clock.ahead = ahead;
+    wall.Start(std::nullopt, /*has_other_nodes=*/false);
+  }
+
   Found Create(const std::string& name) { return CreateLater(name).get(); }
   Found Find(const std::string& name) {
     auto [done, result] = Promise<Found>();

@@ -84,6 +84,7 @@ quorate_module(objects
     query_source.h
     store_copy.h
     store_folders.h
+    stored_packs.h
     store_source.h
     stored_object.h
     repack.h
@@ -155,6 +156,7 @@ quorate_module(objects
     quarantine_reader.cc
     store_copy.cc
     store_folders.cc
+    stored_packs.cc
     store_source.cc
   TESTS
     both_checks_test.cc

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "objects/internal/pack_names.h"
@@ -21,7 +23,25 @@ bool IsFromSmallPushes(const PackFile& pack) {
   return NewestEntryOf(pack.name).has_value();
 }
 
+// How many objects the index may lack. Each clone walks those, and renewing it costs by the size of the store.
+std::uint64_t UnindexedMax(std::uint64_t objects) {
+  return std::clamp<std::uint64_t>(20'000, objects / 100, objects / 10);
+}
+
 }  // namespace
+
+// An object that is in two packs counts twice here, and once in the index: so this compares packs, not objects.
+bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                std::uint64_t objects_min) {
+  std::set<std::string> indexed(index.packs.begin(), index.packs.end());
+  std::uint64_t objects = 0;
+  std::uint64_t outside = 0;
+  for (const PackFile& pack : packs) {
+    objects += pack.objects;
+    outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
+  }
+  return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
+}
 
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
   std::ranges::sort(packs, [](const PackFile& a, const PackFile& b) {

@@ -1,6 +1,7 @@
 // Which packs to join next. Pure.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "objects/internal/read/pack_files.h"
@@ -16,5 +17,9 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 // The same for a store whose `index` is still good. Replacing one of its packs means writing it again, which costs
 // by the size of the store. So the few packs of a large index stay until it is renewed anyway.
 std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index);
+
+// Whether `index` names a pack that is not among `packs`, or lacks too much. Fewer than `objects_min` need none.
+bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                std::uint64_t objects_min);
 
 }  // namespace quorate::objects::internal

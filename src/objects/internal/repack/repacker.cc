@@ -48,25 +48,6 @@ std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
   return bytes;
 }
 
-// How many objects the index may lack. Each clone walks those, and renewing it costs by the size of the store.
-std::uint64_t UnindexedMax(std::uint64_t objects) {
-  return std::clamp<std::uint64_t>(20'000, objects / 100, objects / 10);
-}
-
-// Whether `index` names a pack that is not among `packs`, or lacks too much. An object that is in two
-// packs counts twice here, and once in the index: so this compares packs, not objects.
-bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
-                std::uint64_t objects_min) {
-  std::set<std::string> indexed(index.packs.begin(), index.packs.end());
-  std::uint64_t objects = 0;
-  std::uint64_t outside = 0;
-  for (const PackFile& pack : packs) {
-    objects += pack.objects;
-    outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
-  }
-  return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
-}
-
 std::vector<PackFile> ChooseJoin(StoreContext& context, const std::vector<PackFile>& all,
                                  const std::vector<PackFile>& removable) {
   const MultiPackIndex index = ReadMultiPackIndex(context.files, context.packs());

@@ -1,0 +1,19 @@
+#include "objects/stored_packs.h"
+
+#include <vector>
+
+#include "objects/internal/read/pack_files.h"
+#include "objects/internal/repack/merge_plan.h"
+
+namespace quorate::objects {
+
+Result<bool> GainsByRepack(env::FileSystem& files, const std::string& root,
+                           const ObjectStoreOptions& options) {
+  const std::string folder = root + "/objects/pack";
+  const std::vector<internal::PackFile> packs = QUORATE_TRY(internal::ListPacks(files, folder));
+  const internal::MultiPackIndex index = internal::ReadMultiPackIndex(files, folder);
+  return internal::IsIndexDue(packs, index, options.indexed_objects_min) ||
+         internal::ChooseMergeBeside(packs, index).size() > 1;
+}
+
+}  // namespace quorate::objects

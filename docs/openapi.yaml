@@ -1789,6 +1789,7 @@ components:
         lfs_files_removed: {type: integer}
         lfs_bytes_removed: {type: integer}
         waits_for_archive: {type: boolean}
+        clock_doubt: {type: string, nullable: true, description: Why the node removed nothing for its age.}
     CheckResult:
       type: object
       properties:

@@ -15,6 +15,7 @@ quorate_module(cluster COLD
     common/node_env.h
     common/node_events.h
     common/node_options.h
+    common/overdue_jobs.h
     common/periodic_tasks.h
     common/replica_ids.h
     common/repository.h
@@ -46,13 +47,15 @@ quorate_module(cluster COLD
     housekeeping/housekeeping.h
     housekeeping/missed_purges.h
     housekeeping/object_tasks.h
-    housekeeping/prune_due.h
+    housekeeping/upkeep_due.h
+    housekeeping/upkeep_sweep.h
     housekeeping/quotas.h
     internal/node_impl.h
     join_round.h
     joiner.h
     liveness/absence_watch.h
     liveness/accepted_links.h
+    liveness/clock_watch.h
     liveness/handicap_judge.h
     liveness/health_report.h
     liveness/leader_contact.h
@@ -78,6 +81,7 @@ quorate_module(cluster COLD
     partition/group_survey.h
     partition/heartbeat_repeater.h
     partition/held_objects.h
+    partition/history_age.h
     partition/kept_tips.h
     partition/lagging_replicas.h
     partition/lfs_prune.h
@@ -178,12 +182,14 @@ quorate_module(cluster COLD
     housekeeping/housekeeping.cc
     housekeeping/missed_purges.cc
     housekeeping/object_tasks.cc
-    housekeeping/prune_due.cc
+    housekeeping/upkeep_due.cc
+    housekeeping/upkeep_sweep.cc
     housekeeping/quotas.cc
     join_round.cc
     joiner.cc
     liveness/absence_watch.cc
     liveness/detour_links.cc
+    liveness/clock_watch.cc
     liveness/handicap_judge.cc
     liveness/health_report.cc
     liveness/leader_contact.cc
@@ -213,6 +219,7 @@ quorate_module(cluster COLD
     partition/group_survey.cc
     partition/heartbeat_repeater.cc
     partition/held_objects.cc
+    partition/history_age.cc
     partition/kept_tips.cc
     partition/lagging_replicas.cc
     partition/lfs_prune.cc
@@ -284,6 +291,7 @@ quorate_module(cluster COLD
     transfer/transfer.cc
     transfer/transfer_windows.cc
   TESTS
+    cluster_clock_test.cc
     cluster_damage_test.cc
     cluster_disk_test.cc
     cluster_hung_disk_test.cc

@@ -232,7 +232,7 @@ void ClusterServices::RegisterCalls() {
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   if (!is_read_replica_) {  // Its disk is no room for voters, and its word allows no removal.
     capacity_.Register(rpc);
-    RegisterRemovalWitness(rpc, base_.registry);
+    RegisterRemovalWitness(rpc, base_.registry, base_.env.wall);
   }
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });

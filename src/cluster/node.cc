@@ -22,7 +22,6 @@ namespace {
 
 // How long Stop() waits for users of repositories to let go of them.
 constexpr std::chrono::milliseconds kHandlesTimeout(1000);
-constexpr std::size_t kPrunePollsAtOnce = 200;
 constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 
 }  // namespace
@@ -61,11 +60,12 @@ void Node::Impl::StartTasks() {
   local_tasks_.Add("choose_repack", round,
                    [this] { housekeeping_->Poll(repositories_->OpenPartitions()); });
   local_tasks_.Add("sweep_leftovers", round, [this] { sweep_->Continue(kSweptAtOnce); });
-  local_tasks_.Add("find_prunable", round, [this] {
-    if (version_.in_use() >= kVersionOfRemovals) {
-      prune_sweep_->Continue(kPrunePollsAtOnce);
+  local_tasks_.Add("continue_upkeep", {std::chrono::seconds(1)}, [this] {
+    if (housekeeping_->has_backlog()) {
+      housekeeping_->Poll(repositories_->OpenPartitions());
     }
   });
+  local_tasks_.Add("watch_clock", {std::chrono::seconds(1)}, [this] { return WatchClock(); });
   local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
   local_tasks_.Add("confirm_access", round, [this] {
     ConfirmAccess();
@@ -106,6 +106,15 @@ void Node::Impl::StartTasks() {
   confirming_.Add("examine_replicas", {std::chrono::seconds(1)},
                   [this] { return scrubber_->Examine(); });
   confirming_.Start();
+  sweeping_.Add("find_prunable", round,
+                [this] { upkeep_sweep_->Continue(version_.in_use() >= kVersionOfRemovals); });
+  sweeping_.Start();
+}
+
+Status Node::Impl::WatchClock() {
+  return clock_watch_->Poll(others_ == nullptr
+                                ? std::vector<std::chrono::microseconds>()
+                                : others_->services().health().table().ListClockDifferences());
 }
 
 void Node::Impl::UpdateAllMetrics() {
@@ -140,6 +149,7 @@ Status Node::Impl::MarkUsers() {
 // Also what ends an Open() that failed half way.
 void Node::Impl::Stop() {
   confirming_.Cancel();
+  sweeping_.Cancel();
   if (scrubber_ != nullptr) {
     scrubber_->Cancel();
   }
@@ -155,6 +165,7 @@ void Node::Impl::Stop() {
     local_tasks_.Stop();
     scanning_.Stop();
     housekeeping_->Stop();
+    static_cast<void>(clock_watch_->Save());  // Otherwise the reading is some minutes older.
     NoteOthersInMarks();
     MarkVolumes();
   }
@@ -165,6 +176,7 @@ void Node::Impl::Stop() {
   // They wait for partitions, which answer no more, and call other nodes.
   meta_tasks_.Stop();
   confirming_.Stop();
+  sweeping_.Stop();
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
   }

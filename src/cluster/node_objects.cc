@@ -140,7 +140,7 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     }
     QUORATE_TRY(CommitAsLeader(
         *fork, options.actor, [&] { return TakeLead(*fork); }, stage));
-    QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.clock));
+    QUORATE_TRY(ForkLfsFiles(*object_tasks_, *origin, snapshot, *fork, options, env_.wall));
     if (options.removes_inherited_objects ||
         (options.is_complete && QUORATE_TRY(LacksReferences(*fork)))) {
       QUORATE_FAULT("cluster.fork_before_prune");
@@ -240,6 +240,11 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
     static_cast<void>(
         archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.
     options.archived = archive_.ArchivedUpTo(repository.partition());
+  }
+  if (options.grace.count() > 0 && options.named.empty() && options.named_lfs_files.empty()) {
+    // A node that has just started compares its clock with the others in a moment.
+    env::RetryUntil({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(5)},
+                    [this] { return !env_.wall.Doubt() || env_.wall.Warning(); });
   }
   std::optional<ChosenLeaders::Hold> hold;
   if (others_ != nullptr) {

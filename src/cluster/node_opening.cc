@@ -43,6 +43,8 @@ Status Node::Impl::Open() {
                             }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
+  clock_watch_ = std::make_unique<ClockWatch>(env_, data_->clock());
+  clock_watch_->Start(meta_->has_others());
   QUORATE_TRY(OpenVersion());
   NoteOthersInMarks();
   MarkVolumes();
@@ -289,8 +291,12 @@ Status Node::Impl::OpenRepositories() {
           .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
       env_, partitions, *unsynced_);
   housekeeping_ = std::make_unique<Housekeeping>(
-      env_, archive_, options_.prune_grace, [this] { return MayRemove(); },
-      [this] { return version_.Require(kVersionOfRemovals); });
+      Housekeeping::Deps{.env = env_,
+                         .archive = archive_,
+                         .catalog = *catalog_,
+                         .grace = options_.prune_grace,
+                         .prunes = [this] { return MayRemove(); },
+                         .may_prune = [this] { return version_.Require(kVersionOfRemovals); }});
   sweep_ = std::make_unique<LeftoverSweep>(
       env_.files, [this](PartitionId id) { return data_->partition(id); },
       QUORATE_TRY(data_->PartitionDirectories()));
@@ -364,17 +370,15 @@ Status Node::Impl::OpenRepositories() {
                         .repositories = *repositories_,
                         .meta = meta_->transactions(),
                         .links = others_ == nullptr ? nullptr : others_->links()});
-  prune_sweep_ = std::make_unique<PruneSweep>(PruneSweep::Deps{
-      .env = env_,
-      .stores = *stores_,
-      .records = *records_,
-      .registry = registry_,
-      .catalog = *catalog_,
-      .repositories = *repositories_,
-      .grace = options_.prune_grace,
-      .find_root = [this](PartitionId id) { return data_->partition(id); },
-      .is_alive =
-          [this](NodeId node) { return others_ != nullptr && others_->links()->IsAlive(node); }});
+  upkeep_sweep_ = std::make_unique<UpkeepSweep>(UpkeepSweep::Deps{.options = options_,
+                                                                  .env = env_,
+                                                                  .stores = *stores_,
+                                                                  .data = *data_,
+                                                                  .records = *records_,
+                                                                  .registry = registry_,
+                                                                  .catalog = *catalog_,
+                                                                  .repositories = *repositories_,
+                                                                  .housekeeping = *housekeeping_});
   replica_checks_ = std::make_unique<ReplicaChecks>(ReplicaChecks::Deps{
       .env = env_,
       .repositories = *repositories_,

@@ -71,7 +71,7 @@ bool OpenIfUnused(const std::string& data, StoppedNode& node) {
 
 // `db` and `partitions` may be mounts or links, so they stay.
 Status RemoveContents(const std::string& data, env::FileSystem& files) {
-  for (const char* name : {"VERSION", "admin.sock", "scrub", "suspects", "views"}) {
+  for (const char* name : {"VERSION", "admin.sock", "clock", "scrub", "suspects", "views"}) {
     QUORATE_TRY(files.RemoveAll(data + "/" + name));
   }
   QUORATE_TRY(files.Sync(data));  // No VERSION may stand beside a part of a store.
@@ -91,7 +91,8 @@ Status RemoveContents(const std::string& data, env::FileSystem& files) {
 Status CheckOnlyOurFiles(const std::string& data, env::FileSystem& files) {
   for (const std::string& name : QUORATE_TRY(files.List(data))) {
     if (!cluster::MayLieInANewDirectory(name) && name != "VERSION" && name != "scrub" &&
-        name != "suspects" && name != kEmptying && !cluster::IsNodeMarkName(name)) {
+        name != "suspects" && name != "clock" && name != kEmptying &&
+        !cluster::IsNodeMarkName(name)) {
       return Error(
           Code::kInvalidArgument,
           fmt::format("data directory {} is unused, but cannot be emptied: move '{}' out of it",

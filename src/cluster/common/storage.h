@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <stop_token>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -34,7 +35,7 @@ struct RepackOptions {
 };
 
 struct PruneOptions {
-  // What a reference pointed at within this time stays, with all that it reaches.
+  // What a reference pointed at within this time stays, with all that it reaches. 0 needs no clock.
   std::chrono::microseconds grace{};
   // Only these, and what cannot do without them; none: everything that nobody needs.
   std::vector<git::ObjectId> named{};
@@ -60,6 +61,7 @@ struct PruneReport {
   std::uint64_t lfs_bytes = 0;
   // Those of `still_reached` that are pointers, each with the named LFS file that it keeps.
   std::map<git::ObjectId, Sha256Digest> reached_pointers{};
+  std::string clock_doubt{};  // Why nothing was removed for its age. Empty: the clock is trusted.
 };
 
 }  // namespace quorate::cluster

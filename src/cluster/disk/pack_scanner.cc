@@ -53,11 +53,9 @@ microseconds PackScanner::counted_since() const {
   return checked_since().value_or(begun.count() == 0 ? started_ : begun);
 }
 
-// A time in the future comes from a clock that was wrong.
 bool PackScanner::IsDue() const {
-  const microseconds age = deps_.env.clock.WallUnix() - last_pass_.load();
   return this_pass_.load().count() != 0 || !checked_since() ||
-         std::chrono::abs(age) >= deps_.interval;
+         deps_.env.wall.HasPassed(last_pass_, deps_.interval);
 }
 
 Status PackScanner::Continue(std::uint64_t bytes_max) {
@@ -94,7 +92,7 @@ void PackScanner::BeginPass() {
   numbers_.assign(std::ranges::lower_bound(numbers, number_), numbers.end());
   listed_ = true;
   if (this_pass_.load().count() == 0) {
-    this_pass_ = deps_.env.clock.WallUnix();
+    this_pass_ = deps_.env.wall.Now();
   }
 }
 

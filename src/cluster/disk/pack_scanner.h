@@ -63,7 +63,7 @@ class PackScanner {
   Status Save();
 
   const Deps deps_;
-  const std::chrono::microseconds started_ = deps_.env.clock.WallUnix();
+  const std::chrono::microseconds started_ = deps_.env.wall.Now();
 
   // These three are stored. Times count from 1970, and 0 is none.
   std::atomic<std::chrono::microseconds> last_pass_{};  // When the last complete pass began.

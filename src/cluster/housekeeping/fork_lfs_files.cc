@@ -54,7 +54,7 @@ Result<std::unique_ptr<objects::QuarantinedPack>> AdoptForFork(Repository& origi
 }  // namespace
 
 Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot& forked,
-                    Repository& fork, const ForkOptions& options, const env::Clock& clock) {
+                    Repository& fork, const ForkOptions& options, const env::WallClock& clock) {
   if (!QUORATE_TRY(forked.HasHadLfsFiles())) {
     return Ok();
   }
@@ -76,7 +76,7 @@ Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot&
       files.push_back(QUORATE_TRY(AdoptForFork(origin, fork, id, sizes.at(id))));
     }
     QUORATE_TRY(txn::CommitLfsFiles(fork.transactions(), fork.id(), std::move(files), options.actor,
-                                    clock.WallUnix().count()));
+                                    clock.Now().count()));
   }
   return Ok();
 }

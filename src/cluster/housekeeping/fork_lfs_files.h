@@ -4,7 +4,7 @@
 #include "base/result.h"
 #include "cluster/common/repository.h"
 #include "cluster/housekeeping/object_tasks.h"
-#include "env/clock.h"
+#include "env/wall_clock.h"
 #include "txn/snapshot.h"
 
 namespace quorate::cluster {
@@ -13,6 +13,6 @@ namespace quorate::cluster {
 // entries add them. The fork gets no other file, and no lock. Blocks.
 //   kUnavailable   a file was removed meanwhile; try again
 Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot& forked,
-                    Repository& fork, const ForkOptions& options, const env::Clock& clock);
+                    Repository& fork, const ForkOptions& options, const env::WallClock& clock);
 
 }  // namespace quorate::cluster

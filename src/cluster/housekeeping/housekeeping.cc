@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "base/catch_exceptions.h"
-#include "cluster/housekeeping/prune_due.h"
+#include "cluster/housekeeping/upkeep_due.h"
 #include "env/wait.h"
+#include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {
 
+using std::chrono::microseconds;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
@@ -20,82 +22,72 @@ constexpr int kPauseShare = 4;  // Pause this many times as long as the job took
 constexpr nanoseconds kRetryAfter = seconds(60);
 constexpr int kRetryDoublings = 6;
 constexpr nanoseconds kIdleFor = seconds(5);  // The log or a reader may still need what waits.
+constexpr int kErasureAttempts = 12;
 constexpr std::chrono::hours kPrunePoll(1);
-constexpr int kPollsMax = 100;  // Stores whose directory is read in one call.
+// A follower keeps its group awake for so long, in which a leader is elected and takes that over.
+constexpr nanoseconds kAwakeForLeader = seconds(30);
+// Further replicas may sleep although a job waits. The sweep opens them again.
+constexpr std::size_t kAwakeForUpkeepMax = 64;
+constexpr int kPollsMax = 100;  // Stores whose directory or history is read in one call.
 
 }  // namespace
 
-Housekeeping::Housekeeping(const NodeEnv& env, const ArchiveLink& archive,
-                           std::chrono::microseconds grace, std::function<bool()> prunes,
-                           std::function<Status()> may_prune)
-    : env_(env),
-      archive_(archive),
-      grace_(grace),
-      prunes_(std::move(prunes)),
-      may_prune_(std::move(may_prune)),
-      runs_(env_.metrics.GetCounter("quorate_upkeep_runs_total", "Completed repacks.", {})),
-      failures_(env_.metrics.GetCounter("quorate_upkeep_failures_total", "Failed repacks.", {})),
-      strand_(env_.storage.NewStrand()) {
+Housekeeping::Housekeeping(Deps deps)
+    : deps_(std::move(deps)),
+      runs_(deps_.env.metrics.GetCounter("quorate_upkeep_runs_total", "Completed repacks.", {})),
+      failures_(
+          deps_.env.metrics.GetCounter("quorate_upkeep_failures_total", "Failed repacks.", {})),
+      strand_(deps_.env.storage.NewStrand()) {
 }
 
 void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
-  const nanoseconds now = env_.clock.Monotonic();
-  if (running_) {
-    return;
-  }
-  if (failed_.exchange(false)) {
-    Seen& seen = seen_[last_];
-    seen.not_before = now + kRetryAfter * (1 << std::min(seen.failures++, kRetryDoublings));
-  }
-  if (idle_.exchange(false)) {
-    seen_[last_].not_before = now + kIdleFor;
+  const nanoseconds now = deps_.env.clock.Monotonic();
+  const bool running = running_;
+  if (!running) {
+    NoteOutcome(now);
   }
   ForgetClosed(open);
-  if (reconsiders_.exchange(false)) {
-    for (auto& [partition, seen] : seen_) {
-      seen.done = false;
-    }
-  }
-  // Begins after the one that had the last job, so that each gets its turn.
-  std::vector<std::shared_ptr<Partition>> order = open;
-  std::ranges::sort(order, {}, [this](const std::shared_ptr<Partition>& partition) {
-    return std::pair(partition->id() <= last_, partition->id());
-  });
-  for (const std::shared_ptr<Partition>& partition : order) {
-    if (GoesFirst(*partition)) {
-      Start(partition, /*prunes=*/true);
-      return;
-    }
-  }
+  const bool reconsiders = reconsiders_.exchange(false);
+  nanoseconds longest_wait(0);
   int looks = 0;
-  std::shared_ptr<Partition> due;
-  bool prunes = false;
-  for (const std::shared_ptr<Partition>& partition : order) {
-    const Lsn applied = partition->transactions().status().applied;
+  awake_ = 0;
+  for (const std::shared_ptr<Partition>& partition : open) {
+    Review(*partition, now, looks);
     Seen& seen = seen_[partition->id()];
-    if (seen.applied != applied) {
-      seen.applied = applied;
-      seen.since = now;
-      seen.done = false;
-    }
-    if (due == nullptr && now >= seen.not_before && now.count() >= pause_until_ &&
-        IsPruneDue(*partition, seen, now)) {
-      due = partition;
-      prunes = true;
-    }
-    if (due == nullptr && !seen.done && now >= seen.not_before && looks < kPollsMax &&
-        now.count() >= pause_until_) {
-      ++looks;
-      due = IsDue(*partition, seen, now) ? partition : nullptr;
-    }
+    seen.done = seen.done && !reconsiders;
+    longest_wait = std::max(longest_wait, now - seen.repack_due.value_or(now));
   }
-  if (due != nullptr) {
-    Start(std::move(due), prunes);
+  longest_repack_wait_ = longest_wait;
+  if (!running) {
+    Choose(open, now);
   }
 }
 
 void Housekeeping::Stop() {
   env::AwaitOn(*strand_, [] {});
+}
+
+void Housekeeping::NoteOutcome(nanoseconds now) {
+  const std::optional<Outcome> outcome = std::exchange(outcome_, std::nullopt);
+  const auto found = seen_.find(last_);
+  if (!outcome || found == seen_.end()) {
+    return;
+  }
+  Seen& seen = found->second;
+  if (outcome->pruned) {
+    seen.prune_due.reset();
+    seen.prune_poll = now + kPrunePoll;
+  }
+  if (outcome->repacked) {
+    seen.repacks_left = outcome->erases ? std::max(0, seen.repacks_left - 1) : 0;
+    seen.repack_due = outcome->erases ? seen.repack_due : std::nullopt;
+  }
+  if (outcome->failed) {
+    seen.not_before = now + kRetryAfter * (1 << std::min(seen.failures++, kRetryDoublings));
+  } else {
+    seen.failures = 0;
+    seen.not_before = outcome->idle ? now + kIdleFor : now;
+  }
 }
 
 void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open) {
@@ -106,9 +98,79 @@ void Housekeeping::ForgetClosed(const std::vector<std::shared_ptr<Partition>>& o
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
 }
 
+// Notes what is due, and decides whether the replica may sleep.
+void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
+  Seen& seen = seen_[partition.id()];
+  // Before the applied entry, so that `done` is void when a removal is seen.
+  const Partition::UpkeepRequests requests = partition.upkeep_requests();
+  if (const Lsn applied = partition.transactions().status().applied; seen.applied != applied) {
+    seen.applied = applied;
+    seen.since = now;
+    seen.done = false;
+  }
+  if (requests.is_new || requests.drop > seen.drop) {
+    seen.repacks_left = kErasureAttempts;
+    seen.done = false;
+  }
+  seen.drop = requests.drop;
+  // Another leader may prune meanwhile, so a replica that is due is looked at again.
+  if (requests.is_new || ((seen.prune_due || now >= seen.prune_poll) && ++looks <= kPollsMax)) {
+    seen.prune_poll = deps_.env.wall.Doubt() ? now : now + kPrunePoll;
+    seen.prune_due =
+        IsPruneDue(partition) ? std::optional(seen.prune_due.value_or(now)) : std::nullopt;
+  }
+  const bool awaits_pruning = seen.prune_due && (partition.transactions().status().leading ||
+                                                 now - *seen.prune_due < kAwakeForLeader);
+  const bool has_failed = seen.failures > 0 && now < seen.not_before;
+  const bool stays_awake =
+      (running_ && last_ == partition.id()) ||
+      (!has_failed && awake_ < kAwakeForUpkeepMax && (awaits_pruning || seen.repacks_left > 0));
+  partition.AnswerUpkeepRequests(requests, stays_awake);
+  awake_ += stays_awake ? 1 : 0;
+}
+
+bool Housekeeping::IsPruneDue(Partition& partition) const {
+  if (!deps_.prunes() || deps_.env.wall.Doubt()) {
+    return false;
+  }
+  const microseconds now = deps_.env.wall.Now();
+  const Result<txn::Snapshot> snapshot = partition.transactions().LocalSnapshot();
+  const Result<DueTime> due =
+      snapshot ? FindPruneDue(*snapshot, deps_.grace, now) : snapshot.error();
+  return due && due->value_or(microseconds::max()) <= now;
+}
+
+void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseconds now) {
+  // Begins after the one that had the last job, so that each gets its turn.
+  std::ranges::sort(open, {}, [this](const std::shared_ptr<Partition>& partition) {
+    return std::pair(partition->id() <= last_, partition->id());
+  });
+  for (const std::shared_ptr<Partition>& partition : open) {
+    if (GoesFirst(*partition)) {
+      Start(partition, /*prunes=*/true);
+      return;
+    }
+  }
+  if (now < pause_until_) {
+    return;
+  }
+  int looks = 0;
+  for (const std::shared_ptr<Partition>& partition : open) {
+    Seen& seen = seen_[partition->id()];
+    if (now < seen.not_before) {
+      continue;
+    }
+    const bool prunes = MayPrune(*partition, seen);
+    if (prunes || (!seen.done && ++looks <= kPollsMax && IsRepackDue(*partition, seen, now))) {
+      Start(partition, prunes);
+      return;
+    }
+  }
+}
+
 // Once for each entry: a fork without references keeps its inherited objects, and must not take every turn.
 bool Housekeeping::GoesFirst(Partition& partition) {
-  if (!partition.has_objects() || !partition.objects().has_inherited_objects() || !prunes_()) {
+  if (!partition.has_objects() || !partition.objects().has_inherited_objects() || !deps_.prunes()) {
     return false;
   }
   const auto status = partition.transactions().status();
@@ -117,88 +179,116 @@ bool Housekeeping::GoesFirst(Partition& partition) {
          std::exchange(seen.hurried, status.applied) != status.applied;
 }
 
-bool Housekeeping::IsDue(Partition& partition, Seen& seen, nanoseconds now) {
+bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
+  return deps_.prunes() && partition.has_objects() && partition.transactions().status().leading &&
+         (seen.prune_due || partition.objects().has_inherited_objects());
+}
+
+bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now) {
   const bool quiesced = now - seen.since >= kQuiesced;
   const Result<objects::RepackNeed> need = CatchExceptions([&] { return partition.NeedsRepack(); });
   if (!need) {
-    env_.logger.Warn("packs not joined",
-                     {{"partition", partition.id().value}, {"reason", need.error().ToString()}});
+    deps_.env.logger.Warn("packs not joined", {{"partition", partition.id().value},
+                                               {"reason", need.error().ToString()}});
     seen.not_before = now + kRetryAfter;
+    seen.repacks_left = 0;
     return false;
   }
   if (*need == objects::RepackNeed::kNone) {
     seen.done = quiesced;  // What is in memory may still become a pack.
+    seen.repacks_left = 0;
+    seen.repack_due.reset();
     return false;
   }
-  return *need == objects::RepackNeed::kSoon || quiesced;
-}
-
-bool Housekeeping::IsPruneDue(Partition& partition, Seen& seen, nanoseconds now) const {
-  if (!prunes_() || !partition.has_objects() || !partition.transactions().status().leading) {
-    return false;
+  const bool due = *need == objects::RepackNeed::kSoon || quiesced || seen.repacks_left > 0;
+  if (due && !seen.repack_due) {
+    seen.repack_due = now;
   }
-  if (partition.objects().has_inherited_objects()) {
-    return true;
-  }
-  if (now < seen.prune_poll) {
-    return false;
-  }
-  seen.prune_poll = now + kPrunePoll;
-  const Result<txn::Snapshot> snapshot = partition.transactions().LocalSnapshot();
-  return snapshot &&
-         cluster::IsPruneDue(*snapshot, partition.LastPruned(), grace_, env_.clock.WallUnix());
-}
-
-// The bytes go with the next run, on every node.
-void Housekeeping::Prune(Partition& partition) {
-  const Result<PruneReport> report = CatchExceptions([&]() -> Result<PruneReport> {
-    QUORATE_TRY(may_prune_());
-    return partition.PruneObjects(
-        {.grace = grace_, .archived = archive_.ArchivedUpTo(partition.id())});
-  });
-  if (report && !report->waits_for_archive) {
-    partition.RecordPruned();
-  } else if (!report && report.error().code() != Code::kNotLeader) {
-    failed_ = true;
-    env_.logger.Warn("objects not removed",
-                     {{"partition", partition.id().value}, {"reason", report.error().ToString()}});
-  }
+  return due;
 }
 
 void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
   running_ = true;
   last_ = partition->id();
+  outcome_.emplace();
   strand_->Post([this, partition = std::move(partition), prunes]() mutable {
+    const bool is_new_fork = partition->objects().has_inherited_objects();
+    nanoseconds begun = deps_.env.clock.Monotonic();
     if (prunes) {
       Prune(*partition);
     }
-    if (env_.clock.Monotonic().count() >= pause_until_) {
-      Run(*partition);
+    begun = is_new_fork ? deps_.env.clock.Monotonic() : begun;
+    if (begun >= pause_until_) {
+      Repack(*partition);
+      const nanoseconds ended = deps_.env.clock.Monotonic();
+      pause_until_ = ended + kPauseShare * (ended - begun);
     }
     partition.reset();
     running_ = false;
   });
 }
 
-void Housekeeping::Run(Partition& partition) {
-  const nanoseconds begun = env_.clock.Monotonic();
+// The record is made first, so it claims no more than the pruning does.
+Status Housekeeping::TryPrune(Partition& partition) const {
+  QUORATE_TRY(deps_.may_prune());
+  std::optional<PruneRecord> record;
+  const microseconds now = deps_.env.wall.Now();
+  if (const Result<microseconds> since = deps_.env.wall.Cutoff(deps_.grace);
+      since && IsPruneDue(partition)) {
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(partition.transactions()));
+    record = QUORATE_TRY(MakePruneRecord(snapshot, *since, now));
+    // The archiver may not have looked at a repository that has just been opened.
+    static_cast<void>(deps_.archive.CatchUp(deps_.catalog.FindName(partition.id()).value_or("")));
+  }
+  const PruneReport report = QUORATE_TRY(partition.PruneObjects(
+      {.grace = deps_.grace, .archived = deps_.archive.ArchivedUpTo(partition.id())}));
+  if (!record || report.waits_for_archive || !report.clock_doubt.empty()) {
+    return Ok();
+  }
+  QUORATE_TRY(WritePruneRecord(partition.transactions(), *record));
+  QUORATE_TRY(txn::AwaitSnapshot(partition.transactions()));  // It is applied here.
+  return Ok();
+}
+
+// The bytes go with the next repack, on every node.
+void Housekeeping::Prune(Partition& partition) {
+  const Status pruned = CatchExceptions([&] { return TryPrune(partition); });
+  outcome_->pruned = pruned.has_value();
+  if (!pruned && pruned.error().code() != Code::kNotLeader) {
+    outcome_->failed = true;
+    deps_.env.logger.Warn("objects not removed", {{"partition", partition.id().value},
+                                                  {"reason", pruned.error().ToString()}});
+  }
+}
+
+void Housekeeping::Repack(Partition& partition) {
   const Result<objects::RepackReport> report =
       CatchExceptions([&] { return partition.RepackObjects({}); });
-  const nanoseconds ended = env_.clock.Monotonic();
-  pause_until_ = (ended + kPauseShare * (ended - begun)).count();
-  if (report && report->packs_joined + report->loose_packed == 0) {
-    idle_ = true;
-  } else if (report) {
+  if (!report) {
+    if (report.error().code() != Code::kCancelled && report.error().code() != Code::kUnavailable) {
+      failures_.Add();
+      outcome_->failed = true;
+      deps_.env.logger.Warn("packs not joined", {{"partition", partition.id().value},
+                                                 {"reason", report.error().ToString()}});
+    }
+    return;
+  }
+  const bool has_dropped = partition.objects().has_dropped();
+  outcome_->repacked = true;
+  outcome_->idle = report->packs_joined + report->loose_packed == 0;
+  if (has_dropped) {
+    const Result<objects::RepackNeed> need =
+        CatchExceptions([&] { return partition.NeedsRepack(); });
+    outcome_->erases = !need || *need == objects::RepackNeed::kSoon;
+  }
+  if (!outcome_->erases && (outcome_->idle || has_dropped)) {
+    partition.RecordRepackTried();
+  }
+  if (!outcome_->idle) {
     runs_.Add();
-    env_.logger.Info("packs joined", {{"partition", partition.id().value},
-                                      {"packs", report->packs_joined},
-                                      {"objects", report->objects}});
-  } else if (report.error().code() != Code::kCancelled &&
-             report.error().code() != Code::kUnavailable) {
-    failures_.Add();
-    failed_ = true;
-    env_.logger.Warn("packs not joined",
-                     {{"partition", partition.id().value}, {"reason", report.error().ToString()}});
+    deps_.env.logger.Info("packs joined", {{"partition", partition.id().value},
+                                           {"packs", report->packs_joined},
+                                           {"objects", report->objects}});
   }
 }
 

@@ -1,23 +1,28 @@
-// Housekeeping joins the packs of repositories that receive pushes, so that clones stay fast and files
-// few. It also removes objects that no reference needs any more. Nobody has to ask for it.
+// Housekeeping joins the packs of open repositories, so that clones stay fast and files few. It also removes objects that
+// no reference needs any more. UpkeepSweep opens the closed ones for it.
 //
 // One store at a time on each node, with low priority, and with a pause after each job that is some
 // times as long as the job was. So housekeeping takes a small share of one processor, whatever the load.
 // Only the pruning of a new fork ignores the pause, because pushes wait for it.
 //
-// Poll() is called on one strand. Jobs run on a strand of the storage pool.
+// A replica stays awake while it waits for pruning or for the erasure of removed objects (Partition::awaits_upkeep()).
+// After a failure it may sleep, and the sweep opens it again.
+//
+// Poll() and has_backlog() are called on one strand. Jobs run on a strand of the storage pool.
 #pragma once
 
 #include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
-#include "base/thread_annotations.h"
 #include "cluster/common/node_env.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 #include "env/strand.h"
 
@@ -25,22 +30,32 @@ namespace quorate::cluster {
 
 class Housekeeping {
  public:
-  // `env` and `archive` outlive it. Objects that nobody has needed for `grace` are removed, unless `may_prune` says why not.
-  // `prunes`: whether to remove objects now, which is quick. `may_prune` is asked before it is done.
-  Housekeeping(const NodeEnv& env, const ArchiveLink& archive, std::chrono::microseconds grace,
-               std::function<bool()> prunes, std::function<Status()> may_prune);
+  // All references outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const ArchiveLink& archive;
+    const Catalog& catalog;
+    std::chrono::microseconds grace;    // Objects that were not needed for so long are removed.
+    std::function<bool()> prunes;       // Whether to remove objects now. Quick.
+    std::function<Status()> may_prune;  // Asked before it is done.
+  };
+  explicit Housekeeping(Deps deps);
 
   Housekeeping(const Housekeeping&) = delete;
   Housekeeping& operator=(const Housekeeping&) = delete;
 
   // Given all open partitions now and then: starts a job if one is due and none runs.
   void Poll(const std::vector<std::shared_ptr<Partition>>& open);
+  // Whether replicas stay awake for it, so that the next Poll() should come soon.
+  bool has_backlog() const { return awake_ > 0; }
 
   // After the partitions have stopped, which ends a job early: waits until it has. Poll() must not
   // be called any more. Blocks; not on a thread of the pools.
   void Stop();
   // Any thread. A repository may need housekeeping although it has applied no entry.
   void ReconsiderAll() { reconsiders_ = true; }
+  // Any thread. For how long an open replica has been due for a repack, as of the last Poll().
+  std::chrono::nanoseconds longest_repack_wait() const { return longest_repack_wait_; }
 
  private:
   struct Seen {
@@ -49,35 +64,49 @@ class Housekeeping {
     std::chrono::nanoseconds not_before{};
     bool done = false;  // Nothing to gain until something else is applied.
     Lsn hurried{};      // The applied entry at which it last went first as a new fork.
-    int failures = 0;
+    int failures = 0;   // In a row.
+    std::optional<std::chrono::nanoseconds> repack_due{};  // Since when.
+    std::optional<std::chrono::nanoseconds> prune_due{};   // The same.
     std::chrono::nanoseconds prune_poll{};  // When to look again whether something may be removed.
+    Lsn drop{};                             // The newest entry that has removed objects.
+    int repacks_left = 0;                   // So many more attempts keep it awake.
+  };
+  struct Outcome {
+    bool pruned = false;  // Or it cannot be done for now.
+    bool repacked = false;
+    bool failed = false;
+    bool idle = false;    // The repack found nothing that can be done now.
+    bool erases = false;  // Removed objects still wait for their erasure.
   };
 
+  void NoteOutcome(std::chrono::nanoseconds now);
   void ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open);
+  void Review(Partition& partition, std::chrono::nanoseconds now, int& looks);
+  bool IsPruneDue(Partition& partition) const;
+  void Choose(std::vector<std::shared_ptr<Partition>> open, std::chrono::nanoseconds now);
   bool GoesFirst(Partition& partition);
-  bool IsDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
+  bool MayPrune(Partition& partition, const Seen& seen) const;
+  bool IsRepackDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
   void Start(std::shared_ptr<Partition> partition, bool prunes);
-  void Run(Partition& partition);
-  bool IsPruneDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now) const;
+  Status TryPrune(Partition& partition) const;
   void Prune(Partition& partition);
+  void Repack(Partition& partition);
 
-  const NodeEnv env_;
-  const ArchiveLink& archive_;
-  const std::chrono::microseconds grace_;
-  const std::function<bool()> prunes_;
-  const std::function<Status()> may_prune_;
+  const Deps deps_;
   env::Counter& runs_;
   env::Counter& failures_;
   const std::unique_ptr<env::Strand> strand_;
 
-  std::map<PartitionId, Seen> seen_;  // Used by Poll() alone.
-  PartitionId last_{};                // That had a job.
-  // Written by a job when it ends, read by Poll().
+  // Used by Poll() alone.
+  std::map<PartitionId, Seen> seen_;
+  PartitionId last_{};  // That had a job.
+  std::size_t awake_ = 0;
+  // The job owns these two while `running_` is set, and Poll() otherwise.
+  std::optional<Outcome> outcome_;
+  std::chrono::nanoseconds pause_until_{0};
   std::atomic<bool> running_{false};
-  std::atomic<std::chrono::nanoseconds::rep> pause_until_{0};
   std::atomic<bool> reconsiders_{false};
-  std::atomic<bool> failed_{false};
-  std::atomic<bool> idle_{false};  // It found nothing that can be done now.
+  std::atomic<std::chrono::nanoseconds> longest_repack_wait_{};
 };
 
 }  // namespace quorate::cluster

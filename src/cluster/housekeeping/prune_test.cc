@@ -13,11 +13,12 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/housekeeping/prune_due.h"
+#include "cluster/housekeeping/upkeep_due.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
 #include "git/testing/pack_builder.h"
+#include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {
@@ -96,6 +97,45 @@ class PruneTest : public ::testing::Test {
     return repository;
   }
 
+  // The branch comes and goes under a clock that shows this day.
+  git::SmallPush Abandon(Repository& repository, int day) {
+    world_.PassTo(days(day));
+    git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, std::to_string(++pushes_));
+    EXPECT_EQ(Commit(repository,
+                     Prepare(repository, kMain, push.commit, Receive(repository, push).value())),
+              kCommitted);
+    EXPECT_EQ(Commit(repository, Prepare(repository, kMain, std::nullopt)), kCommitted);
+    return push;
+  }
+  // As Housekeeping does it on this day. False: it is not due.
+  bool PruneIfDue(Repository& repository, int day) {
+    world_.PassTo(days(day) + std::chrono::minutes(++pushes_));
+    const microseconds now = world_.wall.Now();
+    const txn::Snapshot snapshot = txn::AwaitSnapshot(repository.transactions()).value();
+    if (FindPruneDue(snapshot, days(10), now).value().value_or(microseconds::max()) > now) {
+      return false;
+    }
+    const PruneRecord record = MakePruneRecord(snapshot, now - days(10), now).value();
+    EXPECT_TRUE(world_.node->Prune(repository, {.grace = days(10)}));
+    EXPECT_TRUE(WritePruneRecord(repository.transactions(), record));
+    return true;
+  }
+  // The first of these days after whose pruning the push is gone, or -1.
+  int FindDayOfRemoval(Repository& repository, const git::SmallPush& push, int first, int last) {
+    for (int day = first; day <= last; ++day) {
+      if (PruneIfDue(repository, day) && !repository.objects().Contains(push.blob).value()) {
+        return day;
+      }
+    }
+    return -1;
+  }
+  // Without the node's own rounds.
+  std::shared_ptr<Repository> OpenAndCreate() {
+    world_.options.sync_interval = std::chrono::hours(1);
+    EXPECT_TRUE(world_.Open());
+    return world_.Create("a").value();
+  }
+
   bool WaitForLog(const std::string& text) const {
     for (int i = 0; i < 1200 && world_.logger.Count(text) == 0; ++i) {
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
@@ -107,6 +147,7 @@ class PruneTest : public ::testing::Test {
   static constexpr const char* kMain = "refs/heads/main";
   const git::SmallPush left_ = git::MakeSmallPush(git::ObjectFormat::kSha1, "given up");
   const env::TemporaryFolder folder_;
+  int pushes_ = 0;
   ThrowingLauncher launcher_;
   World world_{folder_.path() + "/data", LogMode::kRaft};
 };
@@ -115,16 +156,8 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   ASSERT_TRUE(world_.Open());
   {
     const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
-    const txn::Snapshot snapshot = repository->transactions().LocalSnapshot().value();
     // From now on older releases are refused, so that objects may be removed without being asked to.
     ASSERT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}));
-    const microseconds now = world_.clock.WallUnix();
-    EXPECT_FALSE(IsPruneDue(snapshot, std::nullopt, days(10), now + days(9)));
-    EXPECT_TRUE(IsPruneDue(snapshot, std::nullopt, days(10), now + days(11)));
-    EXPECT_TRUE(IsPruneDue(snapshot, now + days(9), days(10), now + days(11)));
-    EXPECT_FALSE(IsPruneDue(snapshot, now + days(11), days(10), now + days(11)));
-    EXPECT_FALSE(IsPruneDue(snapshot, now + days(11), days(10), now + days(30)))
-        << "nothing was given up since";
   }
   world_.Close();
   world_.clock.ahead = days(11);
@@ -134,6 +167,62 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   const std::shared_ptr<Repository> repository = world_.Find("quiet").value();
   ASSERT_TRUE(World::Read(*repository, "any"));  // The event is logged before the entry is applied.
   EXPECT_FALSE(repository->objects().Contains(left_.blob).value());
+}
+
+TEST_F(PruneTest, IsDueOnceForEachChangeThatBecomesOld) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  const git::SmallPush first = Abandon(*repository, 0);
+  const git::SmallPush second = Abandon(*repository, 5);
+  EXPECT_FALSE(PruneIfDue(*repository, 9));
+  EXPECT_EQ(FindDayOfRemoval(*repository, first, 10, 10), 10);
+  EXPECT_FALSE(PruneIfDue(*repository, 14));
+  EXPECT_EQ(FindDayOfRemoval(*repository, second, 15, 15), 15);
+  EXPECT_FALSE(PruneIfDue(*repository, 400));
+}
+
+TEST_F(PruneTest, ARepositoryThatBeganWithASettingIsPrunedWhileItIsUsed) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  txn::Transaction setting = repository->transactions().Begin({}).value();
+  ASSERT_TRUE(
+      setting.StageConfig(repository->id(), "receive.denydeletes", std::nullopt, {"false"}));
+  ASSERT_EQ(Commit(*repository, std::move(setting)), kCommitted);
+  const git::SmallPush first = Abandon(*repository, 0);
+  Abandon(*repository, 7);
+  EXPECT_EQ(FindDayOfRemoval(*repository, first, 8, 13), 10);
+}
+
+TEST_F(PruneTest, AChangeFromTheFutureIsNeitherWaitedForNorCutShort) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  const git::SmallPush wrong = Abandon(*repository, 365);
+  EXPECT_EQ(FindDayOfRemoval(*repository, wrong, 0, 30), 10);
+  EXPECT_FALSE(PruneIfDue(*repository, 30));
+}
+
+TEST_F(PruneTest, AChangeUnderAClockThatWasBehindIsNotOld) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  const git::SmallPush before = Abandon(*repository, 0);
+  const git::SmallPush wrong = Abandon(*repository, -365);
+  world_.PassTo(days(1));
+  EXPECT_EQ(world_.node->Prune(*repository, {.grace = days(10)}).value().objects, 0U);
+  EXPECT_EQ(FindDayOfRemoval(*repository, before, 1, 30), 10);
+  EXPECT_EQ(FindDayOfRemoval(*repository, wrong, 11, 30), 20);
+}
+
+TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
+  ASSERT_TRUE(world_.Open());
+  launcher_.bad = CreateWithLeftover(left_)->partition().value;
+  world_.Close();
+  world_.clock.ahead = days(13);
+  ASSERT_TRUE(world_.Open());
+
+  ASSERT_TRUE(WaitForLog("objects not removed"));
+  const auto overdue = [this] {
+    return world_.metrics.Value("quorate_job_overdue_seconds", {{"kind", "prune"}});
+  };
+  ASSERT_TRUE(
+      env::RetryUntil({.pause = std::chrono::milliseconds(20), .timeout = std::chrono::minutes(1)},
+                      [&] { return overdue() > 0; }));
+  EXPECT_EQ(static_cast<int>(overdue().value_or(0)) / 86'400, 3);
 }
 
 TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {

@@ -28,8 +28,9 @@
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
-#include "cluster/housekeeping/prune_due.h"
 #include "cluster/housekeeping/quotas.h"
+#include "cluster/housekeeping/upkeep_sweep.h"
+#include "cluster/liveness/clock_watch.h"
 #include "cluster/liveness/stale_reads.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
@@ -151,6 +152,7 @@ class Node::Impl {
   bool MayRemove() const;
   void StartTasks();
   void UpdateAllMetrics();
+  Status WatchClock();
   void ConfirmAccess();
   Status OpenStaleReads();
   Status NoteContacts();
@@ -180,8 +182,10 @@ class Node::Impl {
   PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
   PeriodicTasks scanning_{env_.TasksOn(env_.storage)};
   PeriodicTasks confirming_{env_.TasksOn(env_.remote)};  // May take hours.
+  PeriodicTasks sweeping_{env_.TasksOn(env_.remote)};    // Waits for repositories to open.
 
   std::unique_ptr<DataDirectory> data_;
+  std::unique_ptr<ClockWatch> clock_watch_;
   std::unique_ptr<VolumeMarks> marks_;
   std::atomic<bool> marking_fails_{false};
   const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
@@ -203,7 +207,7 @@ class Node::Impl {
   std::unique_ptr<ObjectSyncer> syncer_;
   std::unique_ptr<Housekeeping> housekeeping_;
   std::unique_ptr<LeftoverSweep> sweep_;
-  std::unique_ptr<PruneSweep> prune_sweep_;
+  std::unique_ptr<UpkeepSweep> upkeep_sweep_;
   std::unique_ptr<Repositories> repositories_;
   std::unique_ptr<UnfinishedNames> unfinished_;
   std::unique_ptr<ObjectTasks> object_tasks_;

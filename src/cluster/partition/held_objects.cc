@@ -1,7 +1,6 @@
 #include "cluster/partition/held_objects.h"
 
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,14 +25,13 @@ Status StageDeletions(std::vector<std::string> names, txn::Transaction& transact
 }
 
 // At most kReleasedAtOnce.
-Result<std::vector<std::string>> FindExpiredHolds(const txn::Snapshot& snapshot,
-                                                  std::int64_t since) {
+Result<std::vector<std::string>> FindExpiredHolds(const txn::Snapshot& snapshot, Lsn last_old) {
   std::optional<std::set<std::string>> recent;  // Most repositories hold nothing.
   const auto note_recent = [&](const txn::RefEvent& event) {
-    if (event.time_unix_micros >= since && git::IsHeldRef(event.name)) {
+    if (event.lsn > last_old && git::IsHeldRef(event.name)) {
       recent->insert(event.name);
     }
-    return event.time_unix_micros >= since;
+    return event.lsn > last_old;
   };
   Status read = Ok();
   std::vector<std::string> expired;
@@ -53,13 +51,14 @@ Result<std::vector<std::string>> FindExpiredHolds(const txn::Snapshot& snapshot,
 
 }  // namespace
 
-Status ReleaseHeldBefore(txn::TransactionManager& transactions, std::int64_t since) {
+Status ReleaseHeldUpTo(txn::TransactionManager& transactions, Lsn last_old) {
   for (;;) {
     txn::TransactionOptions options;
     options.actor = "quorate";
     options.all_or_nothing = false;  // A reference that was created again meanwhile stays.
     txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
-    std::vector<std::string> expired = QUORATE_TRY(FindExpiredHolds(transaction.snapshot(), since));
+    std::vector<std::string> expired =
+        QUORATE_TRY(FindExpiredHolds(transaction.snapshot(), last_old));
     if (expired.empty()) {
       return Ok();
     }

@@ -1,8 +1,7 @@
 // How pruning ends the references of held objects (git/rules/held_refs.h). All functions block.
 #pragma once
 
-#include <cstdint>
-
+#include "base/ids.h"
 #include "base/result.h"
 #include "objects/drop_plan.h"
 #include "txn/transaction.h"
@@ -10,8 +9,8 @@
 
 namespace quorate::cluster {
 
-// Deletes the references that were created before the time `since`. Fails like a commit.
-Status ReleaseHeldBefore(txn::TransactionManager& transactions, std::int64_t since);
+// Deletes the references that were created by the entries up to `last_old`. Fails like a commit.
+Status ReleaseHeldUpTo(txn::TransactionManager& transactions, Lsn last_old);
 
 // Stages the deletion of the references whose objects the plan removes.
 Status StageReleaseOf(const objects::DropPlan& plan, txn::Transaction& transaction);

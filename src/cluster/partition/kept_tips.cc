@@ -5,11 +5,27 @@
 #include <set>
 #include <utility>
 
+#include "cluster/partition/history_age.h"
 #include "cluster/partition/partition.h"
 #include "git/rules/held_refs.h"
 #include "txn/consumer.h"
 
 namespace quorate::cluster {
+
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retention) {
+  return retention.counts_age()
+             ? FindLastOld(snapshot, std::chrono::microseconds(retention.since), retention.now)
+             : snapshot.lsn();
+}
+
+Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot) {
+  Lsn read = snapshot.lsn();
+  for (const txn::Consumer& consumer :
+       QUORATE_TRY(txn::ListConsumers(snapshot, kFirstRepository))) {
+    read = consumer.cut_off() ? read : std::min(read, consumer.acknowledged);
+  }
+  return read;
+}
 
 Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention) {
   bool for_archive = false;
@@ -29,13 +45,10 @@ Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& re
   }));
   if (!retention.purges()) {
     // Consumers read older changes, too.
-    Lsn unread = snapshot.lsn();
-    for (const txn::Consumer& consumer :
-         QUORATE_TRY(txn::ListConsumers(snapshot, kFirstRepository))) {
-      unread = consumer.cut_off() ? unread : std::min(unread, consumer.acknowledged);
-    }
+    const Lsn last_old = QUORATE_TRY(FindLastOld(snapshot, retention));
+    const Lsn unneeded = std::min(last_old, QUORATE_TRY(FindReadByConsumers(snapshot)));
     QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
-      const bool needed = event.time_unix_micros >= retention.since || event.lsn > unread;
+      const bool needed = event.lsn > unneeded;
       const bool counts = needed || event.lsn > retention.archived;
       if (counts && (event.after || !git::IsHeldRef(event.name))) {  // The end of a hold is no use.
         for_archive = for_archive || !needed;

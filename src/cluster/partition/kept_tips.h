@@ -1,6 +1,7 @@
 // The objects from which everything that a repository keeps can be reached.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <limits>
 #include <vector>
@@ -18,11 +19,16 @@ namespace quorate::cluster {
 struct Retention {
   // For `since`. A purge spares no former value and no held object.
   static constexpr std::int64_t kPurge = std::numeric_limits<std::int64_t>::max();
+  static constexpr std::int64_t kIgnoresAge = kPurge - 1;
 
   bool purges() const { return since == kPurge; }
+  bool counts_age() const { return since < kIgnoresAge; }
 
-  std::int64_t since = kPurge - 1;          // Those since this time, in microseconds,
+  std::int64_t since = kIgnoresAge;         // Those since this time, in microseconds,
   Lsn archived = ArchiveLink::kEverything;  // and those after this entry.
+  // If it counts the age: the reading of the clock, and the age from which `since` was computed.
+  std::chrono::microseconds now{};
+  std::chrono::microseconds grace{};
 };
 
 struct KeptTips {
@@ -32,7 +38,12 @@ struct KeptTips {
   bool for_archive = false;  // Some of those are older, and stay until they are archived.
 };
 
-// Both block.
+// All block.
+
+// The changes of references up to the result are too old to keep anything (history_age.h).
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retention);
+// The entry up to which all consumers have acknowledged the changes.
+Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot);
 Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention);
 // Returns a request to check what those tips reach. The check is long, so callers pass a temporary snapshot.
 Result<objects::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,

@@ -1,10 +1,10 @@
 #include "cluster/partition/lfs_prune.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/partition/history_age.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/reached_lfs_files.h"
 #include "txn/blocking.h"
@@ -34,16 +35,16 @@ Result<txn::Transaction> BeginLfsRemoval(txn::TransactionManager& transactions) 
   return transactions.Begin(std::move(options));
 }
 
-// Removes the first of `ids` that were added before `since`, and takes them from `ids`. After a conflict they stay.
+// Removes the first of `ids` that are `old`, and takes them from `ids`. After a conflict they stay.
 Result<bool> CommitLfsRemoval(txn::TransactionManager& transactions, txn::Transaction transaction,
-                              std::int64_t since, std::set<Sha256Digest>& ids,
+                              const OldLfsFiles& old, std::set<Sha256Digest>& ids,
                               PruneReport& report) {
   std::uint64_t files = 0;
   std::uint64_t bytes = 0;
   auto end = ids.begin();
   for (; end != ids.end() && files < kLfsRemovalsPerEntry; ++end) {
     const auto file = QUORATE_TRY(txn::FindLfsFile(transaction.snapshot(), *end));
-    if (file && file->added_unix_micros < since) {
+    if (file && old.Contains(*file)) {
       QUORATE_TRY(txn::StageLfsRemoval(transaction, *end));
       ++files;
       bytes += file->size;
@@ -61,7 +62,7 @@ Result<bool> CommitLfsRemoval(txn::TransactionManager& transactions, txn::Transa
 }
 
 // Calls `prepare` for each transaction, until `ids` is empty.
-Status RemoveLfsFiles(txn::TransactionManager& transactions, std::int64_t since,
+Status RemoveLfsFiles(txn::TransactionManager& transactions, const OldLfsFiles& old,
                       std::set<Sha256Digest>& ids,
                       const std::function<Status(txn::Transaction&)>& prepare,
                       PruneReport& report) {
@@ -73,22 +74,8 @@ Status RemoveLfsFiles(txn::TransactionManager& transactions, std::int64_t since,
     txn::Transaction transaction = QUORATE_TRY(BeginLfsRemoval(transactions));
     QUORATE_TRY(prepare(transaction));
     const bool committed =
-        QUORATE_TRY(CommitLfsRemoval(transactions, std::move(transaction), since, ids, report));
+        QUORATE_TRY(CommitLfsRemoval(transactions, std::move(transaction), old, ids, report));
     conflicts = committed ? 0 : conflicts + 1;
-  }
-  return Ok();
-}
-
-// Takes from `ids` the files that entries after `archived` have added.
-Status SpareUnarchived(const txn::Snapshot& snapshot, Lsn archived, std::set<Sha256Digest>& ids) {
-  const Lsn newest = QUORATE_TRY(snapshot.LfsVersion());
-  for (std::optional<Lsn> lsn = archived; lsn && *lsn < newest && !ids.empty();) {
-    lsn = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, *lsn));
-    for (const txn::LfsEvent& event : QUORATE_TRY(snapshot.LfsEventsOf(lsn.value_or(newest)))) {
-      if (const auto id = txn::IdOfLfsFileKey(event.name)) {
-        ids.erase(*id);
-      }
-    }
   }
   return Ok();
 }
@@ -112,13 +99,17 @@ Status NarrowUntilConfirmed(objects::UnusedLfsFiles& unused, const ConfirmLfsRem
 }  // namespace
 
 Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
-                     std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
+                     const Retention& retention, const ConfirmLfsRemoval& confirm,
                      const std::stop_token& cancelled, PruneReport& report) {
   std::set<Sha256Digest> ids;
+  OldLfsFiles old;
   {
     const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
+    const std::chrono::microseconds since(retention.since);
+    old = QUORATE_TRY(retention.counts_age() ? OldLfsFiles::Find(snapshot, since, retention.now)
+                                             : OldLfsFiles::Present(snapshot));
     QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
-      if (file.added_unix_micros < since) {
+      if (old.Contains(file)) {
         ids.insert(file.id);
       }
       return Ok();
@@ -132,7 +123,8 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
     QUORATE_TRY(unused->Narrow(ids));
   }
   const std::size_t before = ids.size();
-  QUORATE_TRY(SpareUnarchived(QUORATE_TRY(transactions.LocalSnapshot()), archived, ids));
+  QUORATE_TRY(
+      SpareLfsFilesAfter(QUORATE_TRY(transactions.LocalSnapshot()), retention.archived, ids));
   report.waits_for_archive = report.waits_for_archive || ids.size() < before;
   if (!QUORATE_INJECTED(injected_bugs, prune_needed_lfs_files)) {
     QUORATE_TRY(NarrowUntilConfirmed(*unused, confirm, ids));
@@ -146,7 +138,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
     QUORATE_TRY(transaction.FindHead(kFirstRepository));
     return QUORATE_INJECTED(injected_bugs, prune_needed_lfs_files) ? Ok() : unused->Narrow(ids);
   };
-  return RemoveLfsFiles(transactions, since, ids, prepare, report);
+  return RemoveLfsFiles(transactions, old, ids, prepare, report);
 }
 
 Status FindReachedLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
@@ -175,8 +167,7 @@ Status PurgeLfsFiles(txn::TransactionManager& transactions, const std::vector<Sh
                      PruneReport& report) {
   std::set<Sha256Digest> left(ids.begin(), ids.end());
   return RemoveLfsFiles(
-      transactions, std::numeric_limits<std::int64_t>::max(), left,
-      [](const txn::Transaction&) { return Ok(); }, report);
+      transactions, OldLfsFiles::All(), left, [](const txn::Transaction&) { return Ok(); }, report);
 }
 
 }  // namespace quorate::cluster

@@ -1,7 +1,6 @@
 // Removes the records of LFS files by entries of the log. Each replica removes the bytes later (objects::LfsStore::Sweep()).
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <set>
 #include <stop_token>
@@ -9,6 +8,7 @@
 
 #include "base/result.h"
 #include "cluster/common/storage.h"
+#include "cluster/partition/kept_tips.h"
 #include "objects/object_store.h"
 #include "txn/transaction_manager.h"
 
@@ -20,11 +20,11 @@ using ConfirmLfsRemoval = std::function<Result<bool>(
 
 // These block, add their results to `report`, and work on every replica.
 
-// Removes the files that no blob of `objects` points to, and that were added before `since`, a time in microseconds.
-// Files of entries after `archived` stay. REQUIRES: the packs of `objects` are not joined meanwhile.
+// Removes the files that no blob of `objects` points to, unless `retention` keeps them for their age or for the
+// archive. REQUIRES: the packs of `objects` are not joined meanwhile.
 //   kUnavailable   try again later
 Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
-                     std::int64_t since, Lsn archived, const ConfirmLfsRemoval& confirm,
+                     const Retention& retention, const ConfirmLfsRemoval& confirm,
                      const std::stop_token& cancelled, PruneReport& report);
 
 // Notes in `report` the pointers to these files that a reference reaches.

@@ -138,17 +138,26 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   //   kCancelled     `options.cancelled` was requested, or the partition stops
   Result<objects::RepackReport> RepackObjects(RepackOptions options);
   Result<objects::RepackNeed> NeedsRepack();
-  // Whether Stop() would lose the work of a repack.
-  bool is_repacking() const { return repacking_; }
+  // Whether the replica should stay open for Housekeeping: a repack runs, a job waits, or Housekeeping has not seen the last
+  // request or removal yet.
+  bool awaits_upkeep() const;
+  void RequestUpkeep() { ++upkeep_requests_; }
+  // For Housekeeping, which passes each result of the first to the second.
+  struct UpkeepRequests {
+    int count = 0;
+    bool is_new = false;
+    Lsn drop{};  // objects::ObjectStore::newest_drop()
+  };
+  UpkeepRequests upkeep_requests() const;
+  void AnswerUpkeepRequests(const UpkeepRequests& seen, bool stays_awake);
+  // A repack has done all that can be done for now (kRepackTriedFile).
+  void RecordRepackTried();
   // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next repack of each. Blocks as the
   // above.
   //   kNotLeader     another node has to do it
   //   kUnavailable   try again later
   //   kCorruption    this replica is damaged, or the second witness (removal_witness.h) has refused
   Result<PruneReport> PruneObjects(const PruneOptions& options);
-  // When that was last done here, since 1970. Nothing: never, or a crash lost the record.
-  std::optional<std::chrono::microseconds> LastPruned() const;
-  void RecordPruned();
   // Repository::EraseRemoved()
   Status EraseRemoved(Lsn entry);
   // Requested when the partition stops.
@@ -287,7 +296,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Result<std::string> ReadPiece(Transfer& transfer, const objects::NamedPack& pack,
                                 objects::PackPart part, std::uint64_t offset);
   Result<PruneReport> PlanLfsPurge(const PruneOptions& options, const std::stop_token& cancelled);
-  Result<PruneReport> DropObjects(const PruneOptions& options, const std::stop_token& cancelled);
+  Result<PruneReport> DropObjects(const PruneOptions& options, const Retention& retention,
+                                  const std::stop_token& cancelled);
   void Opened(Status status);
   void RecordJoined();
   void RecordTime(const char* file);
@@ -353,6 +363,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool correction_failed_ QUORATE_GUARDED_BY(repack_mutex_) = false;
   std::atomic<bool> repacking_{false};  // From its first step on.
   Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
+
+  std::atomic<int> upkeep_requests_{0};
+  std::atomic<int> upkeep_requests_seen_{0};
+  std::atomic<Lsn> drop_seen_{};
+  std::atomic<bool> stays_for_upkeep_{false};
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);

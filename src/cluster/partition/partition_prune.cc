@@ -70,9 +70,27 @@ Error BeingRestored() {
   return Error(Code::kUnavailable, "the repository is being restored");
 }
 
-// Returns the current state, without the holds that began before `since`.
-Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const PruneOptions& options,
-                                 std::int64_t since) {
+// In doubt of the clock, the result keeps the whole history, and `doubt` gets the reason.
+Retention RetentionOf(const PruneOptions& options, const env::WallClock& clock,
+                      std::string& doubt) {
+  if (!options.named.empty() || !options.named_lfs_files.empty()) {
+    // Named ones go at once, even if a reference pointed at them a moment ago.
+    return {.since = Retention::kPurge, .archived = options.archived};
+  }
+  if (options.grace.count() == 0) {
+    return {.archived = options.archived};
+  }
+  const Result<std::chrono::microseconds> since = clock.Cutoff(options.grace);
+  doubt = since ? "" : since.error().message();
+  return {.since = since ? since->count() : 0,
+          .archived = options.archived,
+          .now = clock.Now(),
+          .grace = options.grace};
+}
+
+// Returns the current state, without the holds that are too old.
+Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions,
+                                 const Retention& retention) {
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
   if (!transactions.status().leading) {
     return Error(Code::kNotLeader, "another node leads the repository");
@@ -80,7 +98,10 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions, const Pr
   if (QUORATE_TRY(snapshot.FindKey(kRestoreKey))) {
     return BeingRestored();
   }
-  QUORATE_TRY(options.named.empty() ? ReleaseHeldBefore(transactions, since) : Ok());
+  if (!retention.purges()) {
+    const Lsn last_old = QUORATE_TRY(FindLastOld(snapshot, retention));
+    QUORATE_TRY(ReleaseHeldUpTo(transactions, last_old));
+  }
   return transactions.LocalSnapshot();
 }
 
@@ -117,7 +138,8 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_repack_.get_token(), cancel);
-  const std::int64_t since = (env_.clock.WallUnix() - options.grace).count();
+  std::string doubt;
+  const Retention retention = RetentionOf(options, env_.wall, doubt);
   if (!purges && options.grace.count() == 0 && !has_others() && !objects_->CompareInventory()) {
     QUORATE_TRY(AcceptLossOfUnneeded(cancelled.get_token()));
   }
@@ -126,16 +148,15 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
     report = QUORATE_TRY(PlanLfsPurge(options, cancelled.get_token()));
   }
   if (report.still_reached.empty() && (!purges || !options.named.empty())) {
-    report = QUORATE_TRY(DropObjects(options, cancelled.get_token()));
+    report = QUORATE_TRY(DropObjects(options, retention, cancelled.get_token()));
   }
   if (!purges) {
     const auto confirm = [&](const std::set<Sha256Digest>& ids,
                              const std::function<Result<bool>()>& still_holds) {
-      return AskWitness({.since = since, .archived = options.archived}, {.lfs_files = ids},
-                        still_holds, cancelled.get_token());
+      return AskWitness(retention, {.lfs_files = ids}, still_holds, cancelled.get_token());
     };
-    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, since, options.archived, confirm,
-                              cancelled.get_token(), report));
+    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, retention, confirm, cancelled.get_token(),
+                              report));
     Report(Finding::kPruned);
   } else if (report.still_reached.empty()) {
     QUORATE_TRY(PurgeLfsFiles(*transactions_, options.named_lfs_files, report));
@@ -146,6 +167,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
         {{"partition", id().value}, {"files", report.lfs_files}, {"entry", report.entry.value}});
   }
   CorrectUsage();
+  report.clock_doubt = std::move(doubt);
   return report;
 }
 
@@ -209,14 +231,10 @@ Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
   return Error(Code::kUnavailable, "purge aborted: concurrent pushes use the files; try again");
 }
 
-Result<PruneReport> Partition::DropObjects(const PruneOptions& options,
+Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Retention& retention,
                                            const std::stop_token& cancelled) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
-    // Named ones go at once, even if a reference pointed at them a moment ago.
-    const std::int64_t since =
-        options.named.empty() ? (env_.clock.WallUnix() - options.grace).count() : Retention::kPurge;
-    const Retention retention{.since = since, .archived = options.archived};
-    const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, options, since));
+    const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, retention));
     KeptTips tips = QUORATE_TRY(FindKeptTips(snapshot, retention));
     // A fork gets its objects before its references, which may need all of them.
     if (objects_->has_inherited_objects() && options.named.empty() && tips.references.empty() &&

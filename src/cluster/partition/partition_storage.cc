@@ -39,7 +39,7 @@ bool Partition::IsReceiving() const {
 
 // Without these files nothing is lost.
 void Partition::RecordTime(const char* file) {
-  const std::string now = std::to_string(env_.clock.WallUnix().count()) + "\n";
+  const std::string now = std::to_string(env_.wall.Now().count()) + "\n";
   static_cast<void>(env_.files.WriteFile(options_.root + file, now));
 }
 
@@ -47,12 +47,27 @@ void Partition::RecordJoined() {
   RecordTime(kJoinedFile);
 }
 
-void Partition::RecordPruned() {
-  RecordTime(kPrunedFile);
+void Partition::RecordRepackTried() {
+  RecordTime(kRepackTriedFile);
 }
 
-std::optional<std::chrono::microseconds> Partition::LastPruned() const {
-  return ReadTime(env_.files, options_.root + kPrunedFile);
+// The answer is read last, because AnswerUpkeepRequests() writes it first.
+bool Partition::awaits_upkeep() const {
+  const UpkeepRequests requests = upkeep_requests();
+  return repacking_ || requests.is_new || requests.drop > drop_seen_.load() || stays_for_upkeep_;
+}
+
+Partition::UpkeepRequests Partition::upkeep_requests() const {
+  const int count = upkeep_requests_;
+  return {.count = count,
+          .is_new = count != upkeep_requests_seen_,
+          .drop = objects_ == nullptr ? Lsn{} : objects_->newest_drop()};
+}
+
+void Partition::AnswerUpkeepRequests(const UpkeepRequests& seen, bool stays_awake) {
+  stays_for_upkeep_ = stays_awake;
+  upkeep_requests_seen_ = seen.count;
+  drop_seen_ = seen.drop;
 }
 
 }  // namespace quorate::cluster

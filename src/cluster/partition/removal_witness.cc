@@ -43,6 +43,7 @@ std::string EncodeRemoval(PartitionId partition, const Retention& retention,
   proto::ConfirmRemovalRequest request;
   request.set_partition(partition.value);
   request.set_since_unix_micros(retention.since);
+  request.set_grace_micros(retention.grace.count());
   request.set_archived(retention.archived.value);
   request.set_objects(removal.objects);
   for (const Sha256Digest& id : removal.lfs_files) {
@@ -85,15 +86,25 @@ Result<bool> AskOtherMembers(Partition& partition, const std::string& request,
       return true;
     }
     if (response) {
-      return Error(Code::kConflict,
+      return Error(response->clock_differs() ? Code::kUnavailable : Code::kConflict,
                    fmt::format("node {} finds that {}", node.value, response->objection()));
     }
   }
   return false;
 }
 
+// Whether the leader takes changes for old that are not old here. It read its clock first, so its time is normally the
+// earlier one. kUnavailable: this node cannot tell.
+Result<bool> IsLeaderAhead(const Retention& retention, const env::WallClock& clock) {
+  if (!retention.counts_age() || retention.since <= 0) {
+    return false;
+  }
+  return env::WallClock::IsFarAhead(std::chrono::microseconds(retention.since),
+                                    QUORATE_TRY(clock.Cutoff(retention.grace)));
+}
+
 Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& rpc,
-                            const std::string& call) {
+                            const env::WallClock& clock, const std::string& call) {
   proto::ConfirmRemovalRequest request;
   if (!request.ParseFromString(call)) {
     return MalformedCall(internal::kConfirmRemoval);
@@ -102,18 +113,26 @@ Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& 
   if (partition == nullptr || !partition->has_objects()) {
     return Error(Code::kUnavailable, "the replica is not open here");
   }
+  const Retention retention{.since = request.since_unix_micros(),
+                            .archived = Lsn{request.archived()},
+                            .now = clock.Now(),
+                            .grace = std::chrono::microseconds(request.grace_micros())};
+  proto::ConfirmRemovalResponse response;
+  if (QUORATE_TRY(IsLeaderAhead(retention, clock))) {
+    response.set_clock_differs(true);
+    response.set_objection("the objects may not be old enough by its clock");
+    return response.SerializeAsString();
+  }
   // An earlier state lacks references that the plan had to respect.
   QUORATE_TRY(internal::WaitUntilCurrent(partition->transactions(), kWitnessCatchUp));
   objects::Removal removal = QUORATE_TRY(RemovalOf(request));
-  const Status checked = CheckWhatStays(
-      *partition, {.since = request.since_unix_micros(), .archived = Lsn{request.archived()}},
-      std::move(removal), [&rpc, stopping = partition->stopping()] {
-        return !rpc.is_open() || stopping.stop_requested();
-      });
+  const Status checked = CheckWhatStays(*partition, retention, std::move(removal),
+                                        [&rpc, stopping = partition->stopping()] {
+                                          return !rpc.is_open() || stopping.stop_requested();
+                                        });
   if (!checked && checked.error().code() != Code::kConflict) {
     return checked.error();
   }
-  proto::ConfirmRemovalResponse response;
   response.set_confirmed(checked.has_value());
   response.set_objection(checked ? "" : checked.error().message());
   return response.SerializeAsString();
@@ -131,10 +150,12 @@ Status ConfirmRemoval(Partition& partition, const Retention& retention, objects:
   return CheckWhatStays(partition, retention, std::move(removal), options.cancelled);
 }
 
-void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry) {
-  rpc.HandleLimited(
-      {internal::kConfirmRemoval}, "remote/removals", kWitnessesMax,
-      [&registry, &rpc](const Call& call) { return Testify(registry, rpc, call.request); });
+void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry,
+                            const env::WallClock& clock) {
+  rpc.HandleLimited({internal::kConfirmRemoval}, "remote/removals", kWitnessesMax,
+                    [&registry, &rpc, &clock](const Call& call) {
+                      return Testify(registry, rpc, clock, call.request);
+                    });
 }
 
 }  // namespace quorate::cluster

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <string>
 
+#include "cluster/common/overdue_jobs.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
 #include "env/device_error.h"
@@ -258,8 +259,10 @@ void Scrubber::Describe(ReplicaFindings& findings) const {
 void Scrubber::UpdateMetrics() const {
   ReplicaFindings findings;
   Describe(findings);
-  const std::chrono::duration<double> age = deps_.env.clock.WallUnix() - scanner_.counted_since();
+  const std::chrono::duration<double> age = deps_.env.wall.Now() - scanner_.counted_since();
   env::Metrics& metrics = deps_.env.metrics;
+  const std::chrono::duration<double> interval = deps_.options.scrub_interval;
+  ReportOverdue(metrics, "scrub", interval.count() == 0 ? interval : age - interval);
   metrics
       .GetGauge("quorate_scrub_age_seconds", "Age of the oldest check of a pack on this node.", {})
       .Set(age.count());

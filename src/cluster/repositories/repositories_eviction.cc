@@ -107,7 +107,7 @@ void Repositories::CloseIdle(std::chrono::nanoseconds before) {
     if (unused && slot.released) {
       StartRemoving(slot, [](const Status&) {});
     } else if (unused && slot.last_used <= before &&
-               !slot.open->partition_handle()->is_repacking() &&
+               !slot.open->partition_handle()->awaits_upkeep() &&
                !slot.open->partition_handle()->has_others()) {  // The others rely on it.
       StartClosing(id, slot);
     }
@@ -118,7 +118,7 @@ void Repositories::CloseIdle(std::chrono::nanoseconds before) {
 bool Repositories::IsUnused(const Slot& slot, std::chrono::nanoseconds before) {
   return !IsBusy(slot) && slot.open != nullptr && slot.open.use_count() == 1 && !slot.released &&
          (slot.last_used <= before || !slot.has_clients) &&
-         !slot.open->partition_handle()->is_repacking() &&
+         !slot.open->partition_handle()->awaits_upkeep() &&
          !slot.open->transactions().status().damaged;
 }
 

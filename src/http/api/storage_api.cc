@@ -194,11 +194,13 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
   }
   const objects::RepackReport report = QUORATE_TRY(std::move(joined));
+  const std::string doubt = removed ? removed->clock_doubt : "";
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
               {"objects_removed", removed ? removed->objects : 0},
               {"waits_for_archive", removed && removed->waits_for_archive},
+              {"clock_doubt", doubt.empty() ? Json() : Json(doubt)},
               {"lfs_files_removed", removed ? removed->lfs_files : 0},
               {"lfs_bytes_removed", removed ? removed->lfs_bytes : 0}};
 }

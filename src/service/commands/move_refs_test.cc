@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/housekeeping/prune_due.h"
+#include "cluster/housekeeping/upkeep_due.h"
 #include "git/rules/held_refs.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
@@ -51,7 +51,7 @@ class MoveRefsTest : public ServiceTest {
     return Ok();
   }
   Status PruneOnDay(int day) {
-    world_.clock.ahead = days(day);
+    world_.PassTo(days(day));
     QUORATE_TRY(world_.node->Prune(*repository_, {.grace = days(10)}));
     return Ok();
   }
@@ -102,7 +102,9 @@ TEST_F(MoveRefsTest, AHeldObjectLastsForOneGrace) {
   EXPECT_FALSE(Has(held_));
   EXPECT_TRUE(Values("").empty());
   const auto now = world_.clock.WallUnix();
-  EXPECT_FALSE(cluster::IsPruneDue(Now(), now, days(10), now + days(2)));
+  ASSERT_TRUE(cluster::WritePruneRecord(
+      repository_->transactions(), cluster::MakePruneRecord(Now(), now - days(10), now).value()));
+  EXPECT_GT(cluster::FindPruneDue(Now(), days(10), now).value(), now + days(2));
 }
 
 TEST_F(MoveRefsTest, HoldingAgainRenewsTheGrace) {

@@ -1,0 +1,132 @@
+#include "cluster/partition/history_age.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <utility>
+
+#include "cluster/partition/partition.h"
+#include "env/wall_clock.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+using std::chrono::microseconds;
+
+constexpr const char* kPruneRecordKey = "prune/last";
+
+// The entries up to the result existed before `since`, whatever their own times say.
+Result<Lsn> FindSeenBefore(const txn::Snapshot& snapshot, microseconds since, microseconds now) {
+  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, now));
+  return record.seen_at < since ? record.seen : Lsn{};
+}
+
+}  // namespace
+
+Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, microseconds now) {
+  std::istringstream words(QUORATE_TRY(snapshot.FindKey(kPruneRecordKey)).value_or(""));
+  PruneRecord record;
+  std::int64_t time = 0;
+  std::int64_t seen_at = 0;
+  std::int64_t lfs_added = 0;
+  if (!(words >> time >> record.done.value >> record.seen.value >> seen_at >> lfs_added) ||
+      std::max(record.done, record.seen) > snapshot.lsn() ||
+      env::WallClock::IsFarAhead(microseconds(std::max(time, seen_at)), now)) {
+    return PruneRecord();
+  }
+  record.time = microseconds(time);
+  record.seen_at = microseconds(seen_at);
+  record.lfs_added = microseconds(lfs_added);
+  return record;
+}
+
+Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord& record) {
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  QUORATE_TRY(transaction.StageKey(
+      kPruneRecordKey, std::nullopt,
+      fmt::format("{} {} {} {} {}", record.time.count(), record.done.value, record.seen.value,
+                  record.seen_at.count(), record.lfs_added.count())));
+  QUORATE_TRY(txn::AwaitCommit(transactions, std::move(transaction)));
+  return Ok();
+}
+
+// The walk runs from the newest event to the oldest. An event that looks old is only a candidate, until no earlier one
+// has contradicted it.
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, microseconds since, microseconds now) {
+  std::optional<microseconds> candidate;
+  Lsn last_old;
+  Lsn before_newer = snapshot.lsn();  // The entry before the events that were visited.
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
+    const microseconds time(event.time_unix_micros);
+    if (time < since && (!candidate || env::WallClock::IsFarAhead(time, *candidate))) {
+      candidate = time;
+      last_old = before_newer;
+    } else if (time >= since && !env::WallClock::IsFarAhead(time, now)) {
+      candidate.reset();
+    }
+    before_newer = Lsn{event.lsn.value - 1};
+    return true;
+  }));
+  return std::max(candidate ? last_old : before_newer,
+                  QUORATE_TRY(FindSeenBefore(snapshot, since, now)));
+}
+
+Result<OldLfsFiles> OldLfsFiles::Find(const txn::Snapshot& snapshot, microseconds since,
+                                      microseconds now) {
+  OldLfsFiles old;
+  old.since_ = since.count();
+  std::set<Sha256Digest> ids;
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
+    if (env::WallClock::IsFarAhead(microseconds(file.added_unix_micros), now)) {
+      ids.insert(file.id);
+      old.others_.emplace(file.id, file.added_unix_micros);
+    }
+    return Ok();
+  }));
+  QUORATE_TRY(SpareLfsFilesAfter(snapshot, QUORATE_TRY(FindSeenBefore(snapshot, since, now)), ids));
+  std::erase_if(old.others_, [&ids](const auto& file) { return !ids.contains(file.first); });
+  return old;
+}
+
+Result<OldLfsFiles> OldLfsFiles::Present(const txn::Snapshot& snapshot) {
+  OldLfsFiles old;
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&old](const txn::LfsFile& file) {
+    old.others_.emplace(file.id, file.added_unix_micros);
+    return Ok();
+  }));
+  return old;
+}
+
+OldLfsFiles OldLfsFiles::All() {
+  OldLfsFiles old;
+  old.since_ = std::numeric_limits<std::int64_t>::max();
+  return old;
+}
+
+bool OldLfsFiles::Contains(const txn::LfsFile& file) const {
+  const auto found = others_.find(file.id);
+  return file.added_unix_micros < since_ ||
+         (found != others_.end() && found->second == file.added_unix_micros);
+}
+
+Status SpareLfsFilesAfter(const txn::Snapshot& snapshot, Lsn lsn, std::set<Sha256Digest>& ids) {
+  const Lsn newest = QUORATE_TRY(snapshot.LfsVersion());
+  for (std::optional<Lsn> at = lsn; at && *at < newest && !ids.empty();) {
+    at = QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, *at));
+    for (const txn::LfsEvent& event : QUORATE_TRY(snapshot.LfsEventsOf(at.value_or(newest)))) {
+      if (const auto id = txn::IdOfLfsFileKey(event.name)) {
+        ids.erase(*id);
+      }
+    }
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cluster

@@ -8,8 +8,10 @@ quorate_module(archive COLD
     format/archive_files.h
     format/awaited.h
     format/contents.h
+    format/dating.h
     format/inventory.h
     format/lfs_copies.h
+    format/manifest_times.h
     format/removals.h
     format/repository_files.h
     format/roster.h
@@ -51,8 +53,10 @@ quorate_module(archive COLD
     format/archive_files.cc
     format/awaited.cc
     format/contents.cc
+    format/dating.cc
     format/inventory.cc
     format/lfs_copies.cc
+    format/manifest_times.cc
     format/removals.cc
     format/repository_files.cc
     format/roster.cc
@@ -93,7 +97,9 @@ quorate_module(archive COLD
   TESTS
     format/archive_files_test.cc
     format/contents_test.cc
+    format/dating_test.cc
     format/lfs_copies_test.cc
+    format/manifest_times_test.cc
     format/removals_test.cc
     format/segment_chain_test.cc
     format/segment_test.cc
@@ -113,5 +119,5 @@ quorate_module(archive COLD
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
 quorate_fuzzer(archive format/archive_files_fuzz.cc CORPUS archive_files
-  ONLY format/archive_files.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/server_records.cc format/words.cc ../git/object/object_id.cc
+  ONLY format/archive_files.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/manifest_times.cc format/server_records.cc format/words.cc ../git/object/object_id.cc
   LINK OpenSSL::Crypto)

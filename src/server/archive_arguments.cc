@@ -14,7 +14,7 @@
 namespace quorate::server {
 
 Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
-  archive::Until until;
+  archive::Until until{.now_unix_micros = NowInMicroseconds()};
   if (!arguments.until.empty()) {
     until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
   }

@@ -101,7 +101,8 @@ Status BackupList(const ArchiveArguments& arguments) {
   }
   PrintInventory(
       QUORATE_TRY(archive::TakeInventory(
-          archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles)),
+          archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles,
+          until.now_unix_micros)),
       arguments.in_full);
   return searched;
 }

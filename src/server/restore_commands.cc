@@ -23,6 +23,7 @@ namespace {
 
 struct Totals {
   std::size_t incomplete = 0;  // Repositories.
+  std::size_t unplaced = 0;    // Of these, the ones in which a wrong clock hides the moment.
   std::size_t changes = 0;
   std::int64_t newest = 0;
   std::set<std::string> packs_read;
@@ -59,7 +60,7 @@ Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archi
     const Status checked = archive::CheckUntil(files, one, until);
     return checked || checked.error().code() != Code::kInvalidArgument;
   };
-  if (until.unix_micros < contents.server.last.unix_micros &&
+  if (until.unix_micros < contents.server.time.earliest &&
       std::ranges::none_of(contents.repositories, has_push)) {
     return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
   }
@@ -102,6 +103,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
     }
     if (!restored.end) {
       ++totals.incomplete;
+      totals.unplaced += restored.is_unplaced ? 1 : 0;
       const bool has_expired = restored.end.error().code() == Code::kNotFound;
       cli::Print("{}: {} after {} pushes: {}\n", archived.name,
                  has_expired ? "INCOMPLETE" : "DAMAGED", restored.changes,
@@ -134,6 +136,13 @@ void PrintAgeOfManifest(const archive::ServerFileName& manifest) {
         "noticed\n");
     return;
   }
+  if (manifest.unix_micros > NowInMicroseconds() + archive::kClockSlack) {
+    cli::Print(
+        "warning: the manifest is dated {} UTC, so the clock of the server or of this machine is "
+        "wrong\n",
+        MomentText(manifest.unix_micros));
+    return;
+  }
   const std::int64_t seconds =
       std::max<std::int64_t>((NowInMicroseconds() - manifest.unix_micros) / 1'000'000, 0);
   constexpr std::int64_t kMinute = 60;
@@ -160,6 +169,12 @@ std::string ShellWord(const std::string& text) {
 }
 
 Status FailIfIncomplete(const Totals& totals, const archive::ServerState& server) {
+  if (totals.incomplete > 0 && totals.unplaced == totals.incomplete) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("a clock was wrong, so that moment cannot be placed in {} "
+                             "repositories; they have the changes that certainly precede it",
+                             totals.unplaced));
+  }
   if (totals.incomplete > 0) {
     return Error(
         Code::kCorruption,
@@ -203,10 +218,11 @@ Status Restore(const ArchiveArguments& arguments) {
   const std::optional<archive::Until> begun =
       QUORATE_TRY(FindBegunRestore(arguments.data, what, files));
   until = begun.value_or(until);
+  until.now_unix_micros = NowInMicroseconds();
   const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,
-               contents.newest_unix_micros > until.manifest_unix_micros
+               contents.newest_unix_micros != until.manifest_unix_micros
                    ? fmt::format(", with the repositories and users of {} UTC",
                                  MomentText(contents.server.last.unix_micros))
                    : "");

@@ -13,7 +13,6 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kAwaitedKeys = "awaited/";
 // The first segment of a new repository normally arrives earlier, and then costs no key.
 constexpr std::int64_t kOverdueMicros = 3'000'000;
 constexpr std::size_t kAwaitedAtOnce = 5000;
@@ -31,15 +30,17 @@ std::optional<Awaited> FindOverdue(const cluster::Node& node, PartitionId partit
     const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
     const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
     const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
-    if (!stamp || !info || stamp->time_unix_micros + kOverdueMicros > now_unix_micros) {
+    const std::int64_t age = stamp ? now_unix_micros - stamp->time_unix_micros : 0;
+    if (!stamp || !info || (age < kOverdueMicros && age >= -kClockSlack)) {
       return std::optional<Awaited>();
     }
     const Lsn lfs_version = QUORATE_TRY(stored.snapshot.LfsVersion());
     const Lsn last = std::max(info->ref_version, lfs_version);
     const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
-    return std::optional(Awaited{.cluster = HexEncode(node.cluster_id()),
-                                 .lsn = is_change ? last : stamp->lsn,
-                                 .first_unix_micros = stamp->time_unix_micros});
+    return std::optional(
+        Awaited{.cluster = HexEncode(node.cluster_id()),
+                .lsn = is_change ? last : stamp->lsn,
+                .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)});
   };
   const Result<std::optional<Awaited>> found = find();
   return found ? *found : std::nullopt;

@@ -22,6 +22,8 @@ class Node;
 
 namespace quorate::archive {
 
+inline constexpr std::string_view kAwaitedKeys = "awaited/";
+
 struct Awaited {
   std::string
       cluster{};  // Its id, in hexadecimal. A recovery makes a new one, and may lose the changes.

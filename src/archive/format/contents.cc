@@ -1,8 +1,10 @@
 #include "archive/format/contents.h"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
 #include "access/records.h"
@@ -16,16 +18,58 @@ namespace quorate::archive {
 namespace {
 
 // Before the very first file there was nothing. Before one that follows another there was.
-Status CheckIsKept(const ArchiveFiles& files, const ServerFileName& oldest, const Until& until) {
-  if (until.unix_micros >= oldest.unix_micros) {
+Status CheckIsKept(const ArchiveFiles& files, const ServerState& server, const Until& until) {
+  if (until.unix_micros >= server.time.earliest) {
     return Ok();
   }
-  const Result<ServerFile> file = ReadServerFile(files, oldest);
+  const Result<ServerFile> file = ReadServerFile(files, server.last);
   return !file || file->follows.name.empty()
              ? Ok()
              : Status(Error(Code::kNotFound,
                             "that moment has expired; `quorate backup list --long` shows what the "
                             "archive has"));
+}
+
+// Positions do not matter here, because each change is placed by itself.
+Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
+  for (const auto& [name, span] : server.unplaced) {
+    const Result<ServerFile> file = ReadServerFile(files, name);
+    QUORATE_TRY(file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
+    RecordChanges changes = file ? file->changes : RecordChanges();
+    if (file && name.all) {
+      ServerRecords records;
+      file->ApplyTo(records);
+      changes = Difference(server.records, records);
+    }
+    const auto matters = [](const auto& change) {
+      return !change.first.starts_with(kPositionKeys) && !change.first.starts_with(kAwaitedKeys);
+    };
+    if (!file || std::ranges::any_of(changes, matters)) {
+      return Error(Code::kInvalidArgument,
+                   DescribeUnplaced("a change of repositories or rights", span));
+    }
+  }
+  return Ok();
+}
+
+// The files that there were when a restore began.
+std::vector<ServerFileName> KnownAt(std::vector<ServerFileName> names, std::int64_t newest) {
+  const auto last =
+      std::ranges::find(names.rbegin(), names.rend(), newest, &ServerFileName::unix_micros);
+  if (last != names.rend()) {
+    names.erase(last.base(), names.end());
+    return names;
+  }
+  while (names.size() > 1 && names.back().unix_micros > newest) {
+    names.pop_back();
+  }
+  return names;
+}
+
+std::string TextOfTime(std::int64_t unix_micros) {
+  constexpr std::int64_t kEndOfYear9999 = 253'402'300'799;
+  const std::int64_t seconds = std::clamp<std::int64_t>(unix_micros / 1'000'000, 0, kEndOfYear9999);
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(seconds)));
 }
 
 // A leader that could not write its last files has left a gap. Nobody knows when in it a right was taken away, so it is gone
@@ -108,6 +152,40 @@ Result<const ArchivedRepository*> FindRenamed(const ArchiveFiles& files,
 
 }  // namespace
 
+TimeSpan FindTimeOf(const ArchivedRepository& archived, const Segment& segment, std::size_t index,
+                    std::int64_t previous) {
+  const std::int64_t time = segment.changes[index].time_unix_micros;
+  return archived.dating == nullptr
+             ? TimeSpan{.earliest = time, .latest = time}
+             : archived.dating->Place(archived.partition, segment, index, previous);
+}
+
+Side FindSideOf(const ArchivedRepository& archived, const Until& until, const Segment& segment,
+                std::size_t index, std::int64_t previous) {
+  if (segment.changes[index].lsn > until.lsn) {
+    return Side::kLater;
+  }
+  if (until.unix_micros == kLatest) {
+    return Side::kWithin;
+  }
+  const TimeSpan span = FindTimeOf(archived, segment, index, previous);
+  return span.latest <= until.unix_micros    ? Side::kWithin
+         : span.earliest > until.unix_micros ? Side::kLater
+                                             : Side::kUnknown;
+}
+
+std::string DescribeUnplaced(std::string_view what, const TimeSpan& span) {
+  const std::string earlier =
+      span.earliest > 0 ? fmt::format("before {} UTC, or ", TextOfTime(span.earliest)) : "";
+  const std::string later = span.latest < ClampTime(kLatest)
+                                ? fmt::format("after {} UTC, or ", TextOfTime(span.latest))
+                                : "";
+  return fmt::format(
+      "a wrong clock has dated {}, which may precede that moment or follow it. Name a moment "
+      "{}{}none",
+      what, earlier, later);
+}
+
 Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,
                                                           const std::string& value) {
   if (!key.starts_with(kRepositoryKeys)) {
@@ -127,17 +205,27 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
-  Contents contents{.server = QUORATE_TRY(LoadServerState(
-                        files, names, std::min(until.unix_micros, until.manifest_unix_micros))),
+  const std::vector<ServerFileName> known = KnownAt(names, until.manifest_unix_micros);
+  // A reader whose clock has not reached the moment is no witness.
+  const std::int64_t now =
+      until.unix_micros - kClockSlack > until.now_unix_micros ? kLatest : until.now_unix_micros;
+  Contents contents{.server = QUORATE_TRY(LoadServerState(files, known, until.unix_micros, now)),
                     .repositories = {}};
-  contents.newest_unix_micros =
-      std::ranges::max(names, {}, &ServerFileName::unix_micros).unix_micros;
+  contents.newest_unix_micros = names.back().unix_micros;
   ServerState& server = contents.server;
-  QUORATE_TRY(CheckIsKept(files, names.front(), until));
-  if (server.next && server.next->all && server.next->unix_micros <= until.manifest_unix_micros) {
+  QUORATE_TRY(CheckIsKept(files, server, until));
+  QUORATE_TRY(CheckIsPlaced(files, server));
+  const auto dating = std::make_shared<const Dating>(QUORATE_TRY(Dating::Read(
+      files, known, server, {.unix_micros = until.unix_micros, .now = now, .archive = id})));
+  if (server.next && server.next->all) {
     QUORATE_TRY(TakeRightsAfterGap(files, *server.next, contents));
+    if (contents.rights_unix_micros != 0) {
+      contents.rights_unix_micros = dating->Correct(contents.rights_unix_micros).latest;
+    }
   }
-  contents.repositories = QUORATE_TRY(ReadRoster(files, names, server, until, unlisted));
+  contents.repositories =
+      QUORATE_TRY(ReadRoster(files, known, server, until,
+                             known.size() < names.size() ? Unlisted::kSkip : unlisted, dating));
   const bool is_newest = server.last.path() == names.back().path();
   const ServerRecords newest =
       is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;
@@ -222,11 +310,11 @@ Status CheckUntil(const ArchiveFiles& files, const ArchivedRepository& archived,
     return Error(Code::kInvalidArgument,
                  fmt::format("the archive has {} up to entry {}", archived.name, last.value));
   }
-  const Result<txn::CommittedChange> first = ReadFirstChange(files, archived.partition, names);
-  if (first && (first->time_unix_micros > until.unix_micros || first->lsn > until.lsn)) {
+  const Result<Segment> first = ReadFirstSegment(files, archived.partition, names);
+  if (first && FindSideOf(archived, until, *first, 0) == Side::kLater) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the first change that the archive has of {} is later: entry {}",
-                             archived.name, first->lsn.value));
+                             archived.name, first->changes.front().lsn.value));
   }
   return first || first.error().code() == Code::kCorruption ? Ok() : Status(first.error());
 }

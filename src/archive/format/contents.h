@@ -1,15 +1,19 @@
 // What an archive has at one moment, according to its manifest. Calls block, and fail like ArchiveFiles.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "archive/format/archive_files.h"
 #include "archive/format/awaited.h"
+#include "archive/format/dating.h"
 #include "archive/format/segment.h"
 #include "archive/format/server_records.h"
 #include "archive/write/contest.h"
@@ -25,8 +29,10 @@ namespace quorate::archive {
 struct Until {
   std::int64_t unix_micros = kLatest;
   Lsn lsn{std::numeric_limits<std::uint64_t>::max()};  // Of one repository.
-  // Of the manifest. A restore that is continued keeps the repositories with which it began.
+  // Contents::newest_unix_micros. A restore that is continued keeps the repositories with which it began.
   std::int64_t manifest_unix_micros = kLatest;
+  // The reader's clock. It exposes the files of a clock that was still ahead when the archive ended.
+  std::int64_t now_unix_micros = kLatest;
 };
 
 struct ArchivedRepository {
@@ -47,12 +53,23 @@ struct ArchivedRepository {
   bool is_unlisted = false;  // It is newer than all manifests.
   bool is_unnamed = false;   // Its files cannot be read, and `name` is a spare one.
   std::vector<PartitionId> unnamed_others{};  // Set by SingleOut().
+  std::shared_ptr<const Dating> dating{};     // For the moment. Null: the times of changes count.
 };
+
+enum class Side : std::uint8_t { kWithin, kLater, kUnknown };
+// When `segment.changes[index]` was committed. `previous` is the time of an earlier change, or 0.
+TimeSpan FindTimeOf(const ArchivedRepository& archived, const Segment& segment, std::size_t index,
+                    std::int64_t previous = 0);
+// Whether `until` includes that change. kUnknown: a clock was wrong.
+Side FindSideOf(const ArchivedRepository& archived, const Until& until, const Segment& segment,
+                std::size_t index, std::int64_t previous = 0);
+// For a moment that cannot be placed, because a wrong clock has dated `what`. It happened during `span`.
+std::string DescribeUnplaced(std::string_view what, const TimeSpan& span);
 
 struct Contents {
   ServerState server;
   std::vector<ArchivedRepository> repositories;  // In the order of names.
-  std::int64_t newest_unix_micros = 0;           // Of all files below server/.
+  std::int64_t newest_unix_micros = 0;           // In the name of the last file below server/.
   std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
 };
 
@@ -63,6 +80,7 @@ enum class Unlisted : std::uint8_t {
   kFindOrPresume,  // A folder that cannot be examined counts as one, so that only its restore fails.
 };
 // With damage below server/, repositories are also found by the names in their segments. kNotFound: there is no archive, or the moment has expired.
+// kInvalidArgument: a clock was wrong, so the repositories or rights of the moment are unknown.
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until,
                               Unlisted unlisted = Unlisted::kFind);
 

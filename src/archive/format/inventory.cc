@@ -99,27 +99,30 @@ class Lives {
 
 }  // namespace
 
-Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max) {
+Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max,
+                                std::int64_t now_unix_micros) {
   const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
   Inventory inventory;
   std::size_t first = names.size() - std::min(files_max, names.size());
   while (first > 0 && !names[first].all) {
     --first;
   }
+  // With the true times, because the operator picks a moment from them.
+  const std::vector<TimeSpan> times = DateManifests(names, now_unix_micros).files;
   Lives lives;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const bool begins = i == 0 || names[i].timeline != names[i - 1].timeline;
     if (begins) {
-      inventory.timelines.push_back({.number = names[i].timeline, .from = names[i].unix_micros});
+      inventory.timelines.push_back({.number = names[i].timeline, .from = times[i].latest});
     }
-    inventory.timelines.back().to = names[i].unix_micros;
+    inventory.timelines.back().to = times[i].latest;
     if (i < first) {
-      inventory.read_from = names[first].unix_micros;
+      inventory.read_from = times[first].latest;
       continue;
     }
     const Result<ServerFile> file = ReadServerFile(files, names[i]);
     if (file) {
-      QUORATE_TRY(lives.Read(names[i], *file, begins));
+      QUORATE_TRY(lives.Read({.unix_micros = times[i].latest, .all = names[i].all}, *file, begins));
     } else if (file.error().code() == Code::kCorruption) {
       inventory.damage.push_back(file.error());
     } else {

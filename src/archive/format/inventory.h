@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "archive/format/archive_files.h"
+#include "archive/format/server_records.h"
 #include "archive/write/positions.h"
 #include "base/result.h"
 
@@ -37,6 +38,7 @@ struct Inventory {
 };
 
 // Reads about the newest `files_max` files below server/. Blocks.
-Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max);
+Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max,
+                                std::int64_t now_unix_micros = kLatest);
 
 }  // namespace quorate::archive

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "archive/format/manifest_times.h"
 #include "base/digest.h"
 
 namespace quorate::archive {
@@ -67,6 +68,7 @@ Result<StoredSegment> ReadSegment(const ArchiveFiles& files, PartitionId partiti
   if (!fits) {
     return Damaged(path, "it has the contents of another file");
   }
+  segment->written_unix_micros = MicrosOfSeconds(name.written);
   return StoredSegment{.segment = *std::move(segment),
                        .link = {.name = name.ToString(), .digest = digest}};
 }
@@ -90,12 +92,12 @@ Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, Partiti
   return std::optional<Segment>();
 }
 
-Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
-                                             const std::vector<SegmentName>& names) {
+Result<Segment> ReadFirstSegment(const ArchiveFiles& files, PartitionId partition,
+                                 const std::vector<SegmentName>& names) {
   const SegmentName first = std::ranges::min(names, {}, [](const SegmentName& name) {
     return std::tuple(name.range.after, name.is_base(), name.range.last);
   });
-  return std::move(QUORATE_TRY(ReadSegment(files, partition, first)).segment.changes.front());
+  return QUORATE_TRY(ReadSegment(files, partition, first)).segment;
 }
 
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,

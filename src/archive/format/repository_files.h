@@ -37,9 +37,9 @@ Result<StoredSegment> ReadSegment(const ArchiveFiles& files, PartitionId partiti
 // One of the newest that can be read. Nothing: all that were tried are damaged.
 Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
                                               std::vector<SegmentName> names);
-// The first change that the archive has of a timeline. REQUIRES: it has segments.
-Result<txn::CommittedChange> ReadFirstChange(const ArchiveFiles& files, PartitionId partition,
-                                             const std::vector<SegmentName>& names);
+// It has the first change that the archive has of a timeline. REQUIRES: there are segments.
+Result<Segment> ReadFirstSegment(const ArchiveFiles& files, PartitionId partition,
+                                 const std::vector<SegmentName>& names);
 
 // Passes a pack on while it is read, and compares its digest at the end.
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,

@@ -68,8 +68,9 @@ Result<LastUse> ReadLastUse(const ArchiveFiles& files, PartitionId partition) {
 
 class RosterReader {
  public:
-  RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until)
-      : files_(files), server_(server), until_(until) {}
+  RosterReader(const ArchiveFiles& files, const ServerState& server, const Until& until,
+               std::shared_ptr<const Dating> dating)
+      : files_(files), server_(server), until_(until), dating_(std::move(dating)) {}
 
   Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests,
                                               Unlisted unlisted) {
@@ -82,7 +83,7 @@ class RosterReader {
     QUORATE_TRY(AddAll(listed));
     // Also the first one after a recovery.
     const auto next = std::ranges::find(manifests, server_.last.path(), &ServerFileName::path) + 1;
-    if (next != manifests.end() && next->unix_micros <= until_.manifest_unix_micros) {
+    if (next != manifests.end()) {
       QUORATE_TRY(AddFromNextFile(*next));
     }
     if (!server_.damage.empty()) {
@@ -101,6 +102,7 @@ class RosterReader {
     std::vector<ArchivedRepository> repositories;
     repositories.reserve(by_name_.size());
     for (auto& [name, repository] : by_name_) {
+      repository.dating = dating_;
       repositories.push_back(std::move(repository));
     }
     return repositories;
@@ -205,8 +207,9 @@ class RosterReader {
     if (names.empty()) {
       return Ok();
     }
-    const std::int64_t begun = std::ranges::min(names, {}, &SegmentName::written).written;
-    const std::int64_t listed_at = server_.last.unix_micros / 1'000'000;
+    const std::int64_t written = std::ranges::min(names, {}, &SegmentName::written).written;
+    const std::int64_t begun = dating_->Correct(MicrosOfSeconds(written)).latest / 1'000'000;
+    const std::int64_t listed_at = server_.time.earliest / 1'000'000;
     if (begun != 0 && begun < listed_at - kClockSkewSecondsMax) {
       return Ok();  // Most deleted repositories cost no more than this listing.
     }
@@ -214,7 +217,8 @@ class RosterReader {
     ArchivedRepository repository =
         segment ? RepositoryOf(partition, *segment) : UnnamedRepository(partition);
     bool is_newer = segment &&
-                    segment->changes.back().time_unix_micros >= server_.last.unix_micros &&
+                    dating_->Correct(segment->changes.back().time_unix_micros).latest >=
+                        server_.time.earliest &&
                     QUORATE_TRY(HadFirstPush(repository));
     // The names of its files count too, because its changes may be unreadable, or restored with their former times.
     if (!is_newer && begun >= listed_at && begun <= until_.unix_micros / 1'000'000) {
@@ -260,12 +264,12 @@ class RosterReader {
   Result<bool> WasListedLately(PartitionId partition,
                                const std::vector<ServerFileName>& manifests) const {
     constexpr std::int64_t kLatelyMicros = 60'000'000;
-    const std::int64_t from = server_.last.unix_micros - kLatelyMicros;
+    const std::int64_t from = server_.time.earliest - kLatelyMicros;
     const ServerState before = QUORATE_TRY(LoadServerState(files_, manifests, from));
     bool listed = QUORATE_TRY(ParseRepositories(before.records)).contains(partition);
-    for (auto name = manifests.rbegin(); !listed && name != manifests.rend(); ++name) {
-      const Result<ServerFile> file =
-          name->unix_micros > from ? ReadServerFile(files_, *name) : ServerFile();
+    for (std::size_t i = before.time.latest > from ? 0 : before.index + 1;
+         !listed && i < manifests.size(); ++i) {
+      const Result<ServerFile> file = ReadServerFile(files_, manifests[i]);
       ServerRecords records;
       if (file) {
         file->ApplyTo(records);
@@ -281,7 +285,7 @@ class RosterReader {
   Result<ByPartition> ReadLater(const ServerFileName& next) const {
     const Result<ServerFile> file = ReadServerFile(files_, next);
     if (!file) {
-      return file.error().code() == Code::kCorruption ? FindBySegments(server_.last.unix_micros)
+      return file.error().code() == Code::kCorruption ? FindBySegments(server_.time.earliest)
                                                       : file.error();
     }
     ServerRecords records;
@@ -290,17 +294,20 @@ class RosterReader {
   }
 
   // Between the manifest and the moment. A repository that a restore has made has changes that are older than itself.
-  Result<bool> HadFirstPush(const ArchivedRepository& repository) const {
+  Result<bool> HadFirstPush(ArchivedRepository repository) const {
+    repository.dating = dating_;
     const std::vector<SegmentName> names = QUORATE_TRY(FindTimeline(files_, repository, until_));
     if (names.empty()) {
       return false;
     }
-    const Result<txn::CommittedChange> first = ReadFirstChange(files_, repository.partition, names);
+    const Result<Segment> first = ReadFirstSegment(files_, repository.partition, names);
     if (!first) {
       return first.error().code() == Code::kCorruption ? Result<bool>(false) : first.error();
     }
-    return first->time_unix_micros <= until_.unix_micros &&
-           first->time_unix_micros >= server_.last.unix_micros;
+    const TimeSpan pushed = until_.unix_micros == kLatest
+                                ? dating_->Correct(first->changes.front().time_unix_micros)
+                                : FindTimeOf(repository, *first, 0);
+    return pushed.earliest <= until_.unix_micros && pushed.latest >= server_.time.earliest;
   }
 
   // The damaged file may have renamed a repository whose name then went to another one. A deletion also removes the position.
@@ -335,6 +342,7 @@ class RosterReader {
   const ArchiveFiles& files_;
   const ServerState& server_;
   const Until& until_;
+  const std::shared_ptr<const Dating> dating_;
   std::map<std::string, ArchivedRepository> by_name_;
   std::set<PartitionId> partitions_;
   std::optional<ByPartition> listed_before_;  // Read when it is first needed.
@@ -345,8 +353,9 @@ class RosterReader {
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
                                                    const std::vector<ServerFileName>& manifests,
                                                    const ServerState& server, const Until& until,
-                                                   Unlisted unlisted) {
-  return RosterReader(files, server, until).Run(manifests, unlisted);
+                                                   Unlisted unlisted,
+                                                   std::shared_ptr<const Dating> dating) {
+  return RosterReader(files, server, until, std::move(dating)).Run(manifests, unlisted);
 }
 
 }  // namespace quorate::archive

@@ -4,6 +4,7 @@
 // gets a spare name.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -17,6 +18,7 @@ namespace quorate::archive {
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
                                                    const std::vector<ServerFileName>& manifests,
                                                    const ServerState& server, const Until& until,
-                                                   Unlisted unlisted);
+                                                   Unlisted unlisted,
+                                                   std::shared_ptr<const Dating> dating);
 
 }  // namespace quorate::archive

@@ -83,6 +83,9 @@ struct Segment {
   std::set<std::string>
       lacking_lfs{};  // Keys of LFS files that were removed before they were archived.
 
+  // Not encoded: the second in its name, if it was read from an archive; 0: unknown.
+  std::int64_t written_unix_micros = 0;
+
   // Whether the archive has the objects of a value.
   bool Has(const std::optional<txn::RefValue>& value) const {
     return !value || !value->symref.empty() || !lacking.contains(value->id);

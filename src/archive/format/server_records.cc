@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -42,29 +43,51 @@ bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file
   return true;
 }
 
-// The files of the timeline that was being written at a time.
-Names TimelineAt(const Names& names, std::int64_t unix_micros) {
-  std::uint32_t timeline = names.front().timeline;
+// The first file of the timeline that was being written at a time.
+std::size_t FindTimelineAt(const Names& names, const std::vector<TimeSpan>& times,
+                           std::int64_t unix_micros) {
+  std::size_t begin = 0;
   for (std::size_t i = 1; i < names.size(); ++i) {
-    if (names[i].timeline != names[i - 1].timeline && names[i].unix_micros <= unix_micros) {
-      timeline = names[i].timeline;
+    if (names[i].timeline != names[i - 1].timeline && times[i].latest <= unix_micros) {
+      begin = i;
     }
   }
-  Names own = names;
-  std::erase_if(own, [timeline](const ServerFileName& name) { return name.timeline != timeline; });
-  return own;
+  return begin;
 }
 
-// Walks back from the file `at` to one with all keys. Goes round damage, because most keys do not depend on one file.
+// A former leader may have written a file in between. Files of one entry are ordered by their times, which may be wrong.
+std::optional<std::size_t> FindFollowed(const Names& names, std::size_t begin, std::size_t at,
+                                        const std::string& followed) {
+  std::size_t end = at + 1;
+  while (end < names.size() && names[end].timeline == names[at].timeline &&
+         names[end].lsn == names[at].lsn) {
+    ++end;
+  }
+  const std::optional<ServerFileName> wanted = ServerFileName::Parse(followed);
+  for (; wanted && end > begin; --end) {
+    if (names[end - 1].unix_micros == wanted->unix_micros &&
+        names[end - 1].ToString() == followed) {
+      return end - 1;
+    }
+  }
+  return std::nullopt;
+}
+
+// Walks back from `state.last` to a file with all keys, but not beyond `begin`. Goes round damage, because most keys do not
+// depend on one file.
 Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names& names,
-                                         std::size_t at, ServerState& state) {
+                                         const std::vector<TimeSpan>& times, std::size_t begin,
+                                         ServerState& state) {
   std::vector<ServerFile> parts;
+  std::set<std::size_t> read;
+  std::size_t at = state.index;
   const auto note = [&](Error damage) {
     state.damage.push_back(std::move(damage));
-    state.complete_until = at == 0 ? 0 : names[at - 1].unix_micros;
+    state.complete_until = at == begin ? 0 : times[at - 1].latest;
   };
-  for (;; --at) {
-    state.first = names[at];
+  for (;;) {
+    read.insert(at);
+    state.first = names[*read.begin()];
     Result<ServerFile> file = ReadServerFile(files, names[at]);
     if (!file && file.error().code() != Code::kCorruption) {
       return std::move(file).error();
@@ -74,21 +97,19 @@ Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names&
     } else if (const ServerFile& part = parts.emplace_back(*std::move(file)); names[at].all) {
       return parts;
     } else if (part.is_manifest) {
-      // A former leader may have written a file in between.
-      std::size_t after = at;
-      while (after > 0 && names[after - 1].ToString() != part.follows.name) {
-        --after;
+      if (const auto followed = FindFollowed(names, begin, at, part.follows.name);
+          followed && !read.contains(*followed)) {
+        at = *followed;
+        continue;
       }
-      if (after == 0) {
-        note(Damaged("server/" + part.follows.name, "it is missing"));
-      }
-      at = after == 0 ? at : after;
-    } else if (at == 0) {
+      note(Damaged("server/" + part.follows.name, "it is missing"));
+    } else if (at == begin) {
       note(Damaged(names[at].path(), "the files before it are missing"));
     }
-    if (at == 0) {
+    if (*read.begin() == begin) {
       return parts;
     }
+    at = *read.begin() - 1;
   }
 }
 
@@ -206,18 +227,29 @@ Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
 }
 
 Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& names,
-                                    std::int64_t until_unix_micros) {
+                                    std::int64_t until_unix_micros, std::int64_t now_unix_micros) {
   if (names.empty()) {
     return Error(Code::kNotFound, fmt::format("{} has no archive yet", files.address()));
   }
-  const Names own = TimelineAt(names, until_unix_micros);
-  std::size_t at = 0;
-  while (at + 1 < own.size() && own[at + 1].unix_micros <= until_unix_micros) {
+  const std::vector<TimeSpan> times = DateManifests(names, now_unix_micros).files;
+  const std::size_t begin = FindTimelineAt(names, times, until_unix_micros);
+  const auto has_next = [&names](std::size_t i) {
+    return i + 1 < names.size() && names[i + 1].timeline == names[i].timeline;
+  };
+  std::size_t at = begin;
+  while (has_next(at) && times[at + 1].latest <= until_unix_micros) {
     ++at;
   }
-  ServerState state{.last = own[at],
-                    .next = at + 1 < own.size() ? std::optional(own[at + 1]) : std::nullopt};
-  const std::vector<ServerFile> parts = QUORATE_TRY(ReadBack(files, own, at, state));
+  ServerState state{.last = names[at],
+                    .index = at,
+                    .time = times[at],
+                    .next = has_next(at) ? std::optional(names[at + 1]) : std::nullopt};
+  for (std::size_t i = at + 1; i < names.size(); ++i) {
+    if (times[i].earliest <= until_unix_micros && until_unix_micros < times[i].latest) {
+      state.unplaced.emplace_back(names[i], times[i]);
+    }
+  }
+  const std::vector<ServerFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, state));
   for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
     part->ApplyTo(state.records);
     state.keep_seconds = part->keep_seconds;

@@ -5,15 +5,18 @@
 // Calls with `files` block, and fail like ArchiveFiles.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "archive/format/archive_files.h"
+#include "archive/format/manifest_times.h"
 #include "archive/format/words.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -75,7 +78,11 @@ struct ServerState {
   ServerRecords records{};
   ServerFileName first{};  // The oldest and the newest file that it needs.
   ServerFileName last{};
+  std::size_t index = 0;                 // Of `last` among the names.
+  TimeSpan time{};                       // When `last` was written.
   std::optional<ServerFileName> next{};  // Of the same timeline.
+  // Later files that a wrong clock has dated. They may precede the moment.
+  std::vector<std::pair<ServerFileName, TimeSpan>> unplaced{};
   std::int64_t keep_seconds = 0;
   // Files that are missing or damaged. Their changes are not in `records`.
   std::vector<Error> damage{};
@@ -83,8 +90,10 @@ struct ServerState {
       0;  // With damage: the time of the last file before it; 0 if there is none.
 };
 // Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.
+// `now_unix_micros` is that of DateManifests().
 Result<ServerState> LoadServerState(const ArchiveFiles& files,
                                     const std::vector<ServerFileName>& names,
-                                    std::int64_t until_unix_micros);
+                                    std::int64_t until_unix_micros,
+                                    std::int64_t now_unix_micros = kLatest);
 
 }  // namespace quorate::archive

@@ -61,6 +61,17 @@ TEST_F(ServerRecordsTest, TheEntriesDecideWhatIsNewer) {
   EXPECT_EQ(Load(400), ServerRecords());
 }
 
+TEST_F(ServerRecordsTest, AFileMayFollowOneOfItsEntryThatIsDatedLater) {
+  manifests_ = true;
+  const ServerRecords records = {{"user/ann", ""}};
+  Write(5, 100, nullptr, records);
+  Write(5, 900, &records, records);
+  Write(5, 200, &records, records);
+  Write(6, 300, &records, {});
+
+  EXPECT_TRUE(LoadState(kLatest)->damage.empty());
+}
+
 TEST_F(ServerRecordsTest, AMomentHasTheTimelineOfItsTime) {
   manifests_ = true;
   Write(9, 100, nullptr, {{"user/lost", ""}});

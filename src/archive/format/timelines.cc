@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -72,12 +73,12 @@ class TimelineChooser {
       if (former == timelines_.rend()) {
         break;
       }
-      if ((newest ? newest->since > until_.unix_micros : BeganLater(timeline)) ||
+      if ((newest ? CountsFromLater(*newest) : BeganLater(timeline)) ||
           QUORATE_TRY(IsOfSecondWriter(names))) {
         continue;
       }
       // The restore names the damage of a timeline that cannot be read.
-      if (!newest || IsLater(newest->changes.back()) || !newest->refs_digest.empty() ||
+      if (!newest || EndsLater(*newest) || !newest->refs_digest.empty() ||
           QUORATE_TRY(HasCaughtUp(names))) {
         return PreferFormerWithObjects(std::move(chosen), former);
       }
@@ -89,8 +90,23 @@ class TimelineChooser {
  private:
   using Cursor = Timelines::const_reverse_iterator;
 
-  bool IsLater(const txn::CommittedChange& change) const {
-    return change.time_unix_micros > until_.unix_micros || change.lsn > until_.lsn;
+  bool IsLater(const Segment& segment, std::size_t index) const {
+    return FindSideOf(archived_, until_, segment, index) != Side::kWithin;
+  }
+  bool EndsLater(const Segment& segment) const {
+    return IsLater(segment, segment.changes.size() - 1);
+  }
+
+  // A wrong clock may have dated the beginning of a timeline. The manifest of the moment knows whether it had begun.
+  bool CountsFromLater(const Segment& segment) const {
+    const std::shared_ptr<const Dating>& dating = archived_.dating;
+    if (dating == nullptr || until_.unix_micros == kLatest) {
+      return segment.since > until_.unix_micros;
+    }
+    const bool is_listed = dating->has_manifest() && archived_.position &&
+                           archived_.position->segment.timeline >= segment.timeline;
+    return !is_listed && segment.since != 0 &&
+           dating->Correct(segment.since).earliest > until_.unix_micros;
   }
 
   // Validates a timeline that cannot be read by the names of its files. It may have counted from before its first file. A later
@@ -164,8 +180,9 @@ class TimelineChooser {
       if (!segment) {
         return std::optional<MomentInTimeline>();
       }
-      for (const txn::CommittedChange& change : segment->changes) {
-        if (IsLater(change)) {
+      for (std::size_t i = 0; i < segment->changes.size(); ++i) {
+        const txn::CommittedChange& change = segment->changes[i];
+        if (IsLater(*segment, i)) {
           return moment;
         }
         if (change.lsn > moment->last.lsn) {
@@ -182,7 +199,7 @@ class TimelineChooser {
       std::optional<Segment> segment =
           QUORATE_TRY(ReadAnySegment(files_, archived_.partition, {name}));
       if (segment && segment->IsOf(archived_.name, archived_.identity) &&
-          !(name.is_base() && IsLater(segment->changes.back())) &&
+          !(name.is_base() && EndsLater(*segment)) &&
           (segment->pack_file.empty() ||
            std::ranges::count(folder_, segment->pack_file, &ListedFile::name) > 0)) {
         return segment;

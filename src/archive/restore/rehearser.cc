@@ -116,7 +116,7 @@ Status Rehearser::UpdateRecords() {
 
 Status Rehearser::SetMetrics() {
   const TrialSummary summary =
-      QUORATE_TRY(SummarizeTrials(deps_.node, deps_.tasks.clock.WallUnix()));
+      QUORATE_TRY(SummarizeTrials(deps_.node, deps_.node.wall_clock().Now()));
   const auto set = [this](const char* name, const char* help, auto value) {
     deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
   };
@@ -211,7 +211,7 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
 Status Rehearser::CheckTarget(const std::string& archive) const {
   QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.node));
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.tasks.clock.WallUnix())) {
+  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.node.wall_clock().Now())) {
     return Error(Code::kUnavailable, "a second writer may be using the archive");
   }
   return Ok();
@@ -288,7 +288,7 @@ Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist)
   if (!contents && (contents.error().code() != Code::kNotFound || !must_exist)) {
     return contents.error();
   }
-  const std::string now = std::to_string(deps_.tasks.clock.WallUnix().count());
+  const std::string now = std::to_string(deps_.node.wall_clock().Now().count());
   QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kRewriteManifestKey, now}}, deps_.cancelled));
   return contents ? contents->server.damage.front()
                   : Damaged("server/", "all manifests are missing");

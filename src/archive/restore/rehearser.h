@@ -18,6 +18,7 @@
 #include "archive/restore/trial.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/node.h"
+#include "env/wall_clock.h"
 
 namespace quorate::archive {
 
@@ -63,7 +64,7 @@ class Rehearser {
   Result<std::vector<ArchivedRepository>> ReadManifest(bool must_exist);
   Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
 
-  std::int64_t Now() const { return deps_.tasks.clock.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
   // A pause in seconds, shortened for a short interval.
   std::int64_t Scaled(std::chrono::seconds pause) const;
 

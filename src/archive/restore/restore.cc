@@ -17,6 +17,7 @@
 #include "archive/restore/replay.h"
 #include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
+#include "env/wall_clock.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
@@ -98,7 +99,7 @@ class Restorer {
           "changes of names and rights are missing");
     }
     restored_.end = ApplyAndFinish();
-    if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !has_expired_) {
+    if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !LacksMoment()) {
       restored_.end = Error(Code::kInternal, restored_.end.error().message());
     }
     restored_.changes = replay_.progress().changes;
@@ -118,15 +119,22 @@ class Restorer {
   std::string PathOf(const SegmentName& name) const {
     return FolderOf(archived_.partition) + name.ToString();
   }
-  bool IsLater(const txn::CommittedChange& change) const {
-    return change.time_unix_micros > options_.until.unix_micros || change.lsn > options_.until.lsn;
+  bool LacksMoment() const { return has_expired_ || restored_.is_unplaced; }
+  Side SideOf(const Segment& segment, std::size_t index) const {
+    return FindSideOf(archived_, options_.until, segment, index, previous_);
+  }
+  // A time after the moment is wrong, and says nothing about the next change.
+  void NoteTime(std::int64_t unix_micros) {
+    if (unix_micros <= options_.until.unix_micros) {
+      previous_ = std::max(previous_, ClampTime(unix_micros));
+    }
   }
 
   Status ApplyAndFinish() {
     // Meanwhile the repository has objects that no reference needs yet.
     QUORATE_TRY(Mark(cluster::kRestoreKey, "1"));
     Status applied = ApplyAll();
-    if (!applied && applied.error().code() != Code::kCorruption && !has_expired_) {
+    if (!applied && applied.error().code() != Code::kCorruption && !LacksMoment()) {
       if (!IsLasting(applied.error(), files_, options_, node_)) {
         return applied;
       }
@@ -172,6 +180,7 @@ class Restorer {
 
   Status Resume() {
     QUORATE_TRY(replay_.Load());
+    NoteTime(replay_.progress().unix_micros);
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     const std::optional<std::string> mismatch = QUORATE_TRY(snapshot.FindKey(kMismatchKey));
     return mismatch ? Status(MismatchIn(*mismatch)) : Ok();
@@ -225,7 +234,8 @@ class Restorer {
   Status CheckNothingFollows() const {
     const std::optional<Awaited>& awaited = archived_.awaited;
     if (awaited && at() < std::min(awaited->lsn, options_.until.lsn) &&
-        awaited->first_unix_micros <= options_.until.unix_micros) {
+        (awaited->first_unix_micros <= options_.until.unix_micros ||
+         (archived_.dating != nullptr && archived_.dating->has_manifest()))) {
       return Damaged(
           FolderOf(archived_.partition),
           fmt::format(
@@ -258,7 +268,11 @@ class Restorer {
       const auto is_shorter = [&name](const SegmentName& other) {
         return !other.is_base() && other.range.last < name.range.last;
       };
-      if (segment && !is_second_try && IsLater(segment->changes.back()) &&
+      const Side side = segment ? SideOf(*segment, segment->changes.size() - 1) : Side::kWithin;
+      if (side == Side::kUnknown && name.is_base() && !damage) {
+        return FailAsUnplaced(*segment, 0);
+      }
+      if (side != Side::kWithin && !is_second_try &&
           (name.is_base() ||
            std::any_of(next.begin() + static_cast<std::ptrdiff_t>(i), next.end(), is_shorter))) {
         if (!name.is_base()) {
@@ -298,7 +312,7 @@ class Restorer {
       return change.lsn <= at();
     };
     std::erase_if(segment.changes, is_applied);
-    if (IsLater(segment.changes.front())) {
+    if (SideOf(segment, 0) != Side::kWithin) {
       return Prepared{.segment = std::move(segment), .pack = nullptr};
     }
     if (!segment.shared.empty()) {  // Git reads the objects of SHA-256, and needs its directory.
@@ -380,12 +394,37 @@ class Restorer {
     return pack;
   }
 
+  Status FailAsUnplaced(const Segment& segment, std::size_t index) {
+    restored_.is_unplaced = true;
+    const TimeSpan span = FindTimeOf(archived_, segment, index, previous_);
+    return Error(Code::kNotFound,
+                 DescribeUnplaced(fmt::format("entry {}", segment.changes[index].lsn.value), span) +
+                     ", or an entry with --lsn");
+  }
+
+  // Webhooks and pruning of the new repository would wait for a time far in the future.
+  std::int64_t TimeToKeep(const txn::CommittedChange& change) const {
+    const std::int64_t now = node_.wall_clock().Now().count();
+    if (change.time_unix_micros <= now + kClockSlack) {
+      return change.time_unix_micros;
+    }
+    const std::int64_t begun = TimeOfId(change).value_or(kLatest);
+    const std::int64_t corrected = archived_.dating == nullptr
+                                       ? kLatest
+                                       : archived_.dating->Correct(change.time_unix_micros).latest;
+    return std::min(now, begun <= now ? begun : corrected);
+  }
+
   Status Commit(const SegmentName& name, Prepared& prepared) {
-    for (const txn::CommittedChange& change : prepared.segment.changes) {
-      if (IsLater(change)) {
+    for (std::size_t i = 0; i < prepared.segment.changes.size(); ++i) {
+      if (const Side side = SideOf(prepared.segment, i); side != Side::kWithin) {
         ended_ = true;
-        return replay_.Flush();
+        QUORATE_TRY(replay_.Flush());
+        return side == Side::kLater ? Ok() : FailAsUnplaced(prepared.segment, i);
       }
+      txn::CommittedChange& change = prepared.segment.changes[i];
+      NoteTime(change.time_unix_micros);
+      change.time_unix_micros = TimeToKeep(change);
       // As the former format does.
       left_out_ = change.moves.empty() && change.configs.empty() && change.lfs.empty();
       QUORATE_TRY(change.lfs.empty() ? Ok() : node_.RequireVersion(cluster::kVersionOfMovingIn));
@@ -452,6 +491,7 @@ class Restorer {
   Replay replay_;
   Restored restored_;
   LfsRestore lfs_;
+  std::int64_t previous_ = 0;  // The latest time of a restored change, up to the moment.
   bool has_expired_ = false;
   bool ended_ = false;
   bool left_out_ = false;  // The last change had values that its writer left out.

@@ -43,9 +43,11 @@ struct Restored {
   std::int64_t unix_micros = 0;
   // Why it ended before `until`. What precedes is restored.
   //   kCorruption   the archive is damaged, or has something that cannot be restored. A damaged LFS file ends nothing
-  //   kNotFound     that moment has expired
+  //   kNotFound     that moment has expired, or `is_unplaced`
   // After another error the restore may be repeated, and continues.
   Status end{};
+  bool is_unplaced =
+      false;  // A clock was wrong, so the next change may precede the moment or follow it.
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
   Lsn compared{};       // The last entry after which the references had the archived digest.

@@ -51,7 +51,7 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
       keep_(keep),
       deps_(deps),
       begun_(deps.clock.Monotonic()),
-      begun_unix_micros_(deps.clock.WallUnix().count()),
+      begun_unix_micros_(deps.node.wall_clock().Now().count()),
       failing_(deps.metrics.GetGauge(
           "quorate_archive_failing",
           "Repositories, and the server's records, that could not be archived at the last attempt",
@@ -73,7 +73,7 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
                .cancelled = cancelled_.get_token()}),
       server_({.tenure = tenure_, .node = deps.node, .clock = deps.clock, .keep = keep}),
       strand_(deps.pool.NewStrand()),
-      known_unix_micros_(begun_unix_micros_) {
+      known_at_(begun_) {
 }
 
 bool Archiver::HasManifests() const {
@@ -177,7 +177,7 @@ Status Archiver::Round() {
     const MutexLock lock(mutex_);
     Dispatch();
     if (FindUnknownState().empty()) {
-      known_unix_micros_ = deps_.clock.WallUnix().count();
+      known_at_ = deps_.clock.Monotonic();
     }
   }
   const cluster::ArchiveDescription description = Describe();
@@ -448,9 +448,14 @@ Status Archiver::RecordPositions() {
     }
   }
   lock.Unlock();
-  // Removing these is safe: a partition number is not used again, and earlier manifests keep their copies.
-  const KeyValues orphans = server_.TakeOrphans();
-  return orphans.empty() ? Ok() : CommitKeys(deps_.node.meta(), orphans, cancelled_.get_token());
+  // Removing positions is safe: a partition number is not used again, and earlier manifests keep their copies.
+  const KeyValues keys = server_.TakeKeys();
+  QUORATE_TRY(keys.empty() ? Ok() : CommitKeys(deps_.node.meta(), keys, cancelled_.get_token()));
+  if (keys.contains(kRewriteManifestKey)) {  // Moments are uncertain until that manifest is noted.
+    QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));
+    RunRounds();
+  }
+  return Ok();
 }
 
 Status Archiver::RecordOverdue() {
@@ -465,8 +470,7 @@ Status Archiver::RecordOverdue() {
     }
   }
   lock.Unlock();
-  return RecordAwaited(deps_.node, identity_.id(), deps_.clock.WallUnix().count(), lagging,
-                       cancelled_.get_token());
+  return RecordAwaited(deps_.node, identity_.id(), WallMicros(), lagging, cancelled_.get_token());
 }
 
 void Archiver::BeginExpiry() {
@@ -524,7 +528,7 @@ bool Archiver::HasFinished() const {
   });
   const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
   return measured_all_ && !distrusts_ && !works && !records && server_.HasSeenAll() &&
-         !server_.has_deferred() && !server_.oldest_unix_micros();
+         !server_.has_deferred() && !server_.FindLongestWait();
 }
 
 std::string Archiver::FindUnknownState() const {
@@ -547,15 +551,21 @@ std::string Archiver::FindUnknownState() const {
 
 cluster::ArchiveDescription Archiver::Describe() const {
   const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
-  const std::int64_t now = deps_.clock.WallUnix().count();
+  const std::int64_t now = WallMicros();
   const MutexLock lock(mutex_);
   cluster::ArchiveDescription description{.unknown = FindUnknownState()};
-  std::optional<std::int64_t> oldest = server_.oldest_unix_micros();
+  std::optional<std::int64_t> oldest;
   const auto waits_since = [&oldest](std::int64_t time) {
     oldest = std::min(oldest.value_or(time), time);
   };
+  const auto ago = [now](std::chrono::nanoseconds span) {
+    return now - span / std::chrono::microseconds(1);
+  };
+  if (const std::optional<std::chrono::nanoseconds> wait = server_.FindLongestWait()) {
+    waits_since(ago(*wait));
+  }
   if (!description.unknown.empty()) {
-    waits_since(known_unix_micros_);
+    waits_since(ago(deps_.clock.Monotonic() - known_at_));
   }
   bool is_unseen = false;
   for (const cluster::LedRepository& repository : led) {
@@ -576,8 +586,9 @@ cluster::ArchiveDescription Archiver::Describe() const {
   }
   for (const auto& [partition, entry] : entries_) {
     if (entry.lag.oldest) {
-      waits_since(entry.lag.is_certain ? *entry.lag.oldest
-                                       : std::max(*entry.lag.oldest, entry.due_since * 1'000'000));
+      const std::int64_t due = ago(std::chrono::seconds(Now() - entry.due_since));
+      const std::int64_t time = *entry.lag.oldest > now + kClockSlack ? due : *entry.lag.oldest;
+      waits_since(entry.lag.is_certain ? time : std::max(time, due));
     }
     if (!entry.failure.empty()) {
       description.failing.emplace_back(entry.name, entry.failure);

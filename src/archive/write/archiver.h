@@ -41,6 +41,7 @@
 #include "env/metrics.h"
 #include "env/random.h"
 #include "env/strand.h"
+#include "env/wall_clock.h"
 
 namespace quorate::archive {
 
@@ -161,7 +162,8 @@ class Archiver {
     return begun_unix_micros_ / 1'000'000 +
            (deps_.clock.Monotonic() - begun_) / std::chrono::seconds(1);
   }
-  std::int64_t WallSeconds() const { return deps_.clock.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t WallMicros() const { return deps_.node.wall_clock().Now().count(); }
+  std::int64_t WallSeconds() const { return deps_.node.wall_clock().NowSeconds(); }
   bool HasManifests() const;
   Result<Writers> ReadWriters() const;
 
@@ -218,7 +220,7 @@ class Archiver {
   std::deque<PartitionId> ready_ QUORATE_GUARDED_BY(mutex_);
   int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
-  std::int64_t known_unix_micros_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
+  std::chrono::nanoseconds known_at_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
   std::set<PartitionId> listed_
       QUORATE_GUARDED_BY(mutex_);  // By the manifest, when a deletion last asked.
   std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);

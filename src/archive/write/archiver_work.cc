@@ -229,7 +229,7 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
     QUORATE_TRY(Poll(stored, work));
   }
   ArchivedState& archived_state = *work.archived_state;
-  const std::int64_t now = deps_.clock.WallUnix().count();
+  const std::int64_t now = WallMicros();
   const bool is_current = work.led && !work.must_open && QUORATE_TRY(archived_state.Fits(stored));
   Result<txn::Snapshot> snapshot = is_current ? repository->transactions().LocalSnapshot()
                                               : ReadCurrent(*repository, cancelled_.get_token());

@@ -1,6 +1,7 @@
 #include "archive/write/server_writer.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -8,13 +9,13 @@
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
+#include "env/wall_clock.h"
 
 namespace quorate::archive {
 namespace {
 
 constexpr std::chrono::minutes kPositionsEvery(1);
-constexpr std::chrono::hours kHeartbeat(
-    1);  // So the age of the newest file shows whether later ones are lost.
+constexpr std::chrono::seconds kLastFileAfter(1);
 constexpr std::chrono::hours kAllEvery(24);
 constexpr std::size_t kFilesBetweenAllMax = 1000;
 // Beyond these, changes are gathered into one file.
@@ -23,8 +24,8 @@ constexpr std::size_t kPendingKeysMax = 500'000;
 constexpr int kRestPerWork =
     20;  // Reading the keys of a very large server takes a tenth of a second.
 
-std::uint32_t TimelineOfStoredPosition(const std::string& text) {
-  return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment.timeline;
+SegmentName SegmentOfStoredPosition(const std::string& text) {
+  return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment;
 }
 
 KeyValues FindOrphans(const ServerRecords& records) {
@@ -47,17 +48,41 @@ KeyValues FindOrphans(const ServerRecords& records) {
 
 }  // namespace
 
+// The file before a step repeats the keys with the last reading. The one after it must have a later entry, because files of
+// one entry are ordered by their times.
+void ServerWriter::ReadClock() {
+  const Reading now{.monotonic = deps_.clock.Monotonic(), .wall = deps_.node.wall_clock().Now()};
+  const Reading before = std::exchange(reading_, now);
+  const auto step = (now.wall - before.wall) - (now.monotonic - before.monotonic);
+  if (std::chrono::abs(step) <= env::WallClock::kAheadMax || !leads_ || !noted_as_manifest_ ||
+      stepped_.exchange(true)) {
+    return;
+  }
+  if (before.wall.count() > noted_unix_micros_) {
+    Queue({.unix_micros = before.wall.count(), .lsn = noted_lsn_}, {}, false);
+  }
+}
+
 Status ServerWriter::Observe(bool last, const std::string& archive) {
+  ReadClock();
   const auto status = deps_.node.meta().status();
+  leads_ = leads_ && status.leading;
+  stepped_ = stepped_ && leads_;
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const bool manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
-  const bool beats = manifests && now - noted_at_ >= kHeartbeat;
+  const bool ends = last && !noted_last_ && now - noted_at_ >= kLastFileAfter;
+  const bool beats = manifests && (now - noted_at_ >= kHeartbeat || ends);
   const bool positions_due = last || now - noted_at_ >= kPositionsEvery;
   {
     const MutexLock lock(mutex_);
+    if (stepped_ && status.applied <= noted_lsn_) {
+      to_commit_[kRewriteManifestKey] = std::to_string(deps_.node.wall_clock().Now().count());
+      return Ok();
+    }
     const bool is_full = pending_.size() >= kPendingFilesMax || pending_keys_ >= kPendingKeysMax;
-    const bool has_news = status.applied != seen_ || (deferred_ && positions_due) || beats;
-    if (!status.leading || !has_news || is_full || (now < rests_until_ && !last)) {
+    const bool has_news =
+        status.applied != seen_ || (deferred_ && positions_due) || beats || stepped_;
+    if (!status.leading || !has_news || is_full || (now < rests_until_ && !last && !stepped_)) {
       return Ok();
     }
   }
@@ -67,7 +92,11 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
   }
   ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
   if (manifests) {
-    QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.clock.WallUnix().count(), records));
+    QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.node.wall_clock().Now().count(), records));
+  }
+  ReadClock();  // A file is dated after its snapshot.
+  if (stepped_ && snapshot.lsn() <= noted_lsn_) {
+    return Ok();
   }
   const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
   RecordChanges changes = Difference(noted_, records);
@@ -76,9 +105,10 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
       snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
   noted_as_manifest_ = manifests;
   deferred_ = !changes.empty();
-  if (const bool rewrites = std::exchange(noted_rewrite_, rewrite) != rewrite;
+  if (const bool rewrites = std::exchange(noted_rewrite_, rewrite) != rewrite || stepped_;
       begins_term || rewrites || beats || IsUrgent(changes) || (deferred_ && positions_due)) {
     Add(snapshot, std::move(records), std::move(changes), begins_term, rewrites);
+    noted_last_ = last;
   }
   rests_until_ = now + kRestPerWork * (deps_.clock.Monotonic() - now);
   const MutexLock lock(mutex_);
@@ -86,12 +116,18 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
   return Ok();
 }
 
+// A segment that another clock has dated needs this one as a witness.
 bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
   return std::ranges::any_of(changes, [this](const auto& change) {
     const auto before = noted_.find(change.first);
-    return !change.first.starts_with(kPositionKeys) || before == noted_.end() ||
-           (change.second &&
-            TimelineOfStoredPosition(*change.second) != TimelineOfStoredPosition(before->second));
+    if (!change.first.starts_with(kPositionKeys) || before == noted_.end()) {
+      return true;
+    }
+    const SegmentName was = SegmentOfStoredPosition(before->second);
+    const SegmentName is = change.second ? SegmentOfStoredPosition(*change.second) : was;
+    return is.timeline != was.timeline ||
+           (is.written != was.written &&
+            std::abs(MicrosOfSeconds(is.written) - reading_.wall.count()) > 2 * kClockSlack);
   });
 }
 
@@ -113,19 +149,28 @@ void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, Rec
   KeyValues orphans = all || removes ? FindOrphans(records) : KeyValues();
   noted_ = std::move(records);
   noted_term_ = snapshot.position().term;
-  deferred_ = false;
+  noted_lsn_ = snapshot.lsn();
+  noted_unix_micros_ = reading_.wall.count();
+  leads_ = true;
+  Queue({.unix_micros = noted_unix_micros_, .lsn = noted_lsn_, .all = all}, std::move(changes),
+        begins_term);
+  deferred_ = stepped_ = false;
   const MutexLock lock(mutex_);
-  orphans_.merge(orphans);
+  to_commit_.merge(orphans);
+}
+
+void ServerWriter::Queue(const ServerFileName& name, RecordChanges changes, bool begins_term) {
+  const MutexLock lock(mutex_);
   pending_keys_ += changes.size();
-  pending_.push_back(
-      {.name = {.unix_micros = deps_.clock.WallUnix().count(), .lsn = snapshot.lsn(), .all = all},
-       .file = {.changes = std::move(changes),
-                .is_manifest = noted_as_manifest_,
-                .cluster = HexEncode(deps_.node.cluster_id()),
-                .keep_seconds = deps_.keep.count(),
-                .begins_term = begins_term ? noted_term_.value : 0},
-       .term = noted_term_,
-       .begins_term = begins_term});
+  pending_.push_back({.name = name,
+                      .file = {.changes = std::move(changes),
+                               .is_manifest = noted_as_manifest_,
+                               .cluster = HexEncode(deps_.node.cluster_id()),
+                               .keep_seconds = deps_.keep.count(),
+                               .begins_term = begins_term ? noted_term_.value : 0},
+                      .term = noted_term_,
+                      .begins_term = begins_term,
+                      .noted_at = deps_.clock.Monotonic()});
 }
 
 Status ServerWriter::Flush() {
@@ -148,9 +193,10 @@ Status ServerWriter::Flush() {
   }
 }
 
-std::optional<std::int64_t> ServerWriter::oldest_unix_micros() const {
+std::optional<std::chrono::nanoseconds> ServerWriter::FindLongestWait() const {
   const MutexLock lock(mutex_);
-  return pending_.empty() ? std::nullopt : std::optional(pending_.front().name.unix_micros);
+  return pending_.empty() ? std::nullopt
+                          : std::optional(deps_.clock.Monotonic() - pending_.front().noted_at);
 }
 
 bool ServerWriter::HasSeenAll() const {
@@ -159,9 +205,9 @@ bool ServerWriter::HasSeenAll() const {
   return !status.leading || status.applied <= seen_;
 }
 
-KeyValues ServerWriter::TakeOrphans() {
+KeyValues ServerWriter::TakeKeys() {
   const MutexLock lock(mutex_);
-  return std::exchange(orphans_, {});
+  return std::exchange(to_commit_, {});
 }
 
 }  // namespace quorate::archive

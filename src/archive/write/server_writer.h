@@ -2,6 +2,9 @@
 //
 // Observe() notes what the keys are, with the time, and never touches the archive. Flush() writes what was noted. So the
 // moments of an outage can be restored afterwards, as long as this process lives.
+//
+// A file precedes and follows each step of the clock, and one ends a planned stop. They tell a reader within a second or two
+// how long a clock was wrong (manifest_times.h).
 #pragma once
 
 #include <atomic>
@@ -40,13 +43,16 @@ class ServerWriter {
 
   // Any thread.
 
-  // The time of the oldest change that waits for Flush().
-  std::optional<std::int64_t> oldest_unix_micros() const;
+  // For how long the oldest change has waited for Flush().
+  std::optional<std::chrono::nanoseconds> FindLongestWait() const;
   // Whether Observe() has seen all that is applied.
   bool HasSeenAll() const;
-  bool has_deferred() const { return deferred_ && deps_.node.meta().status().leading; }
-  // The positions of repositories that no longer exist, as removals.
-  KeyValues TakeOrphans();
+  bool has_deferred() const {
+    return (deferred_ || stepped_) && deps_.node.meta().status().leading;
+  }
+  // Keys that the caller should commit: the positions of repositories that no longer exist, as removals, and after a step of
+  // the clock kRewriteManifestKey.
+  KeyValues TakeKeys();
 
  private:
   struct Pending {
@@ -54,17 +60,30 @@ class ServerWriter {
     ServerFile file;
     Term term;
     bool begins_term = false;
+    std::chrono::nanoseconds noted_at{0};
+  };
+  struct Reading {
+    std::chrono::nanoseconds monotonic{0};
+    std::chrono::microseconds wall{0};
   };
 
+  void ReadClock();
   bool IsUrgent(const RecordChanges& changes) const;
   void Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
            bool begins_term, bool rewrites);
+  void Queue(const ServerFileName& name, RecordChanges changes, bool begins_term);
 
   const Deps deps_;
 
   // Of Observe().
   ServerRecords noted_;
   Term noted_term_;
+  Lsn noted_lsn_;
+  std::int64_t noted_unix_micros_ = 0;
+  bool noted_last_ = false;                   // A planned stop has its file.
+  Reading reading_;                           // The last one.
+  bool leads_ = false;                        // At that reading, with a file of its own term.
+  std::atomic<bool> stepped_{false};          // No file has been noted since the clock was set.
   std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
   bool noted_as_manifest_ = false;
   std::atomic<bool> deferred_{false};
@@ -78,7 +97,7 @@ class ServerWriter {
   std::deque<Pending> pending_ QUORATE_GUARDED_BY(mutex_);
   std::size_t pending_keys_ QUORATE_GUARDED_BY(mutex_) = 0;
   Lsn seen_ QUORATE_GUARDED_BY(mutex_);
-  KeyValues orphans_ QUORATE_GUARDED_BY(mutex_);
+  KeyValues to_commit_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::archive

@@ -119,11 +119,12 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
            .floor = std::max(newest, ServerFileName{.lsn = name.lsn, .timeline = name.timeline},
                              IsOrderedBefore),
            .own = {name.unix_micros},
-           .former_until = names.empty() ? now : std::max(LatestTimeOf(names), now),
+           .former_until = now,
            .listed_at = now,
            .listed_all_at = now,
            .sighted_at = now};
   held_.state.begins_term = 0;
+  NoteFormer(names, now);
   if (displaces) {
     held_.displaced = true;
     held_.awaits_answer = Contest::kSettlesIn;
@@ -156,6 +157,16 @@ Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
   return Ok();
 }
 
+void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
+  for (const ServerFileName& name : names) {
+    if (name.unix_micros > now + kClockSlack) {
+      held_.dated_ahead.insert(name.unix_micros);
+    } else {
+      held_.former_until = std::max(held_.former_until, name.unix_micros);
+    }
+  }
+}
+
 // The former format has no timelines, and so no way to take an archive back.
 bool Tenure::Leads() const {
   const Result<txn::Snapshot> meta = deps_.node.meta().LocalSnapshot();
@@ -179,7 +190,7 @@ Status Tenure::Watch(bool at_once) {
 bool Tenure::SeemsAlone() {
   const MutexLock lock(mutex_);
   const Result<Writers> recorded = ReadRecorded();
-  return recorded && recorded->IsSettled(deps_.clock.WallUnix()) && Leads() &&
+  return recorded && recorded->IsSettled(deps_.node.wall_clock().Now()) && Leads() &&
          HasPassed(held_.awaits_answer, held_.begun_at);
 }
 
@@ -195,7 +206,8 @@ Status Tenure::ConfirmAlone() {
 
 bool Tenure::IsForeign(const ServerFileName& name) const {
   return name.timeline < held_.written.timeline
-             ? name.unix_micros > held_.former_until
+             ? name.unix_micros > held_.former_until &&
+                   !held_.dated_ahead.contains(name.unix_micros)
              : IsOrderedBefore(held_.floor, name) && !held_.own.contains(name.unix_micros);
 }
 
@@ -259,7 +271,8 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
   }
   QUORATE_TRY(hiding == foreign.end() ? RecordContest(Contest::State::kOpen, foreign, timeline)
                                       : Reclaim(names, foreign));
-  held_.former_until = std::max(LatestTimeOf(names), held_.written.unix_micros);
+  held_.former_until = std::min(held_.written.unix_micros, Now());
+  NoteFormer(names, Now());
   return Ok();
 }
 

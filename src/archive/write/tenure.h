@@ -27,6 +27,7 @@
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
+#include "env/wall_clock.h"
 
 namespace quorate::archive {
 
@@ -77,15 +78,16 @@ class Tenure {
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
     ServerFileName floor{};
     std::set<std::int64_t> own{};
-    // A later file in a former timeline shows that its writer still runs.
+    // A later file in a former timeline shows that its writer still runs, unless a wrong clock dated it before.
     std::int64_t former_until = 0;
+    std::set<std::int64_t> dated_ahead{};
 
     std::int64_t listed_at = 0;
     std::int64_t listed_all_at = 0;
     std::int64_t sighted_at = 0;
   };
 
-  std::int64_t Now() const { return deps_.clock.WallUnix().count(); }
+  std::int64_t Now() const { return deps_.node.wall_clock().Now().count(); }
   bool HasPassed(std::chrono::seconds span, std::int64_t since) const;
   Result<Writers> ReadRecorded() const;
   Status Record(const KeyValues& values) const;
@@ -95,6 +97,7 @@ class Tenure {
   Result<ServerFileName> Write(const ServerFileName& name, ServerFile file,
                                const ServerFileName* before) const;
 
+  void NoteFormer(const Manifests& names, std::int64_t now) QUORATE_REQUIRES(mutex_);
   bool Leads() const QUORATE_REQUIRES(mutex_);
   bool IsForeign(const ServerFileName& name) const QUORATE_REQUIRES(mutex_);
   Manifests FindForeign(const Manifests& names) const QUORATE_REQUIRES(mutex_);

@@ -6,6 +6,7 @@
 #include "archive/write/positions.h"
 #include "archive/write/renew.h"
 #include "cluster/common/versions.h"
+#include "env/wall_clock.h"
 
 namespace quorate::service {
 
@@ -21,7 +22,7 @@ Result<std::optional<ArchivedCopies>> ArchivePurge(const Services& services,
   if (!copies.purged_on_restore) {
     return std::optional(copies);
   }
-  const std::chrono::microseconds now = services.deps.clock.WallUnix();
+  const std::chrono::microseconds now = node.wall_clock().Now();
   QUORATE_TRY(archive::RecordPurge(node.meta(), repository.partition(), objects, now, cancelled));
   // The base follows with the next comparison at the latest. Expiry then waits for the retention time and its own next run.
   if (const std::chrono::seconds keep = services.options.archive_keep; keep.count() > 0) {
@@ -42,8 +43,8 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   archive::ArchiveFiles files = QUORATE_TRY(
       archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));
   QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node));
-  const Lsn based = QUORATE_TRY(
-      archive::Renew(files, node, repository, services.deps.clock.WallUnix(), cancelled));
+  const Lsn based =
+      QUORATE_TRY(archive::Renew(files, node, repository, node.wall_clock().Now(), cancelled));
   // If this fails, the rehearsal follows within a day.
   static_cast<void>(archive::RehearseAgain(node.meta(), repository.partition(), cancelled));
   return based;

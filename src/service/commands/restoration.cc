@@ -1,8 +1,11 @@
 #include "service/commands/restoration.h"
 
 #include <algorithm>
+#include <chrono>
+#include <optional>
 #include <utility>
 
+#include "env/wall_clock.h"
 #include "hooks/webhook_state.h"
 #include "service/authorize.h"
 #include "service/commands/repository_commands.h"
@@ -45,11 +48,26 @@ Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
   return archive::ReadContentsWith(files, until, name);
 }
 
+// While this node's clock is ahead, no witness exposes the manifests that it has dated, and a leap looks like a stop.
+Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState& server) {
+  const std::optional<std::string> doubt = node.wall_clock().Doubt();
+  const std::chrono::microseconds gap(
+      server.next ? server.next->unix_micros - server.last.unix_micros : 0);
+  if (!doubt || gap <= 2 * archive::kHeartbeat ||
+      env::WallClock::IsFarAhead(std::chrono::microseconds(server.last.unix_micros) + gap,
+                                 node.wall_clock().Now())) {
+    return Ok();
+  }
+  return Error(Code::kInvalidArgument, "this node cannot place that moment, because " + *doubt +
+                                           ". Correct the clock, or name an entry with --lsn");
+}
+
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                                  const archive::ArchiveFiles& files,
                                                  const std::string& from,
                                                  const archive::Until& until) {
   const archive::Contents contents = QUORATE_TRY(ReadContentsFor(node, files, from, until));
+  QUORATE_TRY(CheckNoLeapFollows(node, contents.server));
   const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
   // Without a time the name has its present meaning, also right after two repositories have swapped theirs.
@@ -78,7 +96,8 @@ Restoration::Restoration(const Services& services, archive::ArchiveFiles files,
 
 Result<Restoration> Restoration::Begin(const Services& services, const RequestContext& context,
                                        const Source& source, const std::string& name) {
-  const archive::Until& until = source.until;
+  archive::Until until = source.until;
+  until.now_unix_micros = services.deps.node.wall_clock().Now().count();
   const access::AccessTable& table = services.deps.node.access();
   QUORATE_TRY(Authorize(table, context, Action::kRestore));
   // On a server without users everybody may restore, but not what belongs to GitLab.

@@ -1,0 +1,192 @@
+#include "archive/format/dating.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/write/positions.h"
+#include "base/bytes.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr std::int64_t kMicrosPerSecond = 1'000'000;
+// A segment is in a manifest within this time, unless the catalog's leader stops.
+constexpr std::int64_t kListedWithin = 180 * kMicrosPerSecond;
+constexpr std::int64_t kWatchedFor = 600 * kMicrosPerSecond;
+constexpr std::size_t kWatchedFilesMax = 1000;
+
+TimeSpan Hull(const TimeSpan& one, const std::optional<TimeSpan>& other) {
+  return {.earliest = std::min(one.earliest, other.value_or(one).earliest),
+          .latest = std::max(one.latest, other.value_or(one).latest)};
+}
+
+// Releases up to 0.2.0 gave a change the time of the one before it if that was later than the clock. Its id has no such time.
+std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segment) {
+  const std::int64_t time = ClampTime(change.time_unix_micros);
+  const std::int64_t limit = segment.written_unix_micros + kClockSlack;
+  const std::optional<std::int64_t> begun = TimeOfId(change);
+  return segment.written_unix_micros != 0 && time > limit && begun && *begun <= limit ? *begun
+                                                                                      : time;
+}
+
+}  // namespace
+
+// TransactionManager::NewTransactionId() makes a UUID of version 7.
+std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change) {
+  const std::string& id = change.transaction_id;
+  const std::uint64_t high = id.size() == 16 ? ReadBigEndian64(id) : 0;
+  if ((high >> 12 & 0xf) != 7 || static_cast<unsigned char>(id[8]) >> 6 != 0b10) {
+    return std::nullopt;
+  }
+  return static_cast<std::int64_t>(high >> 16) * 1000;
+}
+
+Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
+                            const ServerState& state, const Moment& moment) {
+  ManifestTimes times = DateManifests(names, moment.now);
+  Dating dating;
+  dating.moment_ = moment;
+  dating.faults_ = std::move(times.faults);
+  dating.listed_ = state.time;
+  if (moment.unix_micros == kLatest) {
+    return dating;
+  }
+  if (const Result<ServerFile> first = ReadServerFile(files, names.front());
+      first && first->is_manifest && first->follows.name.empty()) {
+    dating.begun_ = times.files.front().earliest;
+  }
+  for (const auto& [key, value] : state.records) {
+    dating.Note(key, value, {.latest = state.time.latest});
+  }
+  dating.watched_ = state.time.earliest;
+  const std::size_t end = std::min(names.size(), state.index + 1 + kWatchedFilesMax);
+  for (std::size_t i = state.index + 1; i < end && names[i].timeline == state.last.timeline &&
+                                        dating.watched_ - kWatchedFor < moment.unix_micros;
+       ++i) {
+    const Result<ServerFile> file = ReadServerFile(files, names[i]);
+    if (!file) {
+      QUORATE_TRY(file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
+      break;
+    }
+    const std::int64_t lacked = file->begins_term != 0 ? dating.watched_ : times.files[i].earliest;
+    for (const auto& [key, value] : file->changes) {
+      dating.Note(key, value.value_or(""),
+                  {.earliest = lacked - kListedWithin, .latest = times.files[i].latest});
+    }
+    dating.watched_ = times.files[i].earliest;
+  }
+  return dating;
+}
+
+void Dating::Note(const std::string& key, const std::string& value, const TimeSpan& archived) {
+  const auto position =
+      key.starts_with(kPositionKeys) ? ArchivedPosition::Decode(value) : std::nullopt;
+  if (!position || position->archive != moment_.archive) {
+    return;
+  }
+  const PartitionId partition{
+      ParseNumber<std::uint64_t>(std::string_view(key).substr(kPositionKeys.size())).value_or(0)};
+  std::vector<Sighting>& seen = sightings_[partition];
+  if (seen.empty() || seen.back().timeline != position->segment.timeline ||
+      seen.back().lsn != position->lsn()) {
+    seen.push_back(
+        {.timeline = position->segment.timeline, .lsn = position->lsn(), .archived = archived});
+  }
+}
+
+// When a change reached a timeline, according to the manifests.
+TimeSpan Dating::FindArchived(PartitionId partition, std::uint32_t timeline, Lsn lsn) const {
+  const std::int64_t now = ClampTime(moment_.now) + kClockSlack;
+  if (const auto seen = sightings_.find(partition); seen != sightings_.end()) {
+    for (const Sighting& sighting : seen->second) {
+      if (sighting.timeline == timeline && sighting.lsn >= lsn) {
+        return sighting.archived;
+      }
+      if (sighting.timeline > timeline) {
+        return {.latest = now};
+      }
+    }
+  }
+  return {.earliest = watched_ - kListedWithin, .latest = now};
+}
+
+std::optional<TimeSpan> Dating::FindInFaults(std::int64_t time, const TimeSpan& bounds) const {
+  std::optional<TimeSpan> found;
+  for (const ClockFault& fault : faults_) {
+    if (const std::optional<TimeSpan> span = fault.Place(time);
+        span && span->earliest <= bounds.latest && span->latest >= bounds.earliest) {
+      found = Hull({.earliest = span->earliest, .latest = std::min(span->latest, bounds.latest)},
+                   found);
+    }
+  }
+  return found;
+}
+
+bool Dating::IsShownByFault(std::int64_t time) const {
+  return FindInFaults(time, {.latest = kLatest}).has_value();
+}
+
+TimeSpan Dating::Correct(std::int64_t time) const {
+  return FindInFaults(ClampTime(time), {.latest = kLatest})
+      .value_or(TimeSpan{.earliest = time, .latest = time});
+}
+
+// The earliest time of a later change of the segment that nothing speaks against.
+std::int64_t Dating::FindNextTime(const Segment& segment, std::size_t index,
+                                  std::int64_t previous) const {
+  std::int64_t next = ClampTime(kLatest);
+  for (std::size_t i = index + 1; i < segment.changes.size() && next > moment_.unix_micros; ++i) {
+    const std::int64_t time = OwnTimeOf(segment.changes[i], segment);
+    if (time < next && time >= previous && !IsShownByFault(time)) {
+      next = time;
+    }
+  }
+  return next;
+}
+
+TimeSpan Dating::Place(PartitionId partition, const Segment& segment, std::size_t index,
+                       std::int64_t previous) const {
+  const txn::CommittedChange& change = segment.changes[index];
+  const std::int64_t time = OwnTimeOf(change, segment);
+  const TimeSpan archived = FindArchived(partition, segment.timeline, change.lsn);
+  if (archived.latest <= moment_.unix_micros) {
+    const std::int64_t latest = std::min(time, archived.latest);
+    return {.earliest = latest, .latest = latest};
+  }
+  // A name has whole seconds.
+  const std::int64_t written = segment.written_unix_micros;
+  const std::int64_t written_by = written + kMicrosPerSecond;
+  const bool is_written_right = written != 0 && written_by >= archived.earliest &&
+                                written + kClockSlack >= std::max(previous, begun_) &&
+                                !IsShownByFault(written) && !IsShownByFault(written_by);
+  // If one clock dated both, their difference is right.
+  const bool has_one_clock = written != 0 && time <= written + kClockSlack;
+  const TimeSpan bounds{
+      .earliest = std::max(
+          previous - kClockSlack,
+          has_one_clock ? archived.earliest - std::max<std::int64_t>(written - time, 0) : 0),
+      .latest = is_written_right ? std::min(archived.latest, written_by) : archived.latest};
+  const std::optional<TimeSpan> in_fault = FindInFaults(time, bounds);
+  const bool is_ahead = time > bounds.latest + kClockSlack;
+  const bool is_behind = time + kClockSlack < previous ||
+                         (has_one_clock && written + kClockSlack < begun_) ||
+                         (in_fault && time < std::min(in_fault->earliest, archived.earliest));
+  if (!is_ahead && !is_behind) {
+    const std::int64_t next =
+        time > moment_.unix_micros ? FindNextTime(segment, index, previous) : time;
+    return Hull({.earliest = next + kClockSlack < time ? next : time, .latest = time}, in_fault);
+  }
+  if (in_fault) {
+    return *in_fault;
+  }
+  // Another node may have received the change.
+  if (const std::optional<std::int64_t> begun = TimeOfId(change);
+      begun && *begun <= bounds.latest && *begun + kClockSlack >= previous &&
+      (is_ahead || *begun > time + kClockSlack) && !IsShownByFault(*begun)) {
+    return {.earliest = *begun, .latest = *begun};
+  }
+  const std::int64_t latest = std::min(bounds.latest, FindNextTime(segment, index, previous));
+  return {.earliest = std::min(bounds.earliest, latest), .latest = latest};
+}
+
+}  // namespace quorate::archive

@@ -1,0 +1,53 @@
+// When the files below server/ were written, also if a clock was wrong. docs/formats/archive.md#wrong-clocks.
+//
+// Their order is that of their entries, so a time that goes back shows a wrong clock. Only the names are used.
+// Times are in microseconds since 1970.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "env/wall_clock.h"
+
+namespace quorate::archive {
+
+struct ServerFileName;
+
+// A clock that is wrong by less is taken at its word.
+inline constexpr std::int64_t kClockSlack =
+    std::chrono::microseconds(env::WallClock::kAheadMax).count();
+// A running server writes a manifest at least so often.
+inline constexpr std::chrono::hours kHeartbeat(1);
+
+// When something happened.
+struct TimeSpan {
+  std::int64_t earliest = 0;
+  std::int64_t latest = 0;
+
+  friend bool operator==(const TimeSpan&, const TimeSpan&) = default;
+};
+
+// During `lasted`, a wrong clock wrote manifests with the times of `shown`.
+struct ClockFault {
+  TimeSpan lasted{};
+  TimeSpan shown{};
+
+  // When that clock showed `time`. Nothing: it did not.
+  std::optional<TimeSpan> Place(std::int64_t time) const;
+};
+
+struct ManifestTimes {
+  std::vector<TimeSpan> files{};  // One for each name. A single time, unless the clock was wrong.
+  std::vector<ClockFault> faults{};
+};
+
+// `names` are ordered by IsOrderedBefore(). No file is later than `now`, which may be kLatest.
+ManifestTimes DateManifests(const std::vector<ServerFileName>& names, std::int64_t now);
+
+// Keeps sums and differences of stored times from overflowing.
+std::int64_t ClampTime(std::int64_t unix_micros);
+std::int64_t MicrosOfSeconds(std::int64_t unix_seconds);
+
+}  // namespace quorate::archive

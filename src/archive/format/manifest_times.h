@@ -18,6 +18,8 @@ struct ServerFileName;
 // A clock that is wrong by less is taken at its word.
 inline constexpr std::int64_t kClockSlack =
     std::chrono::microseconds(env::WallClock::kAheadMax).count();
+// An error of this size may escape all witnesses, because a position waits for its manifest.
+inline constexpr std::int64_t kClockErrorUnseenMax = 3 * kClockSlack;
 // A running server writes a manifest at least so often.
 inline constexpr std::chrono::hours kHeartbeat(1);
 

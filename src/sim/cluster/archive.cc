@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <set>
@@ -83,6 +85,19 @@ std::string FindWrongTip(const SimulatedArchive::Moment::Repository& known, bool
       .value_or("");
 }
 
+std::int64_t TrueTime() {
+  return env::PosixClock().WallUnix().count();
+}
+
+// Null: it had not been created yet.
+const SimulatedArchive::Moment::Repository* FindIn(const SimulatedArchive::Moment& moment,
+                                                   const SimulatedRepository& repository) {
+  const auto found = std::ranges::find_if(moment.repositories, [&](const auto& known) {
+    return known.repository.get() == &repository;
+  });
+  return found == moment.repositories.end() ? nullptr : &*found;
+}
+
 }  // namespace
 
 SimulatedArchive::SimulatedArchive(std::string folder) : folder_(std::move(folder)) {
@@ -108,7 +123,7 @@ SimulatedArchive::Moment SimulatedArchive::Now(const RunFolder& place) {
                                    .floor = repository->branch.floor()});
   }
   std::this_thread::sleep_for(kInstant);
-  moment.until.unix_micros = env::PosixClock().WallUnix().count();
+  moment.until.unix_micros = TrueTime();
   std::this_thread::sleep_for(kInstant);
   for (Moment::Repository& known : moment.repositories) {
     if (known.state != known.repository->state.load()) {
@@ -139,17 +154,72 @@ Result<SimulatedArchive::Moment> SimulatedArchive::End(RunFolder& place) {
   return moment;
 }
 
+void SimulatedArchive::NoteWrongClock(std::chrono::microseconds ahead) {
+  wrong_clocks_.push_back({.ahead = ahead.count(), .from = TrueTime()});
+}
+
+void SimulatedArchive::NoteRightClocks() {
+  for (WrongClock& clock : wrong_clocks_) {
+    clock.to = clock.to.value_or(TrueTime());
+  }
+}
+
+// An error that no witness exposes moves the pushes of its time by as much. So the restore has at least what was known before
+// the error, and at most what was sent until its end.
+SimulatedArchive::Moment SimulatedArchive::AllowForClocks(const std::vector<Moment>& moments,
+                                                          std::size_t index) const {
+  Moment moment = moments[index];
+  const std::int64_t time = moment.until.unix_micros;
+  std::int64_t earliest = time;
+  std::int64_t latest = time;
+  for (const WrongClock& clock : wrong_clocks_) {
+    const std::int64_t to = clock.to.value_or(TrueTime());
+    moment.may_be_unplaced =
+        moment.may_be_unplaced ||
+        (std::abs(clock.ahead) > archive::kClockSlack && index + 1 < moments.size());
+    if (std::abs(clock.ahead) > archive::kClockErrorUnseenMax) {
+      continue;
+    }
+    if (clock.ahead > 0 && clock.from <= time && time <= to + clock.ahead) {
+      earliest = std::min(earliest, std::max(clock.from, time - clock.ahead));
+    } else if (clock.ahead < 0 && clock.from + clock.ahead <= time && time <= to) {
+      latest = std::max(latest, std::min(to, time - clock.ahead));
+    }
+  }
+  const auto time_of = [](const Moment& one) { return one.until.unix_micros; };
+  const auto after = std::ranges::upper_bound(moments, earliest, {}, time_of);
+  const auto later =
+      std::min(std::ranges::lower_bound(moments, latest, {}, time_of), moments.end() - 1);
+  for (Moment::Repository& known : moment.repositories) {
+    const auto* const first =
+        after == moments.begin() ? nullptr : FindIn(after[-1], *known.repository);
+    const auto* const last = FindIn(*later, *known.repository);
+    if (first == nullptr || last == nullptr || first->state != last->state) {
+      known.state.reset();
+    } else {
+      known.floor = first->floor;
+      known.sent = last->sent;
+    }
+  }
+  return moment;
+}
+
 std::string SimulatedArchive::FindWrongRestore(const Moment& moment, NodeLife& empty) {
   const archive::ArchiveFiles files(std::make_unique<archive::Folder>(folder_, files_));
-  const Result<archive::Contents> contents = archive::ReadContents(files, moment.until);
+  archive::Until until = moment.until;
+  until.now_unix_micros = TrueTime();
+  const auto is_excused = [&moment](const Error& error) {
+    return moment.may_be_unplaced && error.message().starts_with("a wrong clock");
+  };
+  const Result<archive::Contents> contents = archive::ReadContents(files, until);
   if (!contents) {
-    return contents.error().ToString();
+    return is_excused(contents.error()) ? "" : contents.error().ToString();
   }
   std::map<PartitionId, Status> ends;
   std::map<PartitionId, std::string> names;  // At that moment.
   std::map<PartitionId, std::string> accounts;
   const Status restored = archive::RestoreRepositories(
-      files, *contents, {.until = moment.until}, empty.node(),
+      files, *contents, {.until = until}, empty.node(),
       [&](const archive::ArchivedRepository& archived, const archive::Restored& one) {
         ends[archived.partition] = one.end;
         names[archived.partition] = archived.name;
@@ -168,6 +238,9 @@ std::string SimulatedArchive::FindWrongRestore(const Moment& moment, NodeLife& e
     // A creation or deletion counts from the next manifest on, and a push at once.
     const bool is_promised = moment.is_end || (!known.repository->forgiven && known.floor > 0);
     if (!is_promised || known.state != RepositoryState::kThere) {
+      continue;
+    }
+    if (end != ends.end() && !end->second && is_excused(end->second.error())) {
       continue;
     }
     if (end == ends.end() || !end->second) {

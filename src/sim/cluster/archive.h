@@ -2,6 +2,8 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -30,7 +32,8 @@ class SimulatedArchive {
     };
     archive::Until until{};
     std::vector<Repository> repositories{};
-    bool is_end = false;  // `sent` has only the tip of the cluster, whatever was forgiven.
+    bool is_end = false;           // `sent` has only the tip of the cluster, whatever was forgiven.
+    bool may_be_unplaced = false;  // The restore may fail and name the clock.
   };
 
   explicit SimulatedArchive(std::string folder);
@@ -43,6 +46,14 @@ class SimulatedArchive {
   // REQUIRES: the clients have stopped.
   static Result<Moment> End(RunFolder& place);
 
+  // A node's clock is wrong from now on, or all are right again.
+  void NoteWrongClock(std::chrono::microseconds ahead);
+  void NoteRightClocks();
+  bool has_had_wrong_clock() const { return !wrong_clocks_.empty(); }
+  // What a restore to `moments[index]` must bring back, by the limits in docs/operating/restoring.md#after-a-wrong-clock.
+  // REQUIRES: the clients had stopped at the last moment.
+  Moment AllowForClocks(const std::vector<Moment>& moments, std::size_t index) const;
+
   // These return what is amiss, or nothing. `empty` is a new node without others.
   std::string FindWrongRestore(const Moment& moment, NodeLife& empty);
   std::string FindDamage();
@@ -50,9 +61,17 @@ class SimulatedArchive {
   std::uint64_t CountLfsFiles() const;  // Several copies of a file count once.
 
  private:
+  // In microseconds.
+  struct WrongClock {
+    std::int64_t ahead = 0;
+    std::int64_t from = 0;
+    std::optional<std::int64_t> to{};
+  };
+
   const std::string folder_;
   env::PosixFileSystem files_;
   std::atomic<std::uint64_t> writes_{0};
+  std::vector<WrongClock> wrong_clocks_;
 };
 
 // A node does not say that the archive has everything.

@@ -100,7 +100,9 @@ void SimulationRun::SetClockOf(SimulatedNode& node) {
     const auto ahead = sign * std::chrono::seconds(2 << prng_.Below(20));
     Tell(fmt::format("the clock of {} jumps by {} s", node.name(), ahead.count()));
     life->world().clock.ahead = ahead;
-    clock_was_wrong_ = true;
+    if (targets_ != nullptr) {
+      targets_->archive.NoteWrongClock(ahead);
+    }
   }
 }
 
@@ -116,6 +118,9 @@ void SimulationRun::RepairMachines() {
       life->disk().log_volume().SetSyncTime({});
       life->disk().object_volume().SetSyncTime({});
     }
+  }
+  if (targets_ != nullptr) {
+    targets_->archive.NoteRightClocks();
   }
 }
 

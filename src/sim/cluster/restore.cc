@@ -1,8 +1,10 @@
 // The archive and the webhooks of a simulation run, and the restores with which it ends.
 #include <fmt/format.h>
 
+#include <chrono>
 #include <filesystem>
 #include <memory>
+#include <thread>
 
 #include "sim/cluster/followers.h"
 #include "sim/cluster/simulation_run.h"
@@ -26,6 +28,7 @@ void SimulationRun::LoseArchive() {
 
 // The restores begin as soon as all nodes say that the archive has everything.
 void SimulationRun::CheckTargets() {
+  constexpr std::chrono::seconds kUntilManifest(3);
   for (const auto& repository : place_.repositories()) {
     if (repository->state == State::kThere && !repository->forgiven) {
       Eventually([&] { return targets_->receiver.FindUndelivered(*repository); });
@@ -43,6 +46,12 @@ void SimulationRun::CheckTargets() {
   if (place_.failure()) {
     return;
   }
+  // The clocks are right and the archive has everything, so this moment cannot fail.
+  const std::size_t events = moments_.size();
+  if (targets_->archive.has_had_wrong_clock()) {
+    std::this_thread::sleep_for(kUntilManifest);
+  }
+  moments_.push_back(SimulatedArchive::Now(place_));
   Tell("all nodes are lost");
   for (const auto& node : place_.nodes()) {
     node->CutPower(prng_);
@@ -51,9 +60,13 @@ void SimulationRun::CheckTargets() {
   if (const std::string damage = targets_->archive.FindDamage(); !damage.empty()) {
     place_.Fail("the archive is damaged: " + damage);
   }
-  if (!moments_.empty() && !clock_was_wrong_) {
-    const std::size_t event = prng_.Below(moments_.size());
-    Restore(moments_[event], fmt::format("moment {}", event + 1));
+  if (events > 0) {
+    const std::size_t event = prng_.Below(events);
+    Restore(targets_->archive.AllowForClocks(moments_, event), fmt::format("moment {}", event + 1));
+  }
+  if (targets_->archive.has_had_wrong_clock()) {
+    Restore(targets_->archive.AllowForClocks(moments_, events),
+            "the moment after the last correction");
   }
 }
 

@@ -226,7 +226,6 @@ class SimulationRun {
   int last_node_ = 0;
   std::unique_ptr<ClientTargets> targets_;  // Null: the nodes have no archive and no webhook.
   std::vector<SimulatedArchive::Moment> moments_;  // One after each event.
-  bool clock_was_wrong_ = false;                   // So the times of changes say nothing.
 
   // Until the cluster is at rest again:
   bool may_harm_ = false;  // Every group survives the loss of a disk.

@@ -38,6 +38,7 @@ quorate_module(archive COLD
     write/archiver.h
     write/contest.h
     write/expiry.h
+    write/expiry_job.h
     write/expiry_proof.h
     write/identity.h
     write/lfs_expiry.h
@@ -83,6 +84,7 @@ quorate_module(archive COLD
     write/archiver_work.cc
     write/contest.cc
     write/expiry.cc
+    write/expiry_job.cc
     write/expiry_proof.cc
     write/identity.cc
     write/lfs_expiry.cc

@@ -134,7 +134,8 @@ Status BackupExpire(const ArchiveArguments& arguments) {
         return TryInScratch(arguments, request);
       }};
   if (arguments.dry_run) {
-    const archive::ExpiryPlan plan = QUORATE_TRY(archive::PlanExpiry(archived, since, witnesses));
+    const archive::ExpiryPlan plan =
+        QUORATE_TRY(archive::PlanExpiry(archived, since, witnesses, now()));
     std::ranges::for_each(plan.files, print);
     for (const std::string& refusal : plan.refusals) {
       cli::Print("would keep the old files of {}\n", refusal);

@@ -29,6 +29,11 @@ constexpr std::string_view kClaimHeading = "quorate claim 1";
 constexpr std::string_view kMarkHeading = "quorate expiring 1";
 constexpr std::size_t kLfsFolderDigits = 2;
 
+std::string NewMarkPath(std::int64_t now_unix_seconds) {
+  std::random_device random;
+  return fmt::format("{}{}.{:08x}{:08x}", kMarksFolder, now_unix_seconds, random(), random());
+}
+
 // The lines of a claim or mark after the first.
 Result<std::vector<std::string>> ReadSealedList(const ArchiveFiles& files, const std::string& path,
                                                 std::string_view heading) {
@@ -156,9 +161,7 @@ Result<std::string> WriteMark(ArchiveFiles& files, const std::vector<ListedFile>
   for (const ListedFile& copy : copies) {
     text += copy.name + "\n";
   }
-  std::random_device random;
-  std::string path =
-      fmt::format("{}{}.{:08x}{:08x}", kMarksFolder, now_unix_seconds, random(), random());
+  std::string path = NewMarkPath(now_unix_seconds);
   QUORATE_TRY(files.Write(path, Seal(std::move(text))));
   return path;
 }
@@ -178,11 +181,18 @@ Result<std::set<std::string>> ReadMarks(const ArchiveFiles& files) {
   return marked;
 }
 
-Status RemoveMarksBefore(ArchiveFiles& files, std::int64_t unix_seconds) {
+Status RemoveOldMarks(ArchiveFiles& files, std::int64_t now_unix_seconds,
+                      std::chrono::seconds age) {
   const std::string folder(kMarksFolder);
   for (const ListedFile& file : QUORATE_TRY(files.List(folder))) {
     const auto written = ParseNumber<std::int64_t>(WordsOf(file.name, '.').front());
-    QUORATE_TRY(written && *written < unix_seconds ? files.Remove(folder + file.name) : Ok());
+    const bool is_ahead = written && *written > now_unix_seconds + age.count();
+    if (is_ahead) {
+      const std::string bytes = QUORATE_TRY(files.Read(folder + file.name));
+      QUORATE_TRY(files.Write(NewMarkPath(now_unix_seconds), bytes));
+    }
+    const bool is_old = written && *written < now_unix_seconds - age.count();
+    QUORATE_TRY(is_ahead || is_old ? files.Remove(folder + file.name) : Ok());
   }
   return Ok();
 }

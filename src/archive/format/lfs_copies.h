@@ -8,6 +8,7 @@
 //   expiry     writes a mark  ─► reads the claims ─► deletes the copies without a claim, and then the mark
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -60,7 +61,8 @@ Result<std::string> WriteMark(ArchiveFiles& files, const std::vector<ListedFile>
                               std::int64_t now_unix_seconds);
 // The paths of the copies that any mark lists.
 Result<std::set<std::string>> ReadMarks(const ArchiveFiles& files);
-Status RemoveMarksBefore(ArchiveFiles& files, std::int64_t unix_seconds);
+// A mark that is dated far in the future gets the present time, and goes when that is old.
+Status RemoveOldMarks(ArchiveFiles& files, std::int64_t now_unix_seconds, std::chrono::seconds age);
 
 // What this writer left below lfs/ when it ended within a copy. REQUIRES: it writes nothing there now.
 Status RemoveUnfinishedLfsCopies(ArchiveFiles& files);

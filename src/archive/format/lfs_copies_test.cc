@@ -416,6 +416,17 @@ TEST_F(LfsArchiveTest, TheMarkOfAnInterruptedExpiryCountsForAWeek) {
   }
 }
 
+TEST_F(LfsArchiveTest, AMarkThatIsDatedAheadGoesAfterAWeek) {
+  ArchiveAll();
+  const std::int64_t ahead = Now() / 1'000'000 + std::chrono::seconds(days(365)).count();
+  ASSERT_TRUE(WriteMark(files_, {{.name = CopyOf("any"), .bytes = 0}}, ahead));
+  for (const int day : {0, 6, 8}) {
+    world_.clock.ahead = days(day);
+    ASSERT_TRUE(ExpireThrough(world_.files));
+    EXPECT_EQ(ReadMarks(files_)->empty(), day == 8);
+  }
+}
+
 TEST_F(LfsArchiveTest, WritersAndExpiryMayBeKilledAtAnyStep) {
   ArchiveAll();
   for (std::uint32_t seed = 1; seed <= 60; ++seed) {

@@ -19,6 +19,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/node.h"
+#include "env/metrics.h"
 
 namespace quorate::archive {
 
@@ -53,6 +54,9 @@ Status RehearseAgain(txn::TransactionManager& meta, PartitionId partition,
 // Commits only if the verdict has changed.
 Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
                     const std::stop_token& cancelled);
+
+// The gauge quorate_job_overdue_seconds of one kind of job.
+env::Gauge& OverdueGaugeOf(env::Metrics& metrics, const std::string& job);
 
 struct TrialSummary {
   using Reasons =

@@ -55,6 +55,7 @@ class ArchiveFixture : public ::testing::Test {
             .metrics = world.metrics};
   }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
+    world_.wall.Start(std::nullopt, false);  // A new process does not know that the clock was set.
     Archiver::Deps deps = DepsOf(world_, pool_);
     deps.trial = NewTrial();
     archiver_.emplace(

@@ -1,11 +1,13 @@
 #include "archive/write/archived_state.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <tuple>
 #include <utility>
 
 #include "archive/format/lfs_copies.h"
+#include "archive/format/manifest_times.h"
 #include "archive/format/segment_chain.h"
 #include "archive/write/pack_plan.h"
 #include "base/digest.h"
@@ -146,12 +148,16 @@ Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId
         chain.size() == 1 ? archived_state.tip_
                           : QUORATE_TRY(ReadTip(files, partition, chain.segments().front()));
     archived_state.needs_ = start ? start->head.needs : std::vector<SharedPack>();
-    archived_state.based_ = chain.segments().front().written;
     const bool has_base = chain.segments().front().is_base();
     const Lsn begin = has_base ? chain.segments().front().range.last : Lsn{};
+    archived_state.has_base_ = has_base;
+    if (!has_base) {
+      archived_state.based_ = {std::ranges::min(segments, {}, &SegmentName::written).written};
+    }
     for (const SegmentName& segment : segments) {
-      archived_state.based_ =
-          has_base ? archived_state.based_ : std::min(archived_state.based_, segment.written);
+      if (segment.is_base() && segment.range.last == begin) {
+        archived_state.based_.insert(segment.written);
+      }
       if (!segment.is_start() && segment.range.last > begin) {
         archived_state.changed_ =
             std::min(archived_state.changed_.value_or(segment.written), segment.written);
@@ -209,10 +215,10 @@ void ArchivedState::BeginTimeline() {
 
 void ArchivedState::Add(Tip tip) {
   if (!tip_) {
-    based_ = tip.name.written;
+    based_ = {tip.name.written};
     needs_ = tip.head.needs;
-  } else if (!changed_) {
-    changed_ = tip.name.written;
+  } else {
+    changed_ = std::min(changed_.value_or(tip.name.written), tip.name.written);
   }
   ++chain_length_;
   newest_ = tip_ = std::move(tip);
@@ -222,10 +228,22 @@ bool ArchivedState::IsLong() const {
   return chain_length_ > SegmentChain::kLengthMax;
 }
 
-bool ArchivedState::NeedsBase(std::chrono::seconds keep, std::int64_t last_purge,
-                              std::int64_t now) const {
-  const bool has_purged = last_purge != 0 && last_purge >= based_;
-  return keep.count() > 0 && tip_ && (has_purged || (changed_ && *changed_ + keep.count() <= now));
+bool ArchivedState::NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now,
+                              bool doubts_clock) const {
+  if (keep.count() == 0 || !tip_ || based_.empty()) {
+    return false;
+  }
+  // A time in the future says nothing, so the age of the base stands in for it.
+  const std::int64_t future = now + kClockSlack / 1'000'000;
+  const auto ahead = based_.upper_bound(future);
+  const std::int64_t based = ahead == based_.begin() ? 0 : *std::prev(ahead);
+  const bool is_base_old = based + keep.count() <= now;
+  const bool has_purged = last_purge > future
+                              ? last_purge >= *based_.rbegin() && (!has_base_ || is_base_old)
+                              : last_purge != 0 && last_purge >= based;
+  const bool has_aged = changed_ && (*changed_ > future ? based != 0 && is_base_old
+                                                        : *changed_ + keep.count() <= now);
+  return has_purged || (has_aged && !doubts_clock);
 }
 
 }  // namespace quorate::archive

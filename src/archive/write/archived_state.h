@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -85,7 +86,9 @@ class ArchivedState {
 
   bool IsLong() const;
   // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
-  bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
+  // Times are in seconds since 1970. While the clock is in doubt, only a purge counts.
+  bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now,
+                 bool doubts_clock) const;
 
  private:
   std::uint32_t timeline_ = 1;
@@ -100,8 +103,9 @@ class ArchivedState {
   bool begins_too_late_ =
       false;  // A restore to an earlier moment may get a second writer's changes.
   std::size_t chain_length_ = 0;
-  // Seconds since 1970 at which files were written: the newest base or else the oldest file, and the first one after it.
-  std::int64_t based_ = 0;
+  // Seconds since 1970 at which files were written: the bases of the newest entry that has any, or else the oldest file, and the first one after them.
+  std::set<std::int64_t> based_;
+  bool has_base_ = false;
   std::optional<std::int64_t> changed_;
 };
 

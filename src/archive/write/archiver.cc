@@ -9,7 +9,6 @@
 #include "archive/format/awaited.h"
 #include "archive/format/contents.h"
 #include "archive/format/lfs_copies.h"
-#include "archive/format/trial_records.h"
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/versions.h"
@@ -31,7 +30,6 @@ constexpr std::int64_t kCheckSeconds = 30;
 constexpr std::int64_t kRecheckSeconds = 4;  // While the archive cannot be used.
 constexpr std::int64_t kHangsAfterSeconds = 20;
 constexpr std::int64_t kLeaderFirstSeconds = 15;
-constexpr std::int64_t kFirstExpirySeconds = 600;
 constexpr std::size_t kMeasuredAtOnce = 2000;
 constexpr std::size_t kComparedAtOnce = 20;
 constexpr std::size_t kRecordedAtOnce = 1000;
@@ -72,6 +70,15 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
                .logger = deps.logger,
                .cancelled = cancelled_.get_token()}),
       server_({.tenure = tenure_, .node = deps.node, .clock = deps.clock, .keep = keep}),
+      expiry_(keep, {.files = files_,
+                     .identity = identity_,
+                     .node = deps.node,
+                     .clock = deps.clock,
+                     .logger = deps.logger,
+                     .metrics = deps.metrics,
+                     .trial = deps.trial,
+                     .confirm_alone = [this] { return tenure_.ConfirmAlone(); },
+                     .cancelled = cancelled_.get_token()}),
       strand_(deps.pool.NewStrand()),
       known_at_(begun_) {
 }
@@ -86,7 +93,6 @@ Result<Writers> Archiver::ReadWriters() const {
 }
 
 void Archiver::Start() {
-  next_expiry_ = Now() + std::min(kFirstExpirySeconds, SweepInterval(keep_).count());
   deps_.node.SetArchive(
       {.describe = [this] { return Describe(); },
        .archived =
@@ -166,6 +172,7 @@ Status Archiver::Round() {
       controls_ = false;
     });
   }
+  QUORATE_TRY(expiry_.SetMetric());
   MeasureLed();
   QUORATE_TRY(NoticeTimelines());
   QUORATE_TRY(NoticeRenewals());
@@ -474,47 +481,18 @@ Status Archiver::RecordOverdue() {
 }
 
 void Archiver::BeginExpiry() {
-  if (keep_.count() == 0 || expires_ || Now() < next_expiry_ || !usable_ || finishing_ ||
-      !HasManifests() || distrusts_ || !tenure_.SeemsAlone() || expires_.exchange(true)) {
+  if (expires_ || !usable_ || finishing_ || !HasManifests()) {
     return;
   }
-  next_expiry_ = Now() + SweepInterval(keep_).count();
+  const Result<bool> is_due = CatchExceptions([this] { return expiry_.IsDue(); });
+  if (!is_due || !*is_due || distrusts_ || !tenure_.SeemsAlone()) {
+    return;
+  }
+  expires_ = true;
   Post([this] {
-    const Status expired = CatchExceptions([this] { return RunExpiry(); });
-    if (!expired && !cancelled_.stop_requested()) {
-      deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
-    }
-    // The pause doubles, because each run may download much.
-    if (!expired && expired.error().code() == Code::kUnavailable) {
-      expiry_pause_ =
-          std::min(std::max(2 * expiry_pause_, kFirstExpirySeconds), SweepInterval(keep_).count());
-      next_expiry_ = std::min(next_expiry_, Now() + expiry_pause_);
-    } else {
-      expiry_pause_ = 0;
-    }
+    expiry_.Run();
     expires_ = false;
   });
-}
-
-Status Archiver::RunExpiry() {
-  const ExpiryWitnesses witnesses{
-      .trial = deps_.trial,
-      .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
-      .confirm = [this] { return tenure_.ConfirmAlone(); }};
-  QUORATE_TRY(witnesses.confirm());
-  std::size_t deleted = 0;
-  Status expired = Expire(
-      files_, WallSeconds() - keep_.count(), witnesses, [this] { return WallSeconds(); },
-      [&deleted](const ListedFile&) { ++deleted; });
-  if (deleted > 0) {
-    deps_.logger.Info("archive expired", {{"files", deleted}});
-  }
-  // Any other error leaves the last verdict standing. Without its mount, every file looks missing.
-  if (expired || expired.error().code() == Code::kCorruption) {
-    QUORATE_TRY(identity_.CheckMounted());
-    QUORATE_TRY(RecordExpiry(deps_.node.meta(), expired, cancelled_.get_token()));
-  }
-  return expired;
 }
 
 // What a follower waits for is left to the nodes that stay.

@@ -5,7 +5,7 @@
 //   the control task       checks the target and its writers (tenure.h), records positions (positions.h), and writes the files below server/
 //   workers                one repository each: compare it with the archive in every term, and write its next segment
 //   the housekeeping task        one at a time, because it may take long: a joint segment or a base
-//   expiry                 on the leader of the meta partition
+//   expiry                 on the leader of the meta partition (expiry_job.h)
 //
 // A target that hangs stops all but the rounds, so the lag still grows. A repository is opened only if something must be
 // written. If its leader fails to do that before the group sleeps, another replica's node wakes it.
@@ -29,6 +29,7 @@
 #include "archive/format/archive_files.h"
 #include "archive/restore/trial.h"
 #include "archive/write/archived_state.h"
+#include "archive/write/expiry_job.h"
 #include "archive/write/identity.h"
 #include "archive/write/positions.h"
 #include "archive/write/renew.h"
@@ -128,7 +129,6 @@ class Archiver {
   Status RecordPositions();
   Status RecordOverdue();
   void BeginExpiry();
-  Status RunExpiry();
   bool HasFinished() const;
   std::string FindUnknownState() const QUORATE_REQUIRES(mutex_);
   void Note(const std::string& what, std::string& failure, const Status& done)
@@ -179,6 +179,8 @@ class Archiver {
   ArchiveIdentity identity_;
   Tenure tenure_;
   ServerWriter server_;
+  ExpiryJob
+      expiry_;  // Of the expiry task while `expires_` is set, and otherwise of the control task.
   const std::unique_ptr<env::Strand> strand_;
   std::atomic<int> tasks_{0};
   std::atomic<bool> finishing_{false};
@@ -206,10 +208,6 @@ class Archiver {
   bool swept_with_manifests_ = false;
   Renewals renewals_;
   Writers writers_;
-
-  // Of the expiry task while `expires_` is set, and otherwise of the control task.
-  std::int64_t next_expiry_ = 0;
-  std::int64_t expiry_pause_ = 0;  // In seconds, after a run that was interrupted.
 
   // Of the control task.
   bool has_tidied_ = false;

@@ -315,7 +315,7 @@ Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
   return keep_.count() > 0 && HasManifests() &&
          archived_state.NeedsBase(
              keep_, QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs())),
-             WallSeconds());
+             WallSeconds(), deps_.node.wall_clock().Doubt().has_value());
 }
 
 // Beside the workers, because it may take long. The snapshot ends where the last segment does.

@@ -21,7 +21,7 @@
 namespace quorate::archive {
 namespace {
 
-// Not after each trial, because a confirmation lists all manifests.
+// Not after each trial, because a confirmation lists the manifests of a day.
 constexpr std::int64_t kDeletesEverySeconds = 300;
 
 // The files of one timeline, with packs and claims. Older ones come first.
@@ -34,8 +34,13 @@ TimelineFiles SegmentsAmong(TimelineFiles names) {
 
 class ExpiryPlanner {
  public:
-  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, const ExpiryWitnesses& witnesses)
-      : files_(files), since_(since), witnesses_(witnesses) {}
+  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, std::int64_t now,
+                const ExpiryWitnesses& witnesses, ExpiryProgress progress)
+      : files_(files),
+        since_(since),
+        now_(MicrosOfSeconds(now)),
+        witnesses_(witnesses),
+        progress_(std::move(progress)) {}
 
   // `after_partition` may delete TakeFiles(). The result has the files that it has not taken.
   Result<ExpiryPlan> Run(const std::function<Status()>& after_partition) {
@@ -44,7 +49,10 @@ class ExpiryPlanner {
     const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
     QUORATE_TRY(PlanServer());
     for (const PartitionId partition : partitions) {
+      const std::size_t refusals = plan_.refusals.size();
       QUORATE_TRY(PlanPartition(partition));
+      QUORATE_TRY(plan_.refusals.size() > refusals ? progress_.on_refusal(plan_.CheckRefusals())
+                                                   : Ok());
       QUORATE_TRY(after_partition());
     }
     // Packs and claims go after the segments that name them, which may be those of a fork in another folder.
@@ -77,7 +85,16 @@ class ExpiryPlanner {
   // The state at `since_` and all later files stay. They name the repositories that some moment has.
   Status PlanServer() {
     const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
-    const ServerState state = QUORATE_TRY(LoadServerState(files_, names, since_ * 1'000'000));
+    const ManifestTimes times = DateManifests(names, now_);
+    faults_ = times.faults;
+    // The files of a wrong clock can be placed only while those before them are there.
+    for (auto fault = faults_.rbegin(); fault != faults_.rend(); ++fault) {
+      if (MicrosOfSeconds(since_) < fault->lasted.latest) {
+        since_ = std::min(since_, fault->lasted.earliest / 1'000'000);
+      }
+    }
+    const ServerState state =
+        QUORATE_TRY(LoadServerState(files_, names, MicrosOfSeconds(since_), now_));
     if (names.back().digest.empty()) {
       return Error(Code::kInvalidArgument,
                    "the archive has no manifest yet; it gets one with cluster version 3");
@@ -85,7 +102,10 @@ class ExpiryPlanner {
     if (!state.damage.empty()) {
       return state.damage.front();
     }
-    manifest_written_ = names.back().unix_micros / 1'000'000;
+    manifest_written_ = times.files.back().earliest / 1'000'000;
+    if (state.time.latest <= MicrosOfSeconds(since_)) {
+      old_records_ = state.records;
+    }
     for (const auto& [key, value] : state.records) {
       QUORATE_TRY(NoteRecord(key, value));
     }
@@ -111,16 +131,17 @@ class ExpiryPlanner {
         existing_.insert(repository->partition);
       }
     }
-    return PlanManifests({names.begin(), first});
+    return PlanManifests({names.begin(), first}, times.files);
   }
 
-  Status PlanManifests(const std::vector<ServerFileName>& older) {
-    for (const ServerFileName& name : older) {
+  Status PlanManifests(const std::vector<ServerFileName>& older,
+                       const std::vector<TimeSpan>& times) {
+    for (std::size_t i = 0; i < older.size(); ++i) {
       // Two servers wrote at once, so the files that stay may not list all repositories.
-      if (name.unix_micros > since_ * 1'000'000) {
-        return Error(
-            Code::kUnavailable,
-            name.path() + " was written after the next timeline began, and is not old enough yet");
+      if (times[i].earliest > MicrosOfSeconds(since_)) {
+        return Error(Code::kUnavailable,
+                     older[i].path() +
+                         " was written after the next timeline began, and is not old enough yet");
       }
     }
     // A former leader's file lies within the chain of another one.
@@ -163,7 +184,7 @@ class ExpiryPlanner {
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
-        written = std::max(written, name->written);
+        written = std::max(written, IsDatedFalsely(*name) ? 0 : name->written);
         timelines[name->timeline].push_back(*name);
       }
     }
@@ -182,12 +203,31 @@ class ExpiryPlanner {
     return Ok();
   }
 
+  bool IsFarAhead(const SegmentName& name) const {
+    return MicrosOfSeconds(name.written) > now_ + kClockSlack;
+  }
+
+  // Whether a time in the future may be ignored. The folder of a repository that no manifest lists yet must not look old.
+  bool IsDatedFalsely(const SegmentName& name) const {
+    const auto was_shown = [&](const ClockFault& fault) {
+      return fault.lasted.latest <= MicrosOfSeconds(since_) &&
+             (fault.Place(MicrosOfSeconds(name.written)) ||
+              fault.Place(MicrosOfSeconds(name.written + 1)));
+    };
+    return IsFarAhead(name) && old_records_ &&
+           (witnesses_.is_live || std::ranges::any_of(faults_, was_shown));
+  }
+
+  bool IsLive(PartitionId partition) const {
+    return witnesses_.is_live && witnesses_.is_live(partition);
+  }
+
   // `written` is the time of its newest file. An older manifest cannot know of a deletion.
   bool IsDeleted(PartitionId partition, std::int64_t written) {
     if (listed_.contains(partition) || written > std::min(since_, manifest_written_)) {
       return false;
     }
-    if (witnesses_.is_live(partition)) {
+    if (IsLive(partition)) {
       Refuse(partition, "the server has it, but no manifest lists it");
       return false;
     }
@@ -199,7 +239,7 @@ class ExpiryPlanner {
                                 std::uint32_t number) {
     const TimelineFiles& names = timelines.at(number);
     const TimelineFiles segments = SegmentsAmong(names);
-    const std::optional<SegmentName> start = FindStart(segments);
+    const std::optional<SegmentName> start = FindStart(partition, segments);
     const auto is_covered = [&](const SegmentName& name) {
       return start && IsCovered(name, *start);
     };
@@ -218,11 +258,13 @@ class ExpiryPlanner {
   }
 
   // The newest base before `since_` from which all later segments can be reached, or else such a first segment.
-  std::optional<SegmentName> FindStart(const TimelineFiles& segments) const {
+  std::optional<SegmentName> FindStart(PartitionId partition, const TimelineFiles& segments) const {
     const Routes routes(segments);
     std::optional<SegmentName> start;
     for (const SegmentName& name : segments) {
-      if (name.is_start() && name.written <= since_ &&
+      const bool is_twin =
+          start && start->is_base() && start->range.last == name.range.last && IsFarAhead(name);
+      if (name.is_start() && !is_twin && IsOld(partition, name) &&
           (name.is_base() ? routes.Reach(name.range.last) == routes.last() : !start)) {
         start = name;
       }
@@ -230,13 +272,31 @@ class ExpiryPlanner {
     return start;
   }
 
+  // No moment since `since_` may lie within a base. Its name says so, and the manifest of that time must agree if it can know.
+  bool IsOld(PartitionId partition, const SegmentName& start) const {
+    std::optional<ArchivedPosition> position;
+    if (old_records_ && old_records_->contains(PositionKeyOf(partition))) {
+      position = ArchivedPosition::Decode(old_records_->at(PositionKeyOf(partition)));
+    }
+    if (position && position->archive == archive_ &&
+        std::pair(position->segment.timeline, position->lsn()) >=
+            std::pair(start.timeline, start.range.last)) {
+      return start.written <= since_ || IsFarAhead(start);
+    }
+    return start.written <= since_ && (!start.is_base() || manifest_written_ <= start.written);
+  }
+
   bool IsCovered(const SegmentName& name, const SegmentName& base) const {
     return base.is_base() && name.range.last <= base.range.last &&
            name.ToString() != base.ToString() &&
-           !(name.is_start() && name.range.last == base.range.last && name.written > since_);
+           !(name.is_start() && name.range.last == base.range.last && name.written > since_ &&
+             !(name.is_segment() && IsFarAhead(name)));
   }
 
   Result<bool> Prove(PartitionId partition, const Timelines& timelines, const SegmentName& start) {
+    if (!QUORATE_TRY(progress_.may_try(partition))) {
+      return false;
+    }
     Result<std::set<std::string>> used =
         ProveRestorable(files_, partition, start, timelines.at(start.timeline), witnesses_.trial);
     if (used) {
@@ -252,7 +312,7 @@ class ExpiryPlanner {
   // After a deletion or `repo archive` no operator has anything left to do: the files go when that is old enough.
   // `cured_from` is the earliest time of a base that makes up for the damage.
   Status NoteDamage(PartitionId partition, const Error& damage, std::int64_t cured_from) {
-    if (!existing_.contains(partition) && !witnesses_.is_live(partition)) {
+    if (!existing_.contains(partition) && !IsLive(partition)) {
       return Ok();
     }
     const Timelines timelines = QUORATE_TRY(ListTimelines(files_, partition));
@@ -348,10 +408,14 @@ class ExpiryPlanner {
   }
 
   const ArchiveFiles& files_;
-  const std::int64_t since_;
+  std::int64_t since_;      // In seconds.
+  const std::int64_t now_;  // In microseconds.
   const ExpiryWitnesses& witnesses_;
-  std::string archive_;                // Its id.
-  std::int64_t manifest_written_ = 0;  // Of the newest one, in seconds.
+  const ExpiryProgress progress_;
+  std::vector<ClockFault> faults_;
+  std::optional<ServerRecords> old_records_;  // At `since_`. Nothing: all manifests are later.
+  std::string archive_;                       // Its id.
+  std::int64_t manifest_written_ = 0;         // Of the newest one, in seconds.
   std::map<PartitionId, Listed> listed_;
   std::set<PartitionId> existing_;                         // In the newest manifest.
   std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
@@ -396,8 +460,8 @@ Status ExpiryPlan::CheckRefusals() const {
 }
 
 Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
-                              const ExpiryWitnesses& witnesses) {
-  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+                              const ExpiryWitnesses& witnesses, std::int64_t now_unix_seconds) {
+  ExpiryPlanner planner(files, since_unix_seconds, now_unix_seconds, witnesses, {});
   ExpiryPlan plan = QUORATE_TRY(planner.Run([&planner] { return planner.postponed(); }));
   std::set<std::string> expiring;
   for (const ListedFile& file : plan.files) {
@@ -411,7 +475,8 @@ Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix
 Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
               const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,
-              const std::function<void(const ListedFile&)>& on_deleted) {
+              const std::function<void(const ListedFile&)>& on_deleted,
+              const ExpiryProgress& progress) {
   std::int64_t deleted_at = now_unix_seconds();
   const auto remove = [&](const std::vector<ListedFile>& expired) -> Status {
     QUORATE_TRY(witnesses.confirm());
@@ -423,14 +488,16 @@ Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
     return Ok();
   };
   // Once the replaced segments are gone, no later run repeats their trial.
-  ExpiryPlanner planner(files, since_unix_seconds, witnesses);
+  ExpiryPlanner planner(files, since_unix_seconds, deleted_at, witnesses, progress);
   const ExpiryPlan plan = QUORATE_TRY(planner.Run([&] {
     return now_unix_seconds() - deleted_at < kDeletesEverySeconds ? Ok()
                                                                   : remove(planner.TakeFiles());
   }));
   QUORATE_TRY(remove(plan.files));
   LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
+  QUORATE_TRY(copies.empty() ? Ok() : witnesses.confirm());
   QUORATE_TRY(copies.Run(files, now_unix_seconds, on_deleted));
+  QUORATE_TRY(progress.on_end());
   QUORATE_TRY(plan.CheckRefusals());
   return planner.postponed();
 }

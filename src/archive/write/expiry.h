@@ -4,6 +4,8 @@
 // they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
 // before they count on them (lfs_copies.h).
 //
+// A wrong clock may have named any file, so the manifests must confirm that a file is old.
+//
 // docs/fault-model.md lists the evidence for each kind of deletion.
 #pragma once
 
@@ -15,6 +17,7 @@
 #include <vector>
 
 #include "archive/format/archive_files.h"
+#include "archive/format/server_records.h"
 #include "archive/restore/trial.h"
 #include "base/result.h"
 
@@ -28,10 +31,20 @@ std::chrono::seconds SweepInterval(std::chrono::seconds keep);
 
 struct ExpiryWitnesses {
   Trial trial;
-  // Whether the server has this repository now. Without a server only the manifests know.
-  std::function<bool(PartitionId)> is_live = [](PartitionId) { return false; };
+  // Whether the server has this repository now. Null: there is no server, and only the manifests know.
+  std::function<bool(PartitionId)> is_live{};
   // Runs before each batch of deletions, because the trials may take hours.
   std::function<Status()> confirm = [] { return Ok(); };
+};
+
+// Lets a later run continue one that is interrupted. An error ends the run.
+struct ExpiryProgress {
+  // Precedes the trial of a repository, in the order of partitions. False: its old files stay for now.
+  std::function<Result<bool>(PartitionId)> may_try = [](PartitionId) { return true; };
+  // Gets ExpiryPlan::CheckRefusals() of the refusals so far.
+  std::function<Status(const Status&)> on_refusal = [](const Status&) { return Ok(); };
+  // The run has reached every repository.
+  std::function<Status()> on_end = [] { return Ok(); };
 };
 
 struct ExpiryPlan {
@@ -46,7 +59,8 @@ struct ExpiryPlan {
 
 // kCorruption: a file is damaged without which the plan could be wrong. kInvalidArgument: the archive has no manifest yet.
 Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
-                              const ExpiryWitnesses& witnesses);
+                              const ExpiryWitnesses& witnesses,
+                              std::int64_t now_unix_seconds = kLatest);
 // Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways, and
 // at the end like CheckRefusals().
 // It deletes replaced segments every few minutes, so an interrupted run keeps its progress. A trial that fails with
@@ -54,6 +68,7 @@ Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix
 Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
               const ExpiryWitnesses& witnesses,
               const std::function<std::int64_t()>& now_unix_seconds,
-              const std::function<void(const ListedFile&)>& on_deleted);
+              const std::function<void(const ListedFile&)>& on_deleted,
+              const ExpiryProgress& progress = {});
 
 }  // namespace quorate::archive

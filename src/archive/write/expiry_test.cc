@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "archive/format/inventory.h"
+#include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 
@@ -39,7 +40,7 @@ class ExpiryTest : public ArchiveFixture {
   }
   ExpiryPlan Plan() const {
     return PlanExpiry(files_, (world_.clock.WallUnix() - kKeep) / std::chrono::seconds(1),
-                      witnesses_)
+                      witnesses_, Now() / 1'000'000)
         .value();
   }
   void ExpectRefusal(PartitionId kept, const std::string& reason) const {
@@ -298,6 +299,160 @@ TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
 
   EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10, witnesses_).error().code(),
             Code::kCorruption);
+}
+
+TEST_F(ExpiryTest, FilesThatAreDatedAheadHoldNothingUp) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  Push(*repository, "second", {first});
+  ArchiveAll();
+  world_.clock.ahead = days(365);
+  const PartitionId deleted = world_.Create("deleted").value()->partition();
+  Push(*world_.Find("deleted").value(), "first");
+  ArchiveOn(365, 1);
+  world_.clock.ahead = days(1);
+  ASSERT_TRUE(world_.Delete("deleted"));
+  ArchiveOn(1, 1);
+  witnesses_.is_live = [](PartitionId) { return false; };
+
+  world_.clock.ahead = days(30) + std::chrono::hours(12);
+  Expire();
+  EXPECT_EQ(FilesOf(deleted, "").size(), 2U);
+  EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U);
+  world_.clock.ahead = days(32);
+  Expire();
+  EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
+  EXPECT_THAT(FilesOf(repository->partition(), ".changes"), IsEmpty());
+  EXPECT_LT(std::ranges::max(ListServerFiles(files_).value(), {}, &ServerFileName::unix_micros)
+                .unix_micros,
+            Now());
+}
+
+TEST_F(ExpiryTest, FilesThatAreDatedBehindAreNotOld) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  world_.clock.ahead = days(20);
+  const Until moment{.unix_micros = Now()};
+  world_.clock.ahead = days(21);
+  ArchiveAll();
+  world_.clock.ahead = days(21 - 365);
+  Push(*repository, "second", {first});
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
+  ArchiveAll();
+  world_.clock.ahead = days(21);
+  ArchiveAll();
+  world_.clock.ahead = days(40);
+  Expire();
+
+  EXPECT_TRUE(Restore(moment)["a"].end);
+  EXPECT_EQ(RestoredMain("a"), first);
+  world_.clock.ahead = days(52);
+  Expire();
+  EXPECT_THAT(FilesOf(repository->partition(), ".changes"), IsEmpty());
+}
+
+TEST_F(ExpiryTest, APurgeThatIsDatedAheadBringsOneBase) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId secret = Push(*repository, "password");
+  Push(*repository, "clean");
+  ArchiveAll();
+  const auto needs_base = [&] {
+    const std::int64_t now = Now() / 1'000'000;
+    return ArchivedState::Read(files_, repository->partition(), std::nullopt)
+        ->NeedsBase(kKeep, now + std::chrono::seconds(days(365)).count(), now, false);
+  };
+  EXPECT_TRUE(needs_base());
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
+                          world_.clock.WallUnix() + days(365), {}));
+  ArchiveOn(0, 1);
+  EXPECT_FALSE(needs_base());
+}
+
+class ExpiryJobTest : public ExpiryTest {
+ protected:
+  // As after a start of the node, which has waited long enough for a job that is due.
+  void Restart() {
+    ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+    world_.wall.Start(std::nullopt, false);
+    identity_.emplace(ArchiveIdentity::Deps{.files = files_,
+                                            .node = *world_.node,
+                                            .random = world_.random,
+                                            .logger = world_.logger,
+                                            .cancelled = {}});
+    ASSERT_TRUE(identity_->Check());
+    job_ = std::make_unique<ExpiryJob>(
+        kKeep,
+        ExpiryJob::Deps{.files = files_,
+                        .identity = *identity_,
+                        .node = *world_.node,
+                        .clock = uptime_,
+                        .logger = world_.logger,
+                        .metrics = world_.metrics,
+                        .trial = [this](const TrialRequest& request) { return Try(request); },
+                        .confirm_alone = [] { return Ok(); },
+                        .cancelled = {}});
+    uptime_.now += std::chrono::minutes(1);
+  }
+  Result<TrialReport> Try(const TrialRequest& request) {
+    const std::string& name = tried_.emplace_back(request.repository.name);
+    return failing_.contains(name) ? Error(failing_.at(name), "as told")
+                                   : witnesses_.trial(request);
+  }
+  bool IsOverdue() {
+    EXPECT_TRUE(job_->SetMetric());
+    return world_.metrics.Render().find("quorate_job_overdue_seconds{job=\"expiry\"} 0\n") ==
+           std::string::npos;
+  }
+
+  struct Uptime final : env::Clock {
+    std::chrono::nanoseconds Monotonic() const override { return now; }
+    std::chrono::microseconds WallUnix() const override { return {}; }
+    std::chrono::nanoseconds now{0};
+  } uptime_;
+  std::optional<ArchiveIdentity> identity_;
+  std::unique_ptr<ExpiryJob> job_;
+  std::map<std::string, Code> failing_;
+  std::vector<std::string> tried_;
+};
+
+TEST_F(ExpiryJobTest, NothingExpiresWhileTheClockIsInDoubt) {
+  const PartitionId partition = ArchiveWithBase("a");
+  Restart();
+  ASSERT_TRUE(job_->IsDue());  // There is a schedule from now on.
+  world_.clock.ahead = days(++day_);
+  Restart();
+  world_.clock.ahead = days(day_ + 365);
+  EXPECT_FALSE(job_->IsDue().value());
+  job_->Run();
+  EXPECT_EQ(world_.logger.Count("archive expired"), 0);
+
+  world_.clock.ahead = days(day_);
+  EXPECT_TRUE(job_->IsDue().value());
+  EXPECT_TRUE(IsOverdue());
+  job_->Run();
+  EXPECT_THAT(FilesOf(partition, ".changes"), IsEmpty());
+  EXPECT_FALSE(IsOverdue());
+  Restart();
+  EXPECT_FALSE(job_->IsDue().value());
+}
+
+TEST_F(ExpiryJobTest, APassContinuesAcrossRestarts) {
+  ArchiveWithBase("refused");
+  ArchiveWithBase("endless");
+  const PartitionId last = ArchiveWithBase("last");
+  failing_ = {{"refused", Code::kResourceExhausted}, {"endless", Code::kCancelled}};
+  for (int night = 0; night < 3; ++night) {
+    Restart();
+    EXPECT_TRUE(night == 0 || job_->IsDue().value());
+    job_->Run();
+  }
+
+  EXPECT_THAT(tried_, ElementsAre("refused", "endless", "endless", "last"));
+  EXPECT_EQ(FilesOf(last, ".pack").size(), 1U);
+  EXPECT_THAT(SummarizeTrials(*world_.node, {})->not_expired, HasSubstr("refused: as told"));
+  EXPECT_FALSE(IsOverdue());
 }
 
 TEST(KeepTest, IsATimeSpanOrEmpty) {

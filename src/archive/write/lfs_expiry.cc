@@ -66,7 +66,7 @@ std::vector<ListedFile> LfsExpiry::unneeded() const {
 Status LfsExpiry::Run(ArchiveFiles& files, const std::function<std::int64_t()>& now_unix_seconds,
                       const std::function<void(const ListedFile&)>& on_deleted) {
   const std::int64_t begun = now_unix_seconds();
-  QUORATE_TRY(RemoveMarksBefore(files, begun - kMarkStays.count()));
+  QUORATE_TRY(RemoveOldMarks(files, begun, kMarkStays));
   if (unneeded_.empty()) {
     return Ok();
   }

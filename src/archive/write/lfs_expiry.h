@@ -22,6 +22,7 @@ class LfsExpiry {
   // kCorruption: neither a claim nor its segment can be read, so any copy may be needed.
   static Result<LfsExpiry> Plan(const ArchiveFiles& files, const std::set<std::string>& expiring);
 
+  bool empty() const { return unneeded_.empty(); }
   // Paths and sizes.
   std::vector<ListedFile> unneeded() const;
 

@@ -1,0 +1,166 @@
+#include "archive/write/expiry_job.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "archive/format/trial_records.h"
+#include "archive/format/words.h"
+#include "archive/write/expiry.h"
+#include "archive/write/positions.h"
+#include "base/catch_exceptions.h"
+#include "env/wall_clock.h"
+#include "txn/blocking.h"
+
+namespace quorate::archive {
+namespace {
+
+constexpr const char* kExpiryPassKey = "archive/expiry";
+// A start may follow a repair or a shorter retention time, so it brings a run that is not due.
+constexpr std::chrono::seconds kFirstExpiryAfter = std::chrono::minutes(10);
+constexpr std::chrono::seconds kDueExpiryAfter(10);
+
+}  // namespace
+
+std::string ExpiryJob::Pass::Encode() const {
+  return fmt::format("{} {} {}", due, next.value, has_refusal ? "refused" : "-");
+}
+
+std::optional<ExpiryJob::Pass> ExpiryJob::Pass::Decode(std::string_view text) {
+  const std::vector<std::string_view> words = WordsOf(text);
+  const auto time = words.size() >= 3 ? ParseNumber<std::int64_t>(words[0]) : std::nullopt;
+  const auto partition = time ? ParseNumber<std::uint64_t>(words[1]) : std::nullopt;
+  if (!time || !partition) {
+    return std::nullopt;
+  }
+  return Pass{.due = *time, .next = PartitionId{*partition}, .has_refusal = words[2] == "refused"};
+}
+
+ExpiryJob::ExpiryJob(std::chrono::seconds keep, Deps deps)
+    : keep_(keep),
+      interval_(SweepInterval(keep)),
+      deps_(std::move(deps)),
+      overdue_(OverdueGaugeOf(deps_.metrics, "expiry")),
+      not_before_(deps_.clock.Monotonic() + std::min(kDueExpiryAfter, interval_)),
+      first_at_(deps_.clock.Monotonic() + std::min(kFirstExpiryAfter, interval_)) {
+}
+
+Result<std::optional<ExpiryJob::Pass>> ExpiryJob::ReadPass() const {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  return Pass::Decode(QUORATE_TRY(meta.FindKey(kExpiryPassKey)).value_or(""));
+}
+
+Status ExpiryJob::RecordPass(const Pass& pass) const {
+  QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kExpiryPassKey, pass.Encode()}}, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  return Ok();
+}
+
+// Without its mount, every file looks missing.
+Status ExpiryJob::RecordVerdict(const Status& verdict) const {
+  QUORATE_TRY(deps_.identity.CheckMounted());
+  QUORATE_TRY(RecordExpiry(deps_.node.meta(), verdict, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  return Ok();
+}
+
+Status ExpiryJob::SetMetric() const {
+  const bool is_responsible = keep_.count() > 0 && deps_.node.meta().status().leading;
+  const std::optional<Pass> pass = is_responsible ? QUORATE_TRY(ReadPass()) : std::nullopt;
+  const std::int64_t late = pass ? deps_.node.wall_clock().NowSeconds() - pass->due : 0;
+  overdue_.Set(static_cast<double>(std::max<std::int64_t>(late, 0)));
+  return Ok();
+}
+
+Result<bool> ExpiryJob::IsDue() {
+  const env::WallClock& wall = deps_.node.wall_clock();
+  if (keep_.count() == 0 || !deps_.node.meta().status().leading || wall.Doubt()) {
+    return false;
+  }
+  const std::optional<Pass> pass = QUORATE_TRY(ReadPass());
+  if (!pass) {
+    QUORATE_TRY(
+        RecordPass({.due = wall.NowSeconds() + std::min(kFirstExpiryAfter, interval_).count()}));
+    return false;
+  }
+  const std::chrono::nanoseconds now = deps_.clock.Monotonic();
+  return now >= not_before_ &&
+         ((first_at_ && now >= *first_at_) || pass->next != PartitionId{} ||
+          wall.HasPassed(std::chrono::seconds(pass->due) - interval_, interval_));
+}
+
+void ExpiryJob::Run() {
+  const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
+  const Status expired = CatchExceptions([this] { return RunPass(); });
+  if (!expired && !deps_.cancelled.stop_requested()) {
+    deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
+  }
+  if (deps_.node.wall_clock().Doubt()) {
+    return;  // It runs again as soon as the doubt ends.
+  }
+  // The pause doubles, because each run may download much.
+  if (!expired && expired.error().code() != Code::kCorruption) {
+    pause_ = std::min(std::max(2 * pause_, kFirstExpiryAfter), interval_);
+    not_before_ = deps_.clock.Monotonic() + pause_;
+  } else {
+    pause_ = {};
+    first_at_.reset();
+    not_before_ = begun + std::min(kDueExpiryAfter, interval_);
+  }
+}
+
+Status ExpiryJob::Confirm() const {
+  QUORATE_TRY(deps_.confirm_alone());
+  QUORATE_TRY(deps_.node.wall_clock().Cutoff(keep_));
+  return Ok();
+}
+
+Status ExpiryJob::RunPass() {
+  using std::chrono::seconds;
+  // A step of the clock does not reach a run that has begun.
+  const std::int64_t begun = deps_.node.wall_clock().NowSeconds();
+  const auto now = [this, begun, monotonic = deps_.clock.Monotonic()] {
+    return begun + (deps_.clock.Monotonic() - monotonic) / seconds(1);
+  };
+  const std::int64_t since = QUORATE_TRY(deps_.node.wall_clock().Cutoff(keep_)) / seconds(1);
+  QUORATE_TRY(Confirm());
+  Pass pass = QUORATE_TRY(ReadPass()).value_or(Pass{.due = begun});
+  pass.due = std::min(pass.due, begun);
+  const PartitionId resumed = pass.next;
+  const bool was_refused = pass.has_refusal;
+  const ExpiryProgress progress{.may_try = [&](PartitionId partition) -> Result<bool> {
+                                  if (partition < resumed) {
+                                    return false;
+                                  }
+                                  pass.next =
+                                      PartitionId{partition.value + (partition == resumed ? 1 : 0)};
+                                  QUORATE_TRY(RecordPass(pass));
+                                  return true;
+                                },
+                                .on_refusal = [&](const Status& verdict) -> Status {
+                                  pass.has_refusal = true;
+                                  QUORATE_TRY(RecordVerdict(verdict));
+                                  return RecordPass(pass);
+                                },
+                                .on_end = [&] { return RecordPass({.due = pass.due}); }};
+  const ExpiryWitnesses witnesses{
+      .trial = deps_.trial,
+      .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
+      .confirm = [this] { return Confirm(); }};
+  std::size_t deleted = 0;
+  Status expired = Expire(
+      deps_.files, since, witnesses, now, [&deleted](const ListedFile&) { ++deleted; }, progress);
+  if (deleted > 0) {
+    deps_.logger.Info("archive expired", {{"files", deleted}});
+  }
+  // Any other error leaves the last verdict standing, and the pass due.
+  if (expired || expired.error().code() == Code::kCorruption) {
+    QUORATE_TRY(expired && was_refused ? Ok() : RecordVerdict(expired));
+    QUORATE_TRY(RecordPass({.due = begun + interval_.count()}));
+  }
+  return expired;
+}
+
+}  // namespace quorate::archive

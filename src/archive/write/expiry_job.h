@@ -1,0 +1,80 @@
+// ExpiryJob runs expiry on the leader of the meta partition, once in each SweepInterval(), unless the clock is in doubt.
+//
+// The key archive/expiry has the schedule, so it outlasts restarts and changes of leaders. A pass may take several runs: after
+// an interruption the trials continue with the repository at which they stood. One that is interrupted twice waits for the
+// next pass. Calls block.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "archive/format/archive_files.h"
+#include "archive/restore/trial.h"
+#include "archive/write/identity.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/node.h"
+#include "env/clock.h"
+#include "env/logger.h"
+#include "env/metrics.h"
+
+namespace quorate::archive {
+
+class ExpiryJob {
+ public:
+  // All references outlive it.
+  struct Deps {
+    ArchiveFiles& files;
+    const ArchiveIdentity& identity;
+    cluster::Node& node;
+    const env::Clock& clock;
+    env::Logger& logger;
+    env::Metrics& metrics;
+    Trial trial;
+    std::function<Status()> confirm_alone;  // Tenure::ConfirmAlone()
+    std::stop_token cancelled;
+  };
+  // `keep` is the retention time; 0: it is never due.
+  ExpiryJob(std::chrono::seconds keep, Deps deps);
+
+  // These two are for one thread at a time.
+  Result<bool> IsDue();
+  // Logs its outcome.
+  void Run();
+
+  // Any thread. Reads only this node's store.
+  Status SetMetric() const;
+
+ private:
+  struct Pass {
+    std::int64_t due = 0;  // In seconds since 1970.
+    PartitionId next{};    // Lower ones have had their trials.
+    bool has_refusal = false;
+
+    std::string Encode() const;
+    static std::optional<Pass> Decode(std::string_view text);
+  };
+
+  Result<std::optional<Pass>> ReadPass() const;
+  Status RecordPass(const Pass& pass) const;
+  Status RecordVerdict(const Status& verdict) const;
+  Status RunPass();
+  Status Confirm() const;
+
+  const std::chrono::seconds keep_;
+  const std::chrono::seconds interval_;
+  const Deps deps_;
+  env::Gauge& overdue_;
+
+  // Monotonic.
+  std::chrono::nanoseconds not_before_;
+  std::optional<std::chrono::nanoseconds> first_at_;  // Nothing: this process has had a run.
+  std::chrono::seconds pause_{0};                     // After a run that was interrupted.
+};
+
+}  // namespace quorate::archive

@@ -131,7 +131,31 @@ Status Rehearser::SetMetrics() {
   set("quorate_archive_expiry_refused",
       "1 if expiry keeps old files because it could not prove that the rest is intact",
       summary.not_expired.empty() ? 0 : 1);
+  OverdueGaugeOf(deps_.tasks.metrics, "rehearsal")
+      .Set(static_cast<double>(QUORATE_TRY(FindOverdueSeconds())));
   return Ok();
+}
+
+// Of the repositories with a replica here. Attempts without a verdict do not count as done.
+Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
+  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
+  const std::int64_t now = Now();
+  std::int64_t overdue = 0;
+  for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
+    const auto record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive));
+    if (!record || options_.interval.count() == 0) {
+      continue;
+    }
+    const std::int64_t due =
+        record->state == Rehearsal::State::kPassed    ? record->since + options_.interval.count()
+        : record->state == Rehearsal::State::kPending ? record->since + Scaled(kFirstRehearsalAfter)
+                                                      : record->not_before;
+    if (now - due > overdue && HasReplicaOf(deps_.node, repository.partition)) {
+      overdue = now - due;
+    }
+  }
+  return overdue;
 }
 
 Status Rehearser::RehearseNext() {
@@ -180,6 +204,9 @@ Status Rehearser::FindDue() {
 
 bool Rehearser::IsDue(const Rehearsal& record) const {
   const std::int64_t now = Now();
+  if (env::WallClock::IsFarAhead(std::chrono::seconds(record.since), std::chrono::seconds(now))) {
+    return true;  // Claim() corrects the record.
+  }
   if (record.not_before > now) {
     // No pause is so long, unless a clock was wrong or the interval was longer.
     return record.not_before > now + 2 * std::min(kRehearsalPauseMax, options_.interval).count();
@@ -195,8 +222,16 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
   const std::string key = RehearsalKeyOf(partition);
   const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
   std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
-  if (!record || !IsDue(*record) || !HasReplicaOf(deps_.node, partition)) {
+  // A node with a wrong clock would take the others' records for wrong ones.
+  if (!record || !IsDue(*record) || !HasReplicaOf(deps_.node, partition) ||
+      (record->since > Now() && deps_.node.wall_clock().Doubt())) {
     return std::optional<Rehearsal>();
+  }
+  // A rehearsal that is dated in the future is due now, and stays so until one passes.
+  if (env::WallClock::IsFarAhead(std::chrono::seconds(record->since),
+                                 std::chrono::seconds(Now()))) {
+    record->since =
+        Now() - (record->state == Rehearsal::State::kPassed ? options_.interval.count() : 0);
   }
   record->not_before = Now() + std::min(kClaimLasts, options_.interval).count();
   const Status claimed =

@@ -52,6 +52,7 @@ class Rehearser {
  private:
   Status UpdateRecords();
   Status SetMetrics();
+  Result<std::int64_t> FindOverdueSeconds() const;
   Status FindDue();
   bool IsDue(const Rehearsal& record) const;
   Result<std::optional<Rehearsal>> Claim(PartitionId partition);

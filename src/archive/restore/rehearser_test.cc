@@ -32,6 +32,7 @@ class RehearserTest : public OneRepositoryFixture {
   // With a new Rehearser, as after a restart, until nothing is due.
   TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
     world_.clock.ahead = days(day);
+    world_.wall.Start(std::nullopt, false);
     const auto counted = [this](const TrialRequest& request) {
       ++trials_;
       return trial_(request);
@@ -74,6 +75,28 @@ TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
   EXPECT_LT(RunOn(32).oldest, days(1));
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 6);
   EXPECT_EQ(world_.node->FindOpenRepository("a"), nullptr);
+}
+
+TEST_F(RehearserTest, APassThatIsDatedAheadIsRepeatedUntilOnePasses) {
+  RunOn(365);
+  FailTrials(Code::kUnavailable);
+  RunOn(1);
+  trial_ = NewTrial();
+  RunOn(2);
+  EXPECT_EQ(world_.logger.Count("restore rehearsed"), 2);
+}
+
+TEST_F(RehearserTest, AnAttemptWithoutAVerdictLeavesItOverdue) {
+  constexpr const char* kNotOverdue = "quorate_job_overdue_seconds{job=\"rehearsal\"} 0\n";
+  EXPECT_THAT(world_.metrics.Render(), HasSubstr(kNotOverdue));
+  FailTrials(Code::kUnavailable);
+  RunOn(1);
+  RunOn(1);
+  EXPECT_THAT(world_.metrics.Render(), ::testing::Not(HasSubstr(kNotOverdue)));
+  trial_ = NewTrial();
+  RunOn(2);
+  RunOn(2);
+  EXPECT_THAT(world_.metrics.Render(), HasSubstr(kNotOverdue));
 }
 
 TEST_F(RehearserTest, AShorterIntervalAppliesAtOnce) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <iterator>
 #include <utility>
 
 #include "access/records.h"
@@ -50,6 +51,20 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
     }
   }
   return Ok();
+}
+
+// Whether the state has all its files, and no file after it is left out.
+Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
+                     const ServerState& server) {
+  if (!server.damage.empty() || !server.next) {
+    return server.damage.empty();
+  }
+  const Result<ServerFile> next = ReadServerFile(files, *server.next);
+  if (!next) {
+    return next.error().code() == Code::kCorruption ? Result<bool>(false) : next.error();
+  }
+  return !next->is_manifest ||
+         std::ranges::count(names, next->follows.name, &ServerFileName::ToString) > 0;
 }
 
 // The files that there were when a restore began.
@@ -204,7 +219,10 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
 
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
   const std::string id = QUORATE_TRY(files.ReadId());
-  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
+  const std::vector<ServerFileName> names = QUORATE_TRY(
+      until.is_own_archive
+          ? ListRecentServerFiles(files, std::min(until.unix_micros, until.now_unix_micros))
+          : ListServerFiles(files));
   const std::vector<ServerFileName> known = KnownAt(names, until.manifest_unix_micros);
   // A reader whose clock has not reached the moment is no witness.
   const std::int64_t now =
@@ -213,6 +231,14 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
                     .repositories = {}};
   contents.newest_unix_micros = names.back().unix_micros;
   ServerState& server = contents.server;
+  if (until.is_own_archive && !QUORATE_TRY(IsWhole(files, known, server))) {
+    Until with_all = until;
+    with_all.is_own_archive = false;
+    return ReadContents(files, with_all, unlisted);
+  }
+  std::ranges::copy_if(names, std::back_inserter(contents.later), [&server](const auto& name) {
+    return name.timeline == server.last.timeline && name.lsn > server.last.lsn;
+  });
   QUORATE_TRY(CheckIsKept(files, server, until));
   QUORATE_TRY(CheckIsPlaced(files, server));
   const auto dating = std::make_shared<const Dating>(QUORATE_TRY(Dating::Read(
@@ -258,12 +284,9 @@ Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Co
     }
   }
   // Reads each later file, because the repository may have been deleted since.
-  const ServerFileName& last = contents.server.last;
-  for (const ServerFileName& later : QUORATE_TRY(ListServerFiles(files))) {
+  for (const ServerFileName& later : contents.later) {
     const ArchivedRepository* const renamed =
-        later.timeline == last.timeline && later.lsn > last.lsn
-            ? QUORATE_TRY(FindRenamed(files, later, name, contents))
-            : nullptr;
+        QUORATE_TRY(FindRenamed(files, later, name, contents));
     if (renamed != nullptr) {
       return renamed;
     }

@@ -33,6 +33,8 @@ struct Until {
   std::int64_t manifest_unix_micros = kLatest;
   // The reader's clock. It exposes the files of a clock that was still ahead when the archive ended.
   std::int64_t now_unix_micros = kLatest;
+  // The reader's cluster writes the archive, so that clock also tells which manifests need not be listed.
+  bool is_own_archive = false;
 };
 
 struct ArchivedRepository {
@@ -70,6 +72,7 @@ struct Contents {
   ServerState server;
   std::vector<ArchivedRepository> repositories;  // In the order of names.
   std::int64_t newest_unix_micros = 0;           // In the name of the last file below server/.
+  std::vector<ServerFileName> later{};           // The files of its timeline after `server.last`.
   std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
 };
 

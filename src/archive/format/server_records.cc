@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -12,6 +13,7 @@ namespace {
 
 constexpr std::string_view kFormerServerLine = "quorate server 1";
 constexpr std::string_view kServerLine = "quorate server 2";
+constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ServerFileName>;
 
@@ -179,13 +181,49 @@ Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_
   Names names;
   const std::string after = from_unix_micros > 0 ? fmt::format("{:020}", from_unix_micros) : "";
   for (const ListedFile& file : QUORATE_TRY(files.ListAfter("server", after))) {
-    if (const auto name = ServerFileName::Parse(file.name);
-        name && name->unix_micros >= from_unix_micros) {
+    const bool points = file.name.starts_with(kSetBack);
+    const auto name = file.name < after ? std::nullopt  // A folder lists them all.
+                                        : ServerFileName::Parse(std::string_view(file.name).substr(
+                                              points ? kSetBack.size() : 0));
+    if (name && (name->unix_micros < from_unix_micros) == points) {
       names.push_back(*name);
     }
   }
   std::ranges::sort(names, IsOrderedBefore);
   return names;
+}
+
+Result<Names> ListRecentServerFiles(const ArchiveFiles& files, std::int64_t unix_micros) {
+  constexpr std::int64_t kWidening = 8;
+  const std::int64_t time = ClampTime(unix_micros);
+  std::int64_t from = time - std::chrono::microseconds(kRecentListing).count();
+  while (from > 0) {
+    Names names = QUORATE_TRY(ListServerFiles(files, from));
+    const auto full = std::ranges::find_if(names.rbegin(), names.rend(), [&](const auto& name) {
+      return name.all && from <= name.unix_micros && name.unix_micros <= time;
+    });
+    if (full == names.rend()) {
+      from = time - kWidening * (time - from);
+      continue;
+    }
+    const std::int64_t earliest = std::ranges::min(std::ranges::subrange(names.rbegin(), full + 1),
+                                                   {}, &ServerFileName::unix_micros)
+                                      .unix_micros;
+    if (earliest >= from) {
+      std::erase_if(names, [from](const ServerFileName& name) { return name.unix_micros < from; });
+      return names;
+    }
+    from = earliest;
+  }
+  return ListServerFiles(files);
+}
+
+std::string SetBackNameOf(const ServerFileName& name) {
+  return std::string(kSetBack) + name.ToString();
+}
+
+Status WriteSetBack(ArchiveFiles& files, const ServerFileName& name) {
+  return files.Write("server/" + SetBackNameOf(name), "");
 }
 
 Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name) {

@@ -5,6 +5,7 @@
 // Calls with `files` block, and fail like ArchiveFiles.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -37,6 +38,11 @@ using RecordChanges = std::map<std::string, std::optional<std::string>>;
 Result<ServerRecords> ReadServerRecords(const txn::Snapshot& meta);
 RecordChanges Difference(const ServerRecords& before, const ServerRecords& after);
 
+// A leader writes all keys at least so often.
+inline constexpr std::chrono::hours kAllEvery(24);
+// A listing from so long ago has a file with all keys of a server that has been running.
+inline constexpr std::chrono::hours kRecentListing = kAllEvery + 3 * kHeartbeat;
+
 struct ServerFileName {
   std::int64_t unix_micros = 0;  // When the keys had these values.
   Lsn lsn{};
@@ -64,9 +70,16 @@ struct ServerFile {
 
 // By timeline, and then in the order of their entries, because the clocks of leaders differ.
 bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other);
-// In that order, without the files before a time.
+// In that order, without the files before a time, except those that WriteSetBack() points to.
 Result<std::vector<ServerFileName>> ListServerFiles(const ArchiveFiles& files,
                                                     std::int64_t from_unix_micros = 0);
+// The same from about a day before a time, and at least from a file with all keys. Its cost does not grow with the archive's
+// age. It misses the files that a release up to 0.2.0 has written with a clock that was further behind.
+Result<std::vector<ServerFileName>> ListRecentServerFiles(const ArchiveFiles& files,
+                                                          std::int64_t unix_micros);
+// For a file that is dated before an earlier one: writes an empty file that points to it, and is listed after all others.
+Status WriteSetBack(ArchiveFiles& files, const ServerFileName& name);
+std::string SetBackNameOf(const ServerFileName& name);
 // kInvalidArgument: a newer release has written it.
 Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name);
 // Returns the name with its digest.

@@ -72,6 +72,32 @@ TEST_F(ServerRecordsTest, AFileMayFollowOneOfItsEntryThatIsDatedLater) {
   EXPECT_TRUE(LoadState(kLatest)->damage.empty());
 }
 
+TEST_F(ServerRecordsTest, TheRecentFilesBeginWithAllKeysAndEndWithTheNewest) {
+  constexpr std::int64_t kDay = std::chrono::microseconds(std::chrono::days(1)).count();
+  const auto list = [this](std::int64_t day) {
+    std::vector<std::uint64_t> entries;
+    const std::vector<ServerFileName> names = ListRecentServerFiles(archive_, day * kDay).value();
+    std::ranges::transform(names, std::back_inserter(entries),
+                           [](const ServerFileName& name) { return name.lsn.value; });
+    return entries;
+  };
+  using Entries = std::vector<std::uint64_t>;
+  manifests_ = true;
+  const ServerRecords none;
+  Write(1, 1000 * kDay, nullptr, none);
+  Write(2, 1095 * kDay, nullptr, none);
+  Write(3, 1100 * kDay, &none, none);
+  EXPECT_EQ(list(1100), (Entries{2, 3}));
+  Write(4, 1101 * kDay, nullptr, none);
+  EXPECT_EQ(list(1102), (Entries{4}));
+
+  ASSERT_TRUE(WriteSetBack(archive_, Write(5, 1050 * kDay, nullptr, none)));
+  Write(6, 1051 * kDay, &none, none);
+  EXPECT_EQ(list(1102), (Entries{2, 3, 4, 5, 6}));
+  Write(7, 1102 * kDay, nullptr, none);
+  EXPECT_EQ(list(1102), (Entries{4, 7}));
+}
+
 TEST_F(ServerRecordsTest, AMomentHasTheTimelineOfItsTime) {
   manifests_ = true;
   Write(9, 100, nullptr, {{"user/lost", ""}});

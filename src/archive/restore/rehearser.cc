@@ -316,7 +316,9 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
 
 // Damage fails this rehearsal. The next one finds a new manifest.
 Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist) {
-  Result<Contents> contents = ReadContents(files_, {}, Unlisted::kSkip);
+  Result<Contents> contents = ReadContents(
+      files_, {.now_unix_micros = deps_.node.wall_clock().Now().count(), .is_own_archive = true},
+      Unlisted::kSkip);
   if (contents && contents->server.damage.empty()) {
     return std::move(contents->repositories);
   }

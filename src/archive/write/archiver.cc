@@ -419,7 +419,8 @@ void Archiver::Control() {
 }
 
 Status Archiver::ReadListed() {
-  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+  const std::vector<ServerFileName> names =
+      QUORATE_TRY(ListRecentServerFiles(files_, WallMicros()));
   if (names.empty() || names.back().path() == listed_by_) {
     return Ok();
   }

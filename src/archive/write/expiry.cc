@@ -154,6 +154,9 @@ class ExpiryPlanner {
       sizes[file.name] = file.bytes;
     }
     for (const ServerFileName& name : older) {
+      if (sizes.contains(SetBackNameOf(name))) {
+        plan_.files.push_back({.name = "server/" + SetBackNameOf(name)});
+      }
       plan_.files.push_back({.name = name.path(), .bytes = sizes[name.ToString()]});
     }
     return Ok();

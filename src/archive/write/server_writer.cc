@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::chrono::minutes kPositionsEvery(1);
 constexpr std::chrono::seconds kLastFileAfter(1);
-constexpr std::chrono::hours kAllEvery(24);
 constexpr std::size_t kFilesBetweenAllMax = 1000;
 // Beyond these, changes are gathered into one file.
 constexpr std::size_t kPendingFilesMax = 10'000;

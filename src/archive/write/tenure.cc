@@ -13,7 +13,8 @@ namespace {
 constexpr std::chrono::nanoseconds kPollPauseMin = std::chrono::seconds(5);
 constexpr std::chrono::nanoseconds kPollPauseMax = std::chrono::seconds(30);
 constexpr int kPausePerPoll = 20;
-// A look lists the manifests of this last span. All are listed as often, in case the other server's clock is far behind.
+// A look lists the manifests of this last span. Those of the last day are listed as often, in case the other server's clock
+// is behind.
 constexpr std::chrono::hours kRecentManifests(1);
 // A server that continues a timeline knows all of its repositories, so its expiry waits less than after a new timeline.
 constexpr std::chrono::seconds kUsualAnswer(15);
@@ -76,6 +77,9 @@ Result<ServerFileName> Tenure::Write(const ServerFileName& name, ServerFile file
                      : Predecessor{.name = before->ToString(), .digest = before->digest};
   QUORATE_TRY(deps_.identity.CheckMounted());
   ServerFileName written = QUORATE_TRY(WriteServerFile(deps_.files, name, file));
+  if (before != nullptr && written.unix_micros + kClockSlack < before->unix_micros) {
+    QUORATE_TRY(WriteSetBack(deps_.files, written));
+  }
   QUORATE_TRY(deps_.identity.CheckMounted());
   return written;
 }
@@ -84,10 +88,14 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
   const MutexLock lock(mutex_);
   held_ = {};
   QUORATE_TRY(deps_.identity.CheckMounted());
-  const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files));
+  Manifests names = QUORATE_TRY(ListRecentServerFiles(deps_.files, Now()));
+  const Writers recorded = QUORATE_TRY(ReadRecorded());
+  // The number of a new timeline must be above all others, however old they are.
+  if (!names.empty() && recorded.timeline.value_or(0) > names.back().timeline) {
+    names = QUORATE_TRY(ListServerFiles(deps_.files));
+  }
   QUORATE_TRY(deps_.identity.CheckMounted());
   const ServerFileName newest = names.empty() ? ServerFileName() : names.back();
-  const Writers recorded = QUORATE_TRY(ReadRecorded());
   const bool displaces =
       !names.empty() && QUORATE_TRY(IsOfAnotherHistory(newest, name, file, recorded));
   if (displaces && !QUORATE_TRY(IsCurrent(term))) {
@@ -223,7 +231,8 @@ Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
 
 Status Tenure::Poll(bool at_all) {
   const std::int64_t now = Now();
-  const std::int64_t from = at_all ? 0 : held_.listed_at - MicrosOf(kRecentManifests);
+  const std::int64_t from =
+      std::min(held_.listed_at, now) - MicrosOf(at_all ? kRecentListing : kRecentManifests);
   const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files, from));
   QUORATE_TRY(deps_.identity.CheckMounted());
   if (const Manifests foreign = FindForeign(names); !foreign.empty()) {

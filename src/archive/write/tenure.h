@@ -54,7 +54,7 @@ class Tenure {
 
   // Whether this node leads, no contest is known, and a server that was there before has had the time to answer.
   bool SeemsAlone();
-  // Before files are deleted: the same after a listing of all manifests. Otherwise kUnavailable.
+  // Before files are deleted: the same after a listing of the manifests of the last day. Otherwise kUnavailable.
   Status ConfirmAlone();
 
   // Whether a server that was there before can see a manifest of this process. Does not block.

@@ -155,6 +155,18 @@ TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
 }
 
+TEST_F(SecondWriterTest, ACopyWhoseClockIsFarBehindIsNoticed) {
+  const git::ObjectId other = Push(*world_.Create("b").value(), "other");
+  Start();
+  ASSERT_TRUE(IsUpToDate());
+  copy_.clock.ahead = -std::chrono::days(365);
+  TryCopy();
+  Finish();
+
+  EXPECT_GT(world_.logger.Count("second writer in the archive"), 0);
+  ExpectRestored({}, {{"a", first_}, {"b", other}});
+}
+
 TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
   ASSERT_TRUE(world_.Create("empty"));
   world_.Close();
@@ -174,6 +186,51 @@ TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
 }
 
 using TenureTest = OneRepositoryFixture;
+
+// Fails the test if all manifests are listed.
+class AgedFolder final : public Storage {
+ public:
+  AgedFolder(const std::string& path, env::FileSystem& files) : folder_(path, files) {}
+
+  const std::string& address() const override { return folder_.address(); }
+  Status Write(const std::string& name,
+               const std::function<Status(const Append&)>& write) override {
+    return folder_.Write(name, write);
+  }
+  Status Read(const std::string& name, const Append& sink) const override {
+    return folder_.Read(name, sink);
+  }
+  Status Remove(const std::string& name) override { return folder_.Remove(name); }
+  Status RemoveUnfinished(const std::string& subfolder) override {
+    return folder_.RemoveUnfinished(subfolder);
+  }
+  Result<std::vector<ListedFile>> List(const std::string& subfolder, Sizes sizes) const override {
+    EXPECT_NE(subfolder, "server");
+    return folder_.List(subfolder, sizes);
+  }
+  Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
+                                            const std::string& after) const override {
+    EXPECT_NE(after, "");
+    return folder_.ListAfter(subfolder, after);
+  }
+
+ private:
+  Folder folder_;
+};
+
+TEST_F(TenureTest, NoTermOrDeletionListsAllManifests) {
+  Push(*repository_, "first");
+  ArchiveAll();
+  archiver_.emplace(ArchiveFiles(std::make_unique<AgedFolder>(target_, world_.files)),
+                    std::chrono::seconds(0), DepsOf(world_, pool_));
+  archiver_->Start();
+  EXPECT_TRUE(Eventually([&] { return world_.node->AwaitArchived("a").has_value(); }));
+  world_.clock.ahead = std::chrono::hours(2);
+  Finish();
+
+  const ArchiveFiles aged(std::make_unique<AgedFolder>(target_, world_.files));
+  EXPECT_TRUE(ReadContents(aged, {.now_unix_micros = Now(), .is_own_archive = true}));
+}
 
 TEST_F(TenureTest, LostManifestsAreReplaced) {
   Start();

@@ -98,6 +98,7 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
                                        const Source& source, const std::string& name) {
   archive::Until until = source.until;
   until.now_unix_micros = services.deps.node.wall_clock().Now().count();
+  until.is_own_archive = source.target.empty();
   const access::AccessTable& table = services.deps.node.access();
   QUORATE_TRY(Authorize(table, context, Action::kRestore));
   // On a server without users everybody may restore, but not what belongs to GitLab.

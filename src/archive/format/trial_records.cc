@@ -78,12 +78,6 @@ Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
              : CommitKeys(meta, {{kNotExpiredKey, reason}}, cancelled);
 }
 
-env::Gauge& OverdueGaugeOf(env::Metrics& metrics, const std::string& job) {
-  return metrics.GetGauge("quorate_job_overdue_seconds",
-                          "Seconds since the most overdue job of each kind on this node was due.",
-                          {{"job", job}});
-}
-
 Result<TrialSummary> SummarizeTrials(cluster::Node& node, std::chrono::microseconds now_unix) {
   using std::chrono::seconds;
   const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());

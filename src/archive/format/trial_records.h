@@ -19,7 +19,6 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/node.h"
-#include "env/metrics.h"
 
 namespace quorate::archive {
 
@@ -54,9 +53,6 @@ Status RehearseAgain(txn::TransactionManager& meta, PartitionId partition,
 // Commits only if the verdict has changed.
 Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
                     const std::stop_token& cancelled);
-
-// The gauge quorate_job_overdue_seconds of one kind of job.
-env::Gauge& OverdueGaugeOf(env::Metrics& metrics, const std::string& job);
 
 struct TrialSummary {
   using Reasons =

@@ -11,6 +11,7 @@
 #include "archive/write/contest.h"
 #include "archive/write/identity.h"
 #include "archive/write/positions.h"
+#include "cluster/common/overdue_jobs.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -131,8 +132,8 @@ Status Rehearser::SetMetrics() {
   set("quorate_archive_expiry_refused",
       "1 if expiry keeps old files because it could not prove that the rest is intact",
       summary.not_expired.empty() ? 0 : 1);
-  OverdueGaugeOf(deps_.tasks.metrics, "rehearsal")
-      .Set(static_cast<double>(QUORATE_TRY(FindOverdueSeconds())));
+  const std::chrono::seconds overdue(QUORATE_TRY(FindOverdueSeconds()));
+  cluster::ReportOverdue(deps_.tasks.metrics, "rehearsal", overdue);
   return Ok();
 }
 

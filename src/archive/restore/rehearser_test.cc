@@ -87,7 +87,7 @@ TEST_F(RehearserTest, APassThatIsDatedAheadIsRepeatedUntilOnePasses) {
 }
 
 TEST_F(RehearserTest, AnAttemptWithoutAVerdictLeavesItOverdue) {
-  constexpr const char* kNotOverdue = "quorate_job_overdue_seconds{job=\"rehearsal\"} 0\n";
+  constexpr const char* kNotOverdue = "quorate_job_overdue_seconds{kind=rehearsal} 0\n";
   EXPECT_THAT(world_.metrics.Render(), HasSubstr(kNotOverdue));
   FailTrials(Code::kUnavailable);
   RunOn(1);

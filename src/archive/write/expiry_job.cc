@@ -11,6 +11,7 @@
 #include "archive/write/expiry.h"
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
+#include "cluster/common/overdue_jobs.h"
 #include "env/wall_clock.h"
 #include "txn/blocking.h"
 
@@ -42,7 +43,6 @@ ExpiryJob::ExpiryJob(std::chrono::seconds keep, Deps deps)
     : keep_(keep),
       interval_(SweepInterval(keep)),
       deps_(std::move(deps)),
-      overdue_(OverdueGaugeOf(deps_.metrics, "expiry")),
       not_before_(deps_.clock.Monotonic() + std::min(kDueExpiryAfter, interval_)),
       first_at_(deps_.clock.Monotonic() + std::min(kFirstExpiryAfter, interval_)) {
 }
@@ -70,7 +70,7 @@ Status ExpiryJob::SetMetric() const {
   const bool is_responsible = keep_.count() > 0 && deps_.node.meta().status().leading;
   const std::optional<Pass> pass = is_responsible ? QUORATE_TRY(ReadPass()) : std::nullopt;
   const std::int64_t late = pass ? deps_.node.wall_clock().NowSeconds() - pass->due : 0;
-  overdue_.Set(static_cast<double>(std::max<std::int64_t>(late, 0)));
+  cluster::ReportOverdue(deps_.metrics, "expiry", std::chrono::seconds(late));
   return Ok();
 }
 

@@ -69,7 +69,6 @@ class ExpiryJob {
   const std::chrono::seconds keep_;
   const std::chrono::seconds interval_;
   const Deps deps_;
-  env::Gauge& overdue_;
 
   // Monotonic.
   std::chrono::nanoseconds not_before_;

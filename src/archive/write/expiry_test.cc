@@ -402,7 +402,7 @@ class ExpiryJobTest : public ExpiryTest {
   }
   bool IsOverdue() {
     EXPECT_TRUE(job_->SetMetric());
-    return world_.metrics.Render().find("quorate_job_overdue_seconds{job=\"expiry\"} 0\n") ==
+    return world_.metrics.Render().find("quorate_job_overdue_seconds{kind=expiry} 0\n") ==
            std::string::npos;
   }
 

@@ -165,6 +165,10 @@ std::int64_t MicrosOfSeconds(std::int64_t unix_seconds) {
 }
 
 std::optional<TimeSpan> ClockFault::Place(std::int64_t time) const {
+  // A server that runs writes manifests, so its clock has shown no time that is far from theirs.
+  if (time < shown.earliest - 2 * kHeartbeatMicros || time > shown.latest + 2 * kHeartbeatMicros) {
+    return std::nullopt;
+  }
   const std::int64_t length = lasted.latest - lasted.earliest;
   const std::int64_t spare = length - (shown.latest - shown.earliest);
   if (spare < -kClockSlack) {  // The fault began earlier than the names show.

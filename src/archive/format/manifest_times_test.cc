@@ -66,6 +66,8 @@ TEST(ManifestTimesTest, AClockThatIsBehindCondemnsNoEarlierFile) {
   }
   times.push_back(50 * kHour);
   EXPECT_THAT(FindWrong(NamesAt(times)), ElementsAre(100)) << "it is still behind";
+  EXPECT_EQ(DateManifests(NamesAt(times), kLatest).faults.at(0).Place(At(60 * kHour)),
+            std::nullopt);
   times.push_back(99 * kHour + 10);
   EXPECT_THAT(FindWrong(NamesAt(times)), ElementsAre(100));
 }

@@ -129,13 +129,15 @@ std::vector<git::ObjectId> FindPurged(const ServerRecords& records,
 }
 
 // The id of an object of SHA-256 has the same form, and then names no file.
-void AddPurgedLfsFiles(const ServerRecords& records, ArchivedRepository& archived) {
+void AddPurgedLfsFiles(const ServerRecords& records, const Dating& dating,
+                       ArchivedRepository& archived) {
   const std::string prefix = PurgeKeysOf(archived.partition);
   for (auto key = records.lower_bound(prefix);
        key != records.end() && key->first.starts_with(prefix); ++key) {
     if (const auto id = git::ParseLfsId(key->first.substr(prefix.size()))) {
       std::int64_t& time = archived.purged_lfs_files[*id];
-      time = std::max(time, ParseNumber<std::int64_t>(key->second).value_or(kLatest));
+      const std::int64_t recorded = ParseNumber<std::int64_t>(key->second).value_or(kLatest);
+      time = std::max(time, dating.Correct(recorded).latest);
     }
   }
 }
@@ -266,8 +268,8 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
     archived.awaited = FindAwaited(server.records, archived.partition);
     archived.purged = FindPurged(server.records, archived);
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));
-    AddPurgedLfsFiles(server.records, archived);
-    AddPurgedLfsFiles(newest, archived);
+    AddPurgedLfsFiles(server.records, *dating, archived);
+    AddPurgedLfsFiles(newest, *dating, archived);
   }
   return contents;
 }

@@ -308,6 +308,25 @@ TEST_F(LfsArchiveTest, NoMomentHasAPurgedFileUntilItIsUploadedAgain) {
   ExpectRestorable(KeysOf(*repository_));
 }
 
+TEST_F(LfsArchiveTest, AWrongClockNeitherUndoesNorRepeatsAPurge) {
+  Upload(*repository_, {"uploaded again"});
+  ArchiveAll();
+  world_.clock.ahead = days(365);
+  Upload(*repository_, {"secret"});
+  Purge("uploaded again");
+  ArchiveAll();
+  world_.clock.ahead = days(0);
+  ArchiveAll();
+  const Until corrected{.unix_micros = Now()};
+  Purge("secret");
+  Upload(*repository_, {"uploaded again"});
+  ArchiveAll();
+
+  ExpectRestorable(KeysOf(*repository_));
+  EXPECT_TRUE(Restore(corrected)["a"].end);
+  EXPECT_THAT(RestoredKeys(), IsEmpty());
+}
+
 TEST_F(LfsArchiveTest, ARestoreWarnsOfAFileThatWasRemovedBeforeItWasArchived) {
   Upload(*repository_, {"gone"});
   const std::int64_t before = Now();

@@ -85,7 +85,12 @@ Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& chan
 // A file that was uploaded again after its purge is wanted.
 bool LfsRestore::IsPurged(const txn::LfsFile& file) const {
   const auto purge = deps_.archived.purged_lfs_files.find(file.id);
-  return purge != deps_.archived.purged_lfs_files.end() && file.added_unix_micros <= purge->second;
+  if (purge == deps_.archived.purged_lfs_files.end()) {
+    return false;
+  }
+  const std::shared_ptr<const Dating>& dating = deps_.archived.dating;
+  const std::int64_t added = file.added_unix_micros;
+  return (dating == nullptr ? added : dating->Correct(added).earliest) <= purge->second;
 }
 
 // Nearly every file has its first copy, so the folder is listed only if that fails.

@@ -5,6 +5,7 @@ quorate_module(objects
   HEADERS
     accepted_pack.h
     connectivity.h
+    damage_watch.h
     derived_indexes.h
     draft_objects.h
     drop_plan.h
@@ -89,6 +90,7 @@ quorate_module(objects
     stored_object.h
     repack.h
   SOURCES
+    damage_watch.cc
     derived_indexes.cc
     draft_objects.cc
     fetch_answer.cc

@@ -55,6 +55,7 @@ class DraftObjects final : public QuerySource {
   }
   const git::CommitGraph* commit_graph() override { return base_->commit_graph(); }
   ObjectCache& cache() override { return base_->cache(); }
+  DamageWatch* damage() override { return store_.damage(); }
   // Leaves out the new objects: no caller has seen their names yet, so none abbreviates them.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     return base_->ForEachId(first, bytes, visit);

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -26,6 +28,7 @@ class FetchCopyTest : public ObjectStoreFixture {
     options_.indexed_objects_min = 1;
     options_.unpack_objects_max = 1;
     options_.cache = std::make_shared<ObjectCache>(4 << 20);
+    owner_.on_damage = [this](const Error&) { ++reports_; };
     Reopen();
   }
 
@@ -78,6 +81,18 @@ class FetchCopyTest : public ObjectStoreFixture {
     ASSERT_TRUE(files_.Rename(path + ".new", path));
   }
 
+  // In place, so that the open pack has it, too.
+  void RotPack() {
+    const std::string path = PathOf(".pack");
+    std::filesystem::permissions(path, std::filesystem::perms::owner_write,
+                                 std::filesystem::perm_options::add);
+    const auto middle = static_cast<std::streamoff>(std::filesystem::file_size(path) / 2);
+    std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
+    const int byte = file.seekg(middle).get();
+    file.seekp(middle).put(static_cast<char>(byte ^ 1));
+  }
+
+  int reports_ = 0;
   const std::string text_ = NoiseOf(1, 10'000);
   FetchLimits limits_{.objects_max = 100'000, .clone_objects_max = 0, .is_large = true};
 };
@@ -166,6 +181,28 @@ TEST_P(FetchCopyTest, ADamagedEntryIsNotCopied) {
   Damage(".pack");
 
   EXPECT_EQ(WholeAnswer(Plan({commit})).error().code(), Code::kCorruption);
+}
+
+TEST_P(FetchCopyTest, AnEntryThatRotsAfterACloneIsReportedByTheNext) {
+  const git::ObjectId commit = PushTwoVersions();
+  ASSERT_TRUE(WholeAnswer(Plan({commit})));
+  EXPECT_EQ(reports_, 0);
+  RotPack();
+
+  static_cast<void>(WholeAnswer(Plan({commit})));  // The cache may still have the object.
+  EXPECT_GT(reports_, 0);
+}
+
+TEST_P(FetchCopyTest, AHugeEntryIsCheckedWhileItIsSent) {
+  git::PackBuilder pack(GetParam());
+  const git::ObjectId commit = CommitOf(pack, {pack.Blob(NoiseOf(2, 17 << 20))});
+  Install(pack.Finish());
+  Index({commit});
+  ASSERT_TRUE(WholeAnswer(Plan({commit}), 1 << 20));
+  RotPack();
+
+  EXPECT_EQ(WholeAnswer(Plan({commit}), 1 << 20).error().code(), Code::kCorruption);
+  EXPECT_EQ(reports_, 1);
 }
 
 TEST_P(FetchCopyTest, NoFlippedBitMakesTheIndexReadBeyondItsFiles) {

@@ -13,6 +13,7 @@
 
 namespace quorate::objects {
 
+class DamageWatch;
 struct ObjectCache;
 namespace internal {
 class BitmapIndex;
@@ -36,6 +37,8 @@ class FetchSource {
   virtual std::shared_ptr<const internal::BitmapIndex> FindIndex() { return nullptr; }
 
   virtual ObjectCache& cache() = 0;
+  // For damage that the caller finds in what it got. Null: the objects are those of no store.
+  virtual DamageWatch* damage() { return nullptr; }
 };
 
 }  // namespace quorate::objects

@@ -63,6 +63,10 @@ LfsStore& ObjectStore::lfs() {
   return impl_->lfs;
 }
 
+DamageWatch& ObjectStore::damage() {
+  return impl_->damage;
+}
+
 std::string ObjectStore::objects_directory() const {
   return impl_->objects();
 }
@@ -109,7 +113,8 @@ Result<PackReceiver::Target> ObjectStore::Resolve(const git::ObjectId& id) {
       .find_head = [this](const git::ObjectId& at) { return impl_->reader.FindHead(at); },
       .find = [this](const git::ObjectId& at) { return Find(at, git::kParsedObjectBytesMax); }};
   internal::PeeledTags known;
-  const internal::ResolvedTarget target = QUORATE_TRY(internal::ResolveTarget(id, source, known));
+  const internal::ResolvedTarget target =
+      QUORATE_TRY(damage().Examined(internal::ResolveTarget(id, source, known)));
   return PackReceiver::Target{target.type, target.peeled};
 }
 
@@ -173,7 +178,8 @@ bool ObjectStore::has_inherited_objects() const {
 }
 
 Result<std::unique_ptr<DropPlan>> ObjectStore::PlanDrop(const DropRequest& request) {
-  return internal::PlanDrop(*impl_, request);
+  QUORATE_TRY(CompareInventory());
+  return damage().Examined(internal::PlanDrop(*impl_, request));
 }
 
 std::unique_ptr<UnusedLfsFiles> ObjectStore::NewUnusedLfsFiles(std::stop_token cancelled) {
@@ -182,7 +188,7 @@ std::unique_ptr<UnusedLfsFiles> ObjectStore::NewUnusedLfsFiles(std::stop_token c
 
 Status ObjectStore::ForEachLfsPointer(const std::vector<git::ObjectId>& tips,
                                       const OnLfsPointer& visit, const std::stop_token& cancelled) {
-  return internal::ForEachLfsPointer(*impl_, tips, visit, cancelled);
+  return damage().Examined(internal::ForEachLfsPointer(*impl_, tips, visit, cancelled));
 }
 
 bool ObjectStore::has_dropped() const {
@@ -253,7 +259,7 @@ Result<std::vector<StoredFile>> ObjectStore::ListFiles() const {
 }
 
 Result<RepackReport> ObjectStore::Repack(const RepackRequest& request) {
-  return impl_->repack.Run(request);
+  return damage().Examined(impl_->repack.Run(request));
 }
 
 Result<RepackNeed> ObjectStore::NeedsRepack() {
@@ -292,20 +298,26 @@ Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
   for (const git::ObjectId& id : known) {
     input += id.ToHex() + "\n";
   }
-  QUORATE_TRY(step->Write(input));
+  const Status written = step->Write(input);  // If Git does not read, its end says why.
   git::PackStreamCheck check(format());
   const Error damaged(
       Code::kCorruption,
       "a stored object is damaged; `quorate repo fsck` repairs it from another node");
-  QUORATE_TRY(step->Finish(
-      [&](std::string_view bytes) { return check.Update(bytes) ? sink(bytes) : Status(damaged); }));
-  return check.IsComplete() ? Ok() : Status(damaged);
+  Status passed;
+  const Status finished = step->Finish([&](std::string_view bytes) {
+    passed = check.Update(bytes) ? sink(bytes) : damage().Reported(Status(damaged));
+    return passed;
+  });
+  QUORATE_TRY(passed);
+  QUORATE_TRY(damage().Examined(finished));
+  QUORATE_TRY(written);
+  return check.IsComplete() ? Ok() : damage().Reported(Status(damaged));
 }
 
 Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const git::ObjectId& id,
                                                                const std::string& view,
                                                                std::size_t names_max) {
-  return internal::FindReferencesTo(*impl_, view, id, names_max);
+  return damage().Examined(internal::FindReferencesTo(*impl_, view, id, names_max));
 }
 
 Result<FsckReport> ObjectStore::Fsck(const FsckRequest& request) {

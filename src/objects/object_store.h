@@ -43,6 +43,7 @@
 
 namespace quorate::objects {
 
+class DamageWatch;
 class FetchSource;
 class LfsStore;
 class QuerySource;
@@ -158,6 +159,8 @@ class ObjectStore final : public PackInstaller {
 
   git::ObjectFormat format() const;
   LfsStore& lfs();
+  // For callers whose `git` process has read the store. The store's own readers report damage themselves.
+  DamageWatch& damage();
   // A Git object directory (GIT_OBJECT_DIRECTORY, or alternates of a view). It lacks the newest
   // objects: a `git` process needs PrepareForGit().
   std::string objects_directory() const;

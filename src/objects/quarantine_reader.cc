@@ -52,6 +52,7 @@ class QuarantineReader::Source final : public QuerySource {
     return with_store_ ? store_->commit_graph() : nullptr;
   }
   ObjectCache& cache() override { return store_->cache(); }
+  DamageWatch* damage() override { return with_store_ ? store_->damage() : nullptr; }
 
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     if (reader_->packed_ != nullptr) {

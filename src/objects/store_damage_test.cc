@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "objects/damage_watch.h"
 #include "objects/derived_indexes.h"
+#include "objects/query_source.h"
 #include "objects/store_source.h"
 #include "objects/testing/object_store_fixture.h"
 
@@ -41,6 +43,31 @@ class StoreDamageTest : public ObjectStoreFixture {
     bytes.back() ^= 1;
     ASSERT_TRUE(files_.WriteFile(path, bytes));
   }
+  // Flips a bit in the name of the object in the index of the pack.
+  void HideInIndex(const git::ObjectId& id) {
+    std::string bytes = files_.ReadFile(PathOf(".idx")).value();
+    bytes[bytes.find(id.raw()) + id.raw().size() - 1] ^= 1;
+    Replace(PathOf(".idx"), bytes);
+  }
+  // Flips a bit in the entry of the object.
+  void Rot(const git::ObjectId& id) {
+    const std::string entry(store_->NewQuerySource()->FindForm(id).value().value().entry);
+    std::string bytes = files_.ReadFile(PathOf(".pack")).value();
+    bytes[bytes.find(entry) + entry.size() - 1] ^= 1;
+    Replace(PathOf(".pack"), bytes);
+  }
+  void Replace(const std::string& path, std::string_view bytes) {
+    ASSERT_TRUE(files_.WriteFile(path + ".new", bytes) && files_.Rename(path + ".new", path));
+    Reopen();
+  }
+  // Whether the operation has failed, and has reported damage.
+  template <class T>
+  bool Reports(const Result<T>& outcome) {
+    return std::exchange(reports_, 0) > 0 && !outcome;
+  }
+  Status Archive() {
+    return store_->WritePack({second_.commit}, {}, [](std::string_view) { return Ok(); });
+  }
   void Drop(const git::ObjectId& id) {
     newest_ = newest_.Next();
     ASSERT_TRUE(store_->Drop(newest_, id.raw()) && store_->Flush());
@@ -73,6 +100,59 @@ TEST_P(StoreDamageTest, AStoreThatLostAFileIsTheSourceOfNothing) {
     ASSERT_TRUE(files_.RemoveAll(path) && files_.Rename(directory_.path() + "/away", path));
     EXPECT_TRUE(store_->CompareInventory());
   }
+}
+
+TEST_P(StoreDamageTest, EachReaderReportsARottenBlob) {
+  Rot(first_.blob);
+  EXPECT_TRUE(Reports(store_->Read(first_.blob)));
+  EXPECT_TRUE(Reports(store_->NewQuerySource()->Find(first_.blob, 1000)));
+  EXPECT_TRUE(Reports(Archive()));
+  EXPECT_TRUE(Reports(StoreSource::Open(*store_, {files_, children_, random_}, {})
+                          .value()
+                          ->Pack(first_.blob.raw())));
+  store_->damage().ExaminePacks();
+  EXPECT_GT(std::exchange(reports_, 0), 0);
+  Install(Small("third", {second_.commit}).pack);
+  EXPECT_TRUE(store_->Read(second_.blob));
+  EXPECT_EQ(reports_, 0) << "these have not met it";
+  ASSERT_TRUE(store_->Flush());
+  EXPECT_TRUE(Reports(Repack()));
+}
+
+TEST_P(StoreDamageTest, EachProcessThatDiesAtARottenTreeHasItReported) {
+  ASSERT_TRUE(store_->DiscardIndexes(Error(Code::kInternal, "a bitmap would spare Git the tree")));
+  Rot(second_.tree);
+  EXPECT_TRUE(Reports(Archive()));
+  EXPECT_TRUE(Reports(store_->PlanDrop({.references = {second_.commit}})));
+}
+
+TEST_P(StoreDamageTest, APushThatMissesAnObjectFindsTheDamagedIndex) {
+  HideInIndex(second_.commit);
+  EXPECT_TRUE(Reports(Receive(Small("third", {second_.commit}).pack)));
+  EXPECT_TRUE(Reports(store_->Resolve(second_.commit)));
+}
+
+TEST_P(StoreDamageTest, APushThatMissesAnObjectFindsTheLostPack) {
+  ASSERT_TRUE(files_.RemoveAll(PathOf(".pack")));
+  Reopen();
+  EXPECT_TRUE(Reports(Receive(Small("third", {second_.commit}).pack)));
+}
+
+TEST_P(StoreDamageTest, BadInputIsNoDamage) {
+  const git::SmallPush unknown = Small("unknown");
+  for (const std::uint32_t in_memory : {100U, 0U}) {
+    options_.unpack_objects_max = in_memory;
+    Reopen();
+    std::string rotten = unknown.pack;
+    rotten[30] ^= 1;
+    EXPECT_FALSE(Receive(rotten));
+    EXPECT_FALSE(Receive(Small("orphan", {unknown.commit}).pack));
+  }
+  EXPECT_FALSE(store_->Resolve(unknown.commit));
+  store_->damage().Examine("fatal: packed object " + first_.blob.ToHex() +
+                           " (stored in x) is corrupt");
+  store_->damage().ExaminePacks();
+  EXPECT_EQ(reports_ + discards_, 0);
 }
 
 TEST_P(StoreDamageTest, AStoreThatHasDroppedObjectsSinceAForkIsNotItsSource) {

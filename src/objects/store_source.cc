@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "objects/damage_watch.h"
 #include "objects/index_copy.h"
 #include "objects/pack_selection.h"
 
@@ -60,7 +61,8 @@ Result<std::unique_ptr<StoreSource>> StoreSource::Open(ObjectStore& store, Deps 
 
 StoreSource::StoreSource(ObjectStore& store, Deps deps, std::stop_token cancelled,
                          ObjectStore::GitHold hold, std::vector<StoredFile> files, Records records)
-    : deps_(deps),
+    : damage_(store.damage()),
+      deps_(deps),
       format_(store.format()),
       objects_(store.objects_directory()),
       scratch_(RootOf(objects_) + "/incoming/for-copy-" + std::to_string(deps.random.Next())),
@@ -81,7 +83,7 @@ Result<std::vector<ObjectSource::Comparison>> StoreSource::Compare(
   std::vector<Comparison> compared;
   for (std::size_t bytes = 0; compared.size() < others.size() && bytes < kSourcePieceBytes;
        ++first) {
-    const std::string own = QUORATE_TRY(names_.Read(first));
+    const std::string own = QUORATE_TRY(damage_.Reported(names_.Read(first)));
     std::string names = QUORATE_TRY(NamesInOtherGroups(format_, own, others[compared.size()]));
     bytes += names.size();
     compared.push_back({.objects = own.size() / git::RawSize(format_), .names = std::move(names)});
@@ -99,13 +101,13 @@ Result<std::vector<StoredFile>> StoreSource::Pack(std::string_view names) {
       return found->second;
     }
   }
-  const std::string path =
-      QUORATE_TRY(PackSelected({.root = RootOf(objects_),
-                                .to = scratch_ + "/" + std::to_string(deps_.random.Next()),
-                                .format = format_,
-                                .names = names,
-                                .cancelled = cancelled_},
-                               deps_.files, deps_.children));
+  const std::string path = QUORATE_TRY(
+      damage_.Examined(PackSelected({.root = RootOf(objects_),
+                                     .to = scratch_ + "/" + std::to_string(deps_.random.Next()),
+                                     .format = format_,
+                                     .names = names,
+                                     .cancelled = cancelled_},
+                                    deps_.files, deps_.children)));
   std::vector<StoredFile> pack;
   const MutexLock lock(mutex_);
   for (const char* const suffix : {".pack", ".idx"}) {

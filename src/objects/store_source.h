@@ -81,6 +81,7 @@ class StoreSource final : public ObjectSource {
   StoreSource(ObjectStore& store, Deps deps, std::stop_token cancelled, ObjectStore::GitHold hold,
               std::vector<StoredFile> files, Records records);
 
+  DamageWatch& damage_;
   const Deps deps_;
   const git::ObjectFormat format_;
   const std::string objects_;

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "git/object/parsed_object.h"
+#include "objects/damage_watch.h"
 
 namespace quorate::query {
 namespace {
@@ -81,7 +82,18 @@ Result<std::optional<ObjectInfo>> Repo::FindInfo(const ObjectId& id) {
   if (!head && QUORATE_TRY(host_.CatchUp())) {
     head = QUORATE_TRY(objects_.FindHead(id));
   }
+  if (!head) {
+    NoteMiss();
+  }
   return head ? std::optional(ObjectInfo{head->type, head->size}) : std::nullopt;
+}
+
+// A lost pack or a damaged index looks like a wrong id.
+void Repo::NoteMiss() {
+  if (objects::DamageWatch* const damage = objects_.damage();
+      damage != nullptr && !std::exchange(has_missed_, true)) {
+    damage->Examine({});
+  }
 }
 
 Result<ObjectInfo> Repo::ReadInfo(const ObjectId& id) {
@@ -105,6 +117,7 @@ Result<objects::SharedObject> Repo::Read(const ObjectId& id, ObjectType type, Me
   }
   std::optional<objects::SharedObject> object = QUORATE_TRY(std::move(found));
   if (!object || object->type != type) {
+    NoteMiss();
     return Missing(id);
   }
   if (paid != nullptr) {

@@ -169,11 +169,14 @@ class Repo {
   static constexpr std::uint32_t kStepsPerPace = 64;
   static constexpr std::uint64_t kFreeBytesMax = 256 << 10;
 
+  void NoteMiss();
+
   const git::ObjectFormat format_;
   objects::QuerySource& objects_;
   Host& host_;
   Caches& caches_;
   std::uint32_t steps_ = 0;
+  bool has_missed_ = false;
 };
 
 // Cuts a stream into records that end with `end`, and passes them on without it.

@@ -35,6 +35,7 @@ quorate_module(service
     fetch/fetch_session.h
     fetch/fetch_views.h
     fetch/in_process_fetch.h
+    fetch/output_check.h
     fetch/pack_cache.h
     fetch/pack_spool.h
     fetch/ref_answers.h
@@ -142,6 +143,7 @@ quorate_module(service
     fetch/fetch_session.cc
     fetch/fetch_views.cc
     fetch/in_process_fetch.cc
+    fetch/output_check.cc
     fetch/pack_cache.cc
     fetch/pack_spool.cc
     fetch/ref_answers.cc
@@ -221,6 +223,7 @@ quorate_module(service
     commands/transact_test.cc
     download/git_tar_test.cc
     download/zip_writer_test.cc
+    fetch/output_check_test.cc
     fetch/ref_answers_test.cc
     fetch/ref_cache_test.cc
     fetch/view_cache_test.cc

@@ -27,6 +27,8 @@ constexpr std::chrono::seconds kRestsAfter(1);
 constexpr std::chrono::minutes kTooLargeFor(10);
 // From the leader's last notice until the removed replica is gone.
 constexpr std::chrono::seconds kLeavesFor(20);
+// Then a damaged replica asks the other nodes again.
+constexpr std::chrono::seconds kServesDamagedFor(10);
 
 }  // namespace
 
@@ -61,7 +63,8 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
   }
   const Lag lag = Find(partition);
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
-  if (lag.damaged && CountOthersWithSpace(open->transactions().members().voters) > 0) {
+  if (lag.damaged && lag.serves_until <= now &&
+      CountOthersWithSpace(open->transactions().members().voters) > 0) {
     return true;
   }
   if (open->fetches_for_log() && lag.packs.Continues(now) &&
@@ -150,6 +153,13 @@ void LaggingReplicas::NoteCopied(PartitionId partition) {
 void LaggingReplicas::NoteDamaged(PartitionId partition, bool damaged) {
   const MutexLock lock(mutex_);
   Use(partition).damaged = damaged;
+}
+
+void LaggingReplicas::NoteNoOtherServes(PartitionId partition) {
+  const MutexLock lock(mutex_);
+  if (const auto found = lags_.find(partition); found != lags_.end() && found->second.damaged) {
+    found->second.serves_until = deps_.clock.Monotonic() + kServesDamagedFor;
+  }
 }
 
 std::chrono::nanoseconds LaggingReplicas::NoteLeaving(PartitionId partition) {

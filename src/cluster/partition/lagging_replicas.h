@@ -5,7 +5,7 @@
 //   it waits for a pack   it is a learner, and a slow link has held up its next entry for some time
 //   it rests              the disk has no space for it, and the other voters can continue without it
 //   it leaves             its group is about to remove it, and running requests should end before that
-//   it is damaged         it lacks objects, and another voter runs
+//   it is damaged         it lacks objects, and another replica takes its requests
 //
 // An intact leader never lags, whatever a former one has told it. No other node would do its work, such as archiving.
 //
@@ -59,6 +59,8 @@ class LaggingReplicas {
   void NoteOffer(PartitionId partition);
   void NoteCopied(PartitionId partition);
   void NoteDamaged(PartitionId partition, bool damaged);
+  // No other node has taken a request. A damaged replica serves what it can for a while.
+  void NoteNoOtherServes(PartitionId partition);
   // The leader is about to remove the replica, and repeats that until it has. Returns since how long.
   std::chrono::nanoseconds NoteLeaving(PartitionId partition);
   // The election that wakes the group again is no sign of trouble.
@@ -93,6 +95,7 @@ class LaggingReplicas {
     std::chrono::nanoseconds leaves_since{0};
     std::chrono::nanoseconds leaves_until{0};
     bool damaged = false;
+    std::chrono::nanoseconds serves_until{0};  // Although it is damaged.
     std::uint64_t too_large = 0;
     std::chrono::nanoseconds too_large_at{0};
   };

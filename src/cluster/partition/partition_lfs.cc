@@ -74,6 +74,14 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
 Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
+  const auto report = [&](Error failure) {
+    // A purge does not wait for the readers of the file.
+    const Result<txn::Snapshot> now = transactions_->LocalSnapshot();
+    if (const auto record = now ? txn::FindLfsFile(*now, id) : now.error(); record && *record) {
+      Report(Finding::kLostLfsFile, failure.message());
+    }
+    return failure;
+  };
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
     Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
     bool delivers = false;
@@ -89,14 +97,14 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     // A file that this node cannot store is not lost.
     const Code code = replaced.error().code();
     if (delivers && (code == Code::kInternal || code == Code::kNotFound)) {
-      return Error(Code::kInternal, replaced.error().message());
+      return report(Error(Code::kInternal, replaced.error().message()));
     }
   }
   objects_->lfs().NoteLost(id);
-  return Error(
+  return report(Error(
       Code::kCorruption,
       fmt::format("LFS file {} is missing or damaged, and no replica that answers has it intact",
-                  id.ToHex()));
+                  id.ToHex())));
 }
 
 Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) {

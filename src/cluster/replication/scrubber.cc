@@ -25,6 +25,11 @@ Error BeingReplaced() {
   return {Code::kUnavailable, "the replica is being replaced"};
 }
 
+void LogSuspicion(env::Logger& logger, PartitionId number, std::string_view reason) {
+  logger.Warn("replica may be damaged",
+              {{"partition", LocalRecords::PartitionOf(number).value}, {"reason", reason}});
+}
+
 }  // namespace
 
 Scrubber::Scrubber(const Deps& deps)
@@ -102,6 +107,11 @@ void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason
     case Finding::kDamage:
       NoteCertain(number, reason);
       break;
+    case Finding::kLostLfsFile:  // Other nodes would serve its clients no better.
+      if (NoteFound(number)) {
+        LogSuspicion(deps_.env.logger, number, reason);
+      }
+      break;
     case Finding::kIndexesDiscarded:
       deps_.env.logger.Warn("damaged indexes removed",
                             {{"partition", partition}, {"reason", reason}});
@@ -139,9 +149,7 @@ void Scrubber::SetDisputed(PartitionId number, bool disputed) {
 void Scrubber::AddSuspect(PartitionId number, const Error& why) {
   const MutexLock lock(mutex_);
   if (suspects_.try_emplace(number).second) {
-    deps_.env.logger.Warn(
-        "replica may be damaged",
-        {{"partition", LocalRecords::PartitionOf(number).value}, {"reason", why.message()}});
+    LogSuspicion(deps_.env.logger, number, why.message());
     Save();
   }
 }
@@ -155,7 +163,11 @@ void Scrubber::NoteIntact(PartitionId partition) {
 }
 
 void Scrubber::NoteDamaged(PartitionId partition) {
-  const PartitionId number = deps_.records.StoredAs(partition);
+  NoteFound(deps_.records.StoredAs(partition));
+}
+
+// Returns whether the replica was no suspect before.
+bool Scrubber::NoteFound(PartitionId number) {
   const MutexLock lock(mutex_);
   const auto [suspect, is_new] = suspects_.try_emplace(number);
   suspect->second.found = true;
@@ -163,6 +175,7 @@ void Scrubber::NoteDamaged(PartitionId partition) {
     suspect->second.due = deps_.env.clock.Monotonic() + kPauseForOtherCheck;
     Save();
   }
+  return is_new;
 }
 
 // If the file is lost, the next pass finds the damage again.

@@ -4,8 +4,8 @@
 //                                                                       ├──► another replica is intact: replaced by a copy
 //                                                                       └──► none is: reported, and checked again later
 //
-// An open replica may report damage itself, as when InventoryAudit has it compare its files. Then other nodes serve its
-// clients at once.
+// An open replica may report damage itself: a reader has met it (objects/damage_watch.h), or InventoryAudit has had it
+// compare its files. Then other nodes serve its clients at once.
 //
 // A damaged replica that cannot be replaced continues serving what it can. The file DATA/suspects outlasts a restart.
 //
@@ -90,6 +90,7 @@ class Scrubber {
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
   std::vector<PartitionId> ListReplicas() const;
   void NoteCertain(PartitionId number, std::string_view reason);
+  bool NoteFound(PartitionId number);
   void SetDisputed(PartitionId number, bool disputed);
   Result<bool> IsStillDamaged(PartitionId number);
   void Save() QUORATE_REQUIRES(mutex_);

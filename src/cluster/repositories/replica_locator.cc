@@ -249,6 +249,10 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
 
 void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
   if (stopping_ || asking->nodes.empty()) {
+    // All replicas may be damaged, each in another place.
+    if (const std::optional<PartitionId> partition = deps_.catalog.Resolve(asking->name)) {
+      deps_.lagging.NoteNoOtherServes(*partition);
+    }
     std::move(asking->done)(
         Error(Code::kUnavailable,
               fmt::format("this node has no replica of {}, and no node that has one answers",

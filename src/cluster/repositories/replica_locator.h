@@ -56,7 +56,7 @@ class ReplicaLocator {
     const PeerTable& peers;
     txn::TransactionManager& meta;
     Repositories& repositories;
-    const LaggingReplicas& lagging;
+    LaggingReplicas& lagging;
     peer::Links& links;
     // Where this node takes requests; without an address while it does not listen.
     std::function<Referral()> self;

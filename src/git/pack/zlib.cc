@@ -131,8 +131,8 @@ Result<std::string> InflateHead(std::string_view input, std::size_t size_max) {
   return bytes;
 }
 
-std::uint32_t Crc32(std::string_view bytes) {
-  return libdeflate_crc32(0, bytes.data(), bytes.size());
+std::uint32_t Crc32(std::string_view bytes, std::uint32_t before) {
+  return libdeflate_crc32(before, bytes.data(), bytes.size());
 }
 
 }  // namespace quorate::git

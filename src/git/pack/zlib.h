@@ -32,7 +32,7 @@ Result<std::string> InflateStored(std::string_view input, std::size_t size);
 // Inflates at most `size_max` bytes from the head of a stream, which may be longer.
 Result<std::string> InflateHead(std::string_view input, std::size_t size_max);
 
-// The CRC-32 by which the index of a pack guards an entry.
-std::uint32_t Crc32(std::string_view bytes);
+// The CRC-32 by which the index of a pack guards an entry. `before` is that of the bytes that precede these.
+std::uint32_t Crc32(std::string_view bytes, std::uint32_t before = 0);
 
 }  // namespace quorate::git

@@ -45,9 +45,9 @@ class InventoryKeeper {
   Status Compare();
   // The differences that a check of the packs in the folder cannot find.
   std::vector<Damage> ListLost();
+  Inventory Current() const;
 
  private:
-  Inventory Current() const;
   std::string PathOf(const std::string& pack) const { return objects_ + "/pack/" + pack; }
 
   const std::string objects_;

@@ -111,11 +111,11 @@ StoreContext::StoreContext(std::string root_directory, git::ObjectFormat object_
       owner(std::move(its_owner)),
       recent(limits.recent_packs_max),
       loose(objects(), object_format, file_system),
-      packed(packs(), object_format, file_system, *cache),
+      packed(packs(), object_format, file_system, *cache, &damage),
       graphs(objects() + "/info/commit-graphs", object_format, file_system),
       dropped(objects() + "/" + std::string(kDroppedFile), object_format, file_system, inventory),
       origin(objects() + "/" + std::string(kOriginFile), file_system, inventory),
-      reader(&recent, &loose, packed, &dropped),
+      reader(&recent, &loose, packed, &dropped, &damage),
       flush(*this),
       unsynced(packs(), file_system),
       repack(*this) {
@@ -141,13 +141,6 @@ Status StoreContext::PrepareAgain() {
     prepared_ = false;
   }
   return Prepare();
-}
-
-Status StoreContext::ReportIfDamaged(Status status) const {
-  if (!status && status.error().code() == Code::kCorruption) {
-    owner.on_damage(status.error());
-  }
-  return status;
 }
 
 // A repository for our own children: they insist on one. It has no references and no objects.

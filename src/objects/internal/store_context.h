@@ -18,6 +18,7 @@
 #include "env/random.h"
 #include "git/object/object_check.h"
 #include "git/object/object_id.h"
+#include "objects/damage_watch.h"
 #include "objects/internal/git_child.h"
 #include "objects/internal/inventory_keeper.h"
 #include "objects/internal/prune/drop_watch.h"
@@ -105,8 +106,6 @@ struct StoreContext {
   Result<GitPlace> ForGit();
   // Makes a file of objects/pack/. Not durable.
   Status PlaceFile(const std::string& name, std::string_view bytes);
-  // Returns `status`. The owner hears of it if it is kCorruption.
-  Status ReportIfDamaged(Status status) const;
 
   std::string StagedPath(const Sha256Digest& digest, std::string_view suffix) const;
   std::string InstalledPath(const Sha256Digest& digest, std::string_view suffix) const;
@@ -119,6 +118,7 @@ struct StoreContext {
   const ObjectStoreOptions options;
   const std::shared_ptr<ObjectCache> cache;
   const StoreOwner owner;
+  DamageWatch damage{*this, owner};
   InventoryKeeper inventory{objects(), files, owner};
   IndexGuard indexes{*this};
   GitReaders git_readers;

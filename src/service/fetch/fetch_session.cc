@@ -108,7 +108,7 @@ class FetchSession {
   Awaitable<bool> StreamShared(PackSpool::Reader& reader);
   Awaitable<Status> RunProcess();
   Awaitable<void> Feed(ServiceChild& child);
-  Awaitable<void> StreamOutput(ServiceChild& child);
+  Awaitable<void> StreamOutput(UploadPackProcess& process);
   Awaitable<bool> Send(std::string_view output);
   Awaitable<Status> Conclude(int status);
   void RememberOutput(std::string_view piece);
@@ -427,8 +427,8 @@ Awaitable<Status> FetchSession::RunProcess() {
     co_return view.error();
   }
   view_ = std::move(*view);
-  Result<std::unique_ptr<UploadPackProcess>> started =
-      co_await UploadPackProcess::Start(services_, repository_, view_, version_, permit->limits);
+  Result<std::unique_ptr<UploadPackProcess>> started = co_await UploadPackProcess::Start(
+      services_, repository_, view_, version_, permit->limits, channel_.client());
   if (!started) {
     co_return started.error();
   }
@@ -440,10 +440,10 @@ Awaitable<Status> FetchSession::RunProcess() {
   others.Start([this, &process] { return Feed(process); });
   others.Start(
       [this, &process]() -> Awaitable<void> { errors_ = co_await process.CollectErrors(); });
-  co_await StreamOutput(process);
+  co_await StreamOutput(**started);
   co_await others.Join();
-  const Result<int> status = co_await process.Wait();
-  co_return co_await Conclude(status ? *status : 128);
+  const int status = co_await (*started)->Wait(errors_);
+  co_return co_await Conclude(status);
 }
 
 Awaitable<void> FetchSession::Feed(ServiceChild& child) {
@@ -474,14 +474,14 @@ Awaitable<void> FetchSession::Feed(ServiceChild& child) {
   }
 }
 
-Awaitable<void> FetchSession::StreamOutput(ServiceChild& child) {
+Awaitable<void> FetchSession::StreamOutput(UploadPackProcess& process) {
   for (;;) {
-    const std::string_view piece = co_await child.ReadOutput();
+    const std::string_view piece = co_await process.ReadOutput();
     if (piece.empty()) {
       break;
     }
     if (!co_await Send(piece)) {
-      child.Kill();
+      process.child().Kill();
       break;
     }
   }

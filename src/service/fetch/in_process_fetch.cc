@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "objects/damage_watch.h"
 #include "objects/fetch_answer.h"
 #include "objects/object_store.h"
 #include "service/fetch/ref_answers.h"
@@ -182,7 +183,9 @@ Awaitable<Status> InProcessFetch::Stream() {
         co_return RequestFault(sent.error());
       }
     }
-    auto render = [this] { return answer_->Next(kAnswerPieceBytes); };
+    auto render = [this] {
+      return repository_.objects().damage().Examined(answer_->Next(kAnswerPieceBytes));
+    };
     Result<std::string> next = co_await net::OnPool(pool_, std::move(render));
     if (!next) {
       services_.deps.logger.Warn(

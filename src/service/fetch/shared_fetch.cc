@@ -78,7 +78,7 @@ class Filler {
 
  private:
   Awaitable<PackSpool::End> Answer();
-  Awaitable<PackSpool::End> Serve(ServiceChild& child);
+  Awaitable<PackSpool::End> Serve(UploadPackProcess& process);
   Awaitable<void> Feed(ServiceChild& child);
 
   const Services& services_;
@@ -97,14 +97,15 @@ Awaitable<PackSpool::End> Filler::Answer() {
     co_return PackSpool::End{.refusal = permit.error()};
   }
   Result<std::unique_ptr<UploadPackProcess>> process = co_await UploadPackProcess::Start(
-      services_, fetch_.repository, fetch_.view, fetch_.version, permit->limits);
+      services_, fetch_.repository, fetch_.view, fetch_.version, permit->limits, spool_->client());
   if (!process) {
     co_return PackSpool::End{.refusal = process.error()};
   }
-  co_return co_await Serve((*process)->child());
+  co_return co_await Serve(**process);
 }
 
-Awaitable<PackSpool::End> Filler::Serve(ServiceChild& child) {
+Awaitable<PackSpool::End> Filler::Serve(UploadPackProcess& process) {
+  ServiceChild& child = process.child();
   PackSpool::End end;
   spool_->OnAbandoned([&child] { child.Kill(); });
   net::SideTasks others(co_await asio::this_coro::executor);
@@ -116,7 +117,7 @@ Awaitable<PackSpool::End> Filler::Serve(ServiceChild& child) {
     if (space.empty()) {
       break;
     }
-    const std::size_t size = co_await child.ReadOutput(space);
+    const std::size_t size = co_await process.ReadOutput(space);
     if (size == 0) {
       break;
     }
@@ -124,8 +125,7 @@ Awaitable<PackSpool::End> Filler::Serve(ServiceChild& child) {
   }
   co_await others.Join();
   spool_->OnAbandoned(nullptr);
-  const Result<int> status = co_await child.Wait();
-  end.status = status ? *status : 128;
+  end.status = co_await process.Wait(end.errors);
   co_return end;
 }
 

@@ -3,15 +3,19 @@
 #include <fmt/format.h>
 
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <utility>
 
 #include "git/protocol/archive_request.h"
 #include "git/view.h"
+#include "net/hop.h"
 #include "net/side_tasks.h"
+#include "objects/damage_watch.h"
 #include "service/admission/admission.h"
 #include "service/authorize.h"
+#include "service/fetch/output_check.h"
 #include "service/fetch/view_cache.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
@@ -57,7 +61,7 @@ Result<ArchiveSource> PrepareArchive(const Services& services, cluster::Reposito
 
 // The process reports its own errors in its output.
 Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, Channel& channel,
-                               bool& refused) {
+                               OutputCheck& check, bool& refused) {
   net::SideTasks others(co_await asio::this_coro::executor);
   others.Start([&child, &request]() -> Awaitable<void> {
     static_cast<void>(co_await child.WriteInput(request));
@@ -71,6 +75,7 @@ Awaitable<Status> RelayArchive(ServiceChild& child, const std::string& request, 
     if (piece.empty()) {
       break;
     }
+    check.Update(piece);
     sent = co_await channel.Write(piece);
   }
   watch.reset();
@@ -130,7 +135,18 @@ Awaitable<Status> RunUploadArchive(const Services& services, const RequestContex
   if (!child) {
     co_return child.error();
   }
-  co_return co_await RelayArchive(**child, *request, channel, refused);
+  OutputCheck check(std::nullopt);
+  Status relayed = co_await RelayArchive(**child, *request, channel, check, refused);
+  // The process that writes the archive is a child of this one, which passes its errors on.
+  if (refused || !check.messages().empty()) {
+    CallerPool pool = services.admission.Threads(ThreadsFor::kReads, channel.client());
+    auto examine = [&repository, &check] {
+      repository->objects().damage().Examine(check.messages());
+      return true;
+    };
+    co_await net::OnPool(pool, std::move(examine));
+  }
+  co_return relayed;
 }
 
 }  // namespace quorate::service

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,6 +10,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "git/pack/pack_stream_check.h"
+#include "objects/damage_watch.h"
 #include "service/authorize.h"
 #include "service/read/query_child.h"
 #include "service/read/tag_view.h"
@@ -137,12 +140,33 @@ Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& comm
                                                  : WorkClass::kQueryProcess;
     grant_.emplace(QUORATE_TRY(worker_.Admit(work, command.memory_bytes)));
   }
-  Result<query::GitOutcome> outcome = RunAdmitted(command, grant_->limits, output);
+  Result<query::GitOutcome> outcome = RunWatched(command, output);
   if (is_first) {
     grant_.reset();
   }
   // The process may have lost its files, and then its refusal says nothing about the repository.
   QUORATE_TRY(outcome && outcome->status != 0 ? Pace() : Ok());
+  return outcome;
+}
+
+// `git pack-objects --stdout` copies a damaged object without noticing. Other commands name it, and may still succeed.
+Result<query::GitOutcome> RepositoryReader::RunWatched(const query::GitCommand& command,
+                                                       const query::Sink& output) {
+  objects::DamageWatch& damage = repository_->objects().damage();
+  std::optional<git::PackStreamCheck> pack;
+  if (command.arguments.front() == "pack-objects" &&
+      std::ranges::count(command.arguments, "--stdout") > 0 && command.then.empty()) {
+    pack.emplace(repository_->format());
+  }
+  const query::Sink checked = [&](std::string_view bytes) {
+    return !pack || pack->Update(bytes)
+               ? output(bytes)
+               : damage.Reported(Status(Error(Code::kCorruption, "a stored object is damaged")));
+  };
+  Result<query::GitOutcome> outcome = RunAdmitted(command, grant_->limits, checked);
+  if (outcome && (outcome->status > 1 || outcome->errors.find("error: ") != std::string::npos)) {
+    damage.Examine(outcome->errors);
+  }
   return outcome;
 }
 

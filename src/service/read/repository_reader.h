@@ -60,6 +60,7 @@ class RepositoryReader final : private query::Host {
   Result<query::MemoryCharge> Charge(std::uint64_t bytes) override { return worker_.Charge(bytes); }
 
   Status Adopt(txn::Snapshot snapshot);
+  Result<query::GitOutcome> RunWatched(const query::GitCommand& command, const query::Sink& output);
   Result<query::GitOutcome> RunAdmitted(const query::GitCommand& command,
                                         const env::ChildLimits& limits, const query::Sink& output);
 

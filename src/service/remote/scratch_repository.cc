@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,7 @@
 #include "git/command.h"
 #include "git/view.h"
 #include "http_client/authorities.h"
+#include "objects/damage_watch.h"
 #include "service/read/query_child.h"
 
 namespace quorate::service {
@@ -115,6 +117,9 @@ Status ScratchRepository::AddRepository(std::string_view name, query::Repo& mode
     options.objects_directories = std::move(place.alternates);
     options.objects_directories.push_back(std::move(place.objects));
     holds_.push_back(std::move(place.hold));
+    if (objects::DamageWatch* const lender = model.objects().damage()) {
+      lenders_.insert(lender);
+    }
   }
   env::FileSystem& files = worker_.services().deps.files;
   const auto writer = QUORATE_TRY(git::ViewWriter::Create(files, std::move(options)));
@@ -180,12 +185,28 @@ Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Si
       worker_, std::move(commands),
       {.feed = job.feed, .check = [this] { return CheckMayContinue(); }, .limits = permit_.limits},
       output ? output : ignore));
+  if (outcome.status != 0) {
+    ExamineLenders(job, outcome);
+  }
   for (const std::string& secret : access_.secrets) {
     Conceal(outcome.errors, secret, "[hidden]");
   }
   Conceal(outcome.errors, folder_, ".");
   std::erase(outcome.errors, '\r');  // SSH ends its lines with CR LF.
   return outcome;
+}
+
+// `git push` copies a damaged object without noticing, and the other server then fails to unpack it.
+void ScratchRepository::ExamineLenders(const Job& job, const query::GitOutcome& failure) const {
+  const bool was_refused = std::ranges::count(job.arguments, "push") > 0 &&
+                           (failure.errors.find("unpack") != std::string::npos ||
+                            failure.errors.find("inflate") != std::string::npos);
+  for (objects::DamageWatch* const lender : lenders_) {
+    lender->Examine(failure.errors);
+    if (was_refused) {
+      lender->ExaminePacks();
+    }
+  }
 }
 
 Status ScratchRepository::Run(const Job& job, const query::Sink& output) {

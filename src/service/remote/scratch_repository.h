@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -76,6 +77,7 @@ class ScratchRepository {
  private:
   std::vector<std::string> EnvironmentOf(const Job& job) const;
   Status CheckMayContinue() const;
+  void ExamineLenders(const Job& job, const query::GitOutcome& failure) const;
 
   Worker& worker_;
   const ScratchOptions options_;
@@ -84,6 +86,7 @@ class ScratchRepository {
   const std::string folder_;
   const std::chrono::nanoseconds began_;
   std::vector<std::shared_ptr<const void>> holds_;  // Keep the files of borrowed objects.
+  std::set<objects::DamageWatch*> lenders_;         // Of the stores that have them.
 };
 
 }  // namespace quorate::service

@@ -43,6 +43,7 @@ class CommitQueueSource final : public objects::QuerySource {
     return store_->FindInGraph(id);
   }
   const git::CommitGraph* commit_graph() override { return store_->commit_graph(); }
+  objects::DamageWatch* damage() override { return store_->damage(); }
   objects::ObjectCache& cache() override { return store_->cache(); }
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     return store_->ForEachId(first, bytes, visit);

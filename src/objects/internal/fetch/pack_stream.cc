@@ -6,11 +6,13 @@
 
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
+#include "objects/damage_watch.h"
+#include "objects/internal/read/packed_objects.h"
 
 namespace quorate::objects::internal {
 namespace {
 
-// Checking a larger entry would read it from the disk twice. The client checks each object anyway.
+// A larger entry is checked while it is written. Checking it before would read it from the disk twice.
 constexpr std::uint64_t kCheckedEntryBytesMax = 16 << 20;
 constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
 
@@ -18,7 +20,8 @@ constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
 
 PackStream::PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items,
                        PackPlan plan, bool offset_deltas)
-    : items_(std::move(items)),
+    : damage_(source.damage()),
+      items_(std::move(items)),
       plan_(std::move(plan)),
       offset_deltas_(offset_deltas),
       encoder_(source, std::max(plan_.unpacked_bytes_max, kCheckedEntryBytesMax)),
@@ -33,12 +36,8 @@ Result<std::string_view> PackStream::Next(std::size_t bytes) {
   }
   const auto has_more = [this] { return !current_.stream.empty() || !plan_.steps.empty(); };
   while (has_more() && piece_.size() < bytes && encoder_.work() < work_max) {
-    if (current_.stream.empty()) {
-      QUORATE_TRY(BeginEntries(bytes - piece_.size()));
-    }
-    const std::string_view part = current_.stream.substr(0, bytes - std::min(bytes, piece_.size()));
-    piece_ += part;
-    current_.stream.remove_prefix(part.size());
+    Status written = Write(bytes);
+    QUORATE_TRY(damage_ == nullptr ? std::move(written) : damage_->Reported(std::move(written)));
   }
   hasher_.Update(piece_);
   written_ += piece_.size();
@@ -47,6 +46,26 @@ Result<std::string_view> PackStream::Next(std::size_t bytes) {
     piece_ += hasher_.Finish();
   }
   return std::string_view(piece_);
+}
+
+// Continues the present entry or begins the next, up to `bytes` in the piece.
+Status PackStream::Write(std::size_t bytes) {
+  if (current_.stream.empty()) {
+    QUORATE_TRY(BeginEntries(bytes - piece_.size()));
+  }
+  const std::string_view part = current_.stream.substr(0, bytes - std::min(bytes, piece_.size()));
+  piece_ += part;
+  current_.stream.remove_prefix(part.size());
+  if (!running_) {
+    return Ok();
+  }
+  running_->so_far = git::Crc32(part, running_->so_far);
+  const RunningCrc crc = *running_;
+  if (!current_.stream.empty()) {
+    return Ok();
+  }
+  running_.reset();
+  return crc.so_far == crc.expected ? Ok() : Status(WrongCrc(items_.IdOf(crc.item)));
 }
 
 // Takes one entry from the plan, or about `bytes` of a run.
@@ -79,10 +98,11 @@ std::uint32_t PackStream::TakeUnchanged(const PackPlan::Step& run, std::size_t b
     const Item base = index.BaseOf(item);
     const bool fits = base == BitmapIndex::kWhole ||
                       (offset_deltas_ && index.HasDistance(item) && base >= unmoved_);
-    if (!fits || !IsIntact(item)) {
+    const std::string_view entry = index.BytesOf(item);
+    if (!fits || entry.size() > kCheckedEntryBytesMax || git::Crc32(entry) != index.CrcOf(item)) {
       break;
     }
-    size += index.BytesOf(item).size();
+    size += entry.size();
   }
   current_.stream = std::string_view(begin, size);
   return item - run.item;
@@ -103,7 +123,7 @@ Status PackStream::BeginEntry(const PackPlan::Step& step) {
                             ? items_.index()->BaseOf(step.item) == BitmapIndex::kWhole
                             : stored && !stored->base;
   // If the stored entry is damaged, another pack may have a sound copy.
-  if (stored && (is_whole || step.way == Way::kCopy) && IsIntact(step.item)) {
+  if (stored && (is_whole || step.way == Way::kCopy) && MayCopy(step.item, *stored)) {
     WriteHead(step.item, is_whole ? BitmapIndex::kWhole : step.base, *std::move(stored));
   } else {
     WriteHead(step.item, BitmapIndex::kWhole, QUORATE_TRY(encoder_.Whole(items_.IdOf(step.item))));
@@ -125,7 +145,7 @@ void PackStream::WriteHead(Item item, Item base, PackedForm form) {
   current_ = std::move(form);
 }
 
-// For an indexed item, the result has only the stream and its size.
+// For an indexed item, the result has no base and no owner.
 std::optional<PackedForm> PackStream::FindStored(Item item) const {
   if (!items_.IsIndexed(item)) {
     return plan_.stored[item - items_.indexed()];
@@ -135,18 +155,24 @@ std::optional<PackedForm> PackStream::FindStored(Item item) const {
     return std::nullopt;
   }
   return PackedForm{.stream = items_.index()->BytesOf(item).substr(entry->stream_at),
-                    .size = entry->size};
+                    .size = entry->size,
+                    .entry = items_.index()->BytesOf(item),
+                    .crc = items_.index()->CrcOf(item)};
 }
 
-// REQUIRES: the item is stored.
-bool PackStream::IsIntact(Item item) const {
-  if (items_.IsIndexed(item)) {
-    return items_.index()->BytesOf(item).size() > kCheckedEntryBytesMax ||
-           items_.index()->IsIntact(item);
+// Checks the entry, or begins to. An object in memory has none.
+bool PackStream::MayCopy(Item item, const PackedForm& stored) {
+  if (stored.entry.size() > kCheckedEntryBytesMax) {
+    const std::string_view head =
+        stored.entry.substr(0, stored.entry.size() - stored.stream.size());
+    running_ = RunningCrc{.item = item, .expected = stored.crc, .so_far = git::Crc32(head)};
+    return true;
   }
-  const PackedForm& form = *plan_.stored[item - items_.indexed()];
-  return form.entry.empty() || form.entry.size() > kCheckedEntryBytesMax ||
-         git::Crc32(form.entry) == form.crc;
+  const bool is_intact = stored.entry.empty() || git::Crc32(stored.entry) == stored.crc;
+  if (!is_intact && damage_ != nullptr) {
+    damage_->Report(WrongCrc(items_.IdOf(item)));
+  }
+  return is_intact;
 }
 
 void PackStream::NoteOffset(const PackPlan::Step& step) {

@@ -1,6 +1,7 @@
 // PackStream: writes the pack of a PackPlan, piece by piece.
 //
 // Within a run it copies the stored bytes unchanged, except for the distance to a base that has moved.
+// It compares each entry with its CRC-32 each time, because the bytes may be read from the disk again.
 // Used by one thread at a time.
 #pragma once
 
@@ -39,17 +40,26 @@ class PackStream {
     std::uint64_t shift;
   };
 
+  // The CRC-32 of an entry that is checked while it is written.
+  struct RunningCrc {
+    Item item;
+    std::uint32_t expected;
+    std::uint32_t so_far;
+  };
+
+  Status Write(std::size_t bytes);
   Status BeginEntries(std::size_t bytes);
   std::uint32_t TakeUnchanged(const PackPlan::Step& run, std::size_t bytes);
   Status BeginEntry(const PackPlan::Step& step);
   void WriteHead(Item item, Item base, PackedForm form);
   std::optional<PackedForm> FindStored(Item item) const;
-  bool IsIntact(Item item) const;
+  bool MayCopy(Item item, const PackedForm& stored);
   void NoteOffset(const PackPlan::Step& step);
   std::uint64_t OffsetOf(Item item) const;
   std::uint64_t AddressOf(Item item) const;
   std::uint64_t offset() const { return written_ + piece_.size(); }
 
+  DamageWatch* const damage_;  // May be null.
   const FetchItems items_;
   PackPlan plan_;  // Has the steps that are left.
   const bool offset_deltas_;
@@ -58,9 +68,10 @@ class PackStream {
 
   std::vector<Stretch> stretches_;
   absl::flat_hash_map<Item, std::uint64_t> offsets_;  // Of the items that were not in order.
-  Item unmoved_ = 0;           // The items of the run from here on have their stored distances.
-  PackedForm current_;         // Its stream has the bytes that are not yet written.
-  std::uint64_t written_ = 0;  // Before piece_.
+  Item unmoved_ = 0;    // The items of the run from here on have their stored distances.
+  PackedForm current_;  // Its stream has the bytes that are not yet written.
+  std::optional<RunningCrc> running_;  // Of current_.
+  std::uint64_t written_ = 0;          // Before piece_.
   std::string piece_;
   bool done_ = false;
 };

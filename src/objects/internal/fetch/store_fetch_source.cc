@@ -43,6 +43,7 @@ class StoreFetchSource final : public QuerySource {
   }
 
   ObjectCache& cache() override { return *context_.cache; }
+  DamageWatch* damage() override { return &context_.damage; }
 
   // Objects move into packs, so the packs are listed last.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {

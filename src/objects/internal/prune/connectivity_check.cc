@@ -146,14 +146,14 @@ Status VerifyAllPacks(StoreContext& context, const ConnectivityRequest& request)
 
 Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request) {
   if (!request.removal.objects.empty() || !request.removal.lfs_files.empty()) {
-    QUORATE_TRY(context.ReportIfDamaged(VerifyAllPacks(context, request)));
+    QUORATE_TRY(context.damage.Reported(VerifyAllPacks(context, request)));
   }
   Status connected = ConnectivityCheck(context, request).Run();
   if (!connected && connected.error().code() == Code::kCorruption &&
       context.dropped.newest() > request.as_of) {
     return Error(Code::kUnavailable, "objects were removed during the check of connectivity");
   }
-  return context.ReportIfDamaged(std::move(connected));
+  return context.damage.Reported(std::move(connected));
 }
 
 }  // namespace quorate::objects::internal

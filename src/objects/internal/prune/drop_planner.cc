@@ -101,13 +101,12 @@ Status Plan::CheckReadable(const std::vector<PackFile>& packs) {
     }
   }
   for (const std::string& index : IndexesOf(context_, packs)) {
-    QUORATE_TRY(context_.ReportIfDamaged(VerifyChecksum(context_.files, context_.format, index)));
+    QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, index)));
   }
   return Ok();
 }
 
 Status Plan::Make(const DropRequest& request) {
-  QUORATE_TRY(context_.inventory.Compare());
   QUORATE_TRY(context_.indexes.Verify());
   const GitPlace place = QUORATE_TRY(context_.ForGit());
   const std::vector<PackFile> before = QUORATE_TRY(ListPacks(context_.files, context_.packs()));

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "git/pack/pack_index.h"
-#include "git/pack/zlib.h"
 
 namespace quorate::objects::internal {
 
@@ -167,12 +166,6 @@ BitmapIndex::Rank BitmapIndex::ReadBase(Rank rank) const {
   }
   entries_[rank].base.store(base, std::memory_order_release);
   return base;
-}
-
-bool BitmapIndex::Verify(Rank rank) const {
-  const bool is_intact = git::Crc32(BytesOf(rank)) == entries_[rank].crc;
-  entries_[rank].is_intact.store(is_intact, std::memory_order_relaxed);
-  return is_intact;
 }
 
 }  // namespace quorate::objects::internal

@@ -70,10 +70,8 @@ class BitmapIndex {
   bool HasDistance(Rank rank) const {
     return entries_[rank].has_distance.load(std::memory_order_relaxed);
   }
-  // Compares the entry with its CRC-32, unless it has matched before.
-  bool IsIntact(Rank rank) const {
-    return entries_[rank].is_intact.load(std::memory_order_relaxed) || Verify(rank);
-  }
+  // Of BytesOf(), as the index of its pack has it.
+  std::uint32_t CrcOf(Rank rank) const { return entries_[rank].crc; }
 
  private:
   static constexpr Rank kUnread = 0xfffffffd;
@@ -84,7 +82,6 @@ class BitmapIndex {
     std::uint32_t crc = 0;
     mutable std::atomic<Rank> base{kUnread};
     mutable std::atomic<bool> has_distance{false};
-    mutable std::atomic<bool> is_intact{false};
     mutable Notes notes;
   };
   struct Pack {
@@ -103,7 +100,6 @@ class BitmapIndex {
   const Pack& PackOf(Rank rank) const;
   Rank RankFrom(const Pack& pack, std::uint64_t offset) const;
   Rank ReadBase(Rank rank) const;
-  bool Verify(Rank rank) const;
 
   const git::ObjectFormat format_;
   const git::MultiPackFile file_;

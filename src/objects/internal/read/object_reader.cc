@@ -47,9 +47,9 @@ Result<std::optional<ObjectHead>> ObjectReader::FindHead(const git::ObjectId& id
           recent_ == nullptr ? std::nullopt : recent_->FindHead(id)) {
     return recent;
   }
-  return SearchDisk(
+  return Reported(SearchDisk(
       [&] { return packed_.FindHead(id); },
-      [&] { return loose_ == nullptr ? std::optional<ObjectHead>() : loose_->FindHead(id); });
+      [&] { return loose_ == nullptr ? std::optional<ObjectHead>() : loose_->FindHead(id); }));
 }
 
 Result<std::optional<git::Object>> ObjectReader::Find(const git::ObjectId& id,
@@ -86,7 +86,7 @@ Result<std::optional<SharedObject>> ObjectReader::FindShared(const git::ObjectId
                          ? std::optional(SharedObject::Of(object->type, std::move(object->content)))
                          : std::nullopt);
   };
-  return SearchDisk(packed, loose);
+  return Reported(SearchDisk(packed, loose));
 }
 
 Result<std::optional<PackedForm>> ObjectReader::FindForm(const git::ObjectId& id) {
@@ -94,7 +94,7 @@ Result<std::optional<PackedForm>> ObjectReader::FindForm(const git::ObjectId& id
     return std::optional<PackedForm>();
   }
   std::optional<PackedForm> recent = recent_ == nullptr ? std::nullopt : recent_->FindForm(id);
-  return recent ? std::move(recent) : packed_.FindForm(id);
+  return recent ? std::move(recent) : Reported(packed_.FindForm(id));
 }
 
 Result<ResolvedTarget> ResolveTarget(const git::ObjectId& id, const ObjectSource& source,

@@ -9,10 +9,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/result.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
+#include "objects/damage_watch.h"
 #include "objects/internal/prune/dropped_objects.h"
 #include "objects/internal/read/loose_objects.h"
 #include "objects/internal/read/packed_objects.h"
@@ -23,10 +25,11 @@ namespace quorate::objects::internal {
 // Safe from any thread.
 class ObjectReader {
  public:
-  // All outlive it. `recent`, `loose` and `dropped` may be null: then there are none.
+  // All outlive it. `recent`, `loose` and `dropped` may be null: then there are none. `damage` hears of each
+  // kCorruption; it is null for objects that a client has sent.
   ObjectReader(const RecentObjects* recent, LooseObjects* loose, PackedObjects& packed,
-               const DroppedObjects* dropped)
-      : recent_(recent), loose_(loose), packed_(packed), dropped_(dropped) {}
+               const DroppedObjects* dropped, const DamageWatch* damage = nullptr)
+      : recent_(recent), loose_(loose), packed_(packed), dropped_(dropped), damage_(damage) {}
 
   // Nothing: there is none. kCorruption: it is there only in damaged form.
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
@@ -44,6 +47,10 @@ class ObjectReader {
   }
 
  private:
+  template <class T>
+  Result<T> Reported(Result<T> read) const {
+    return damage_ == nullptr ? std::move(read) : damage_->Reported(std::move(read));
+  }
   Result<std::optional<SharedObject>> FindShared(const git::ObjectId& id, std::uint64_t size_max,
                                                  bool hashes);
 
@@ -51,6 +58,7 @@ class ObjectReader {
   LooseObjects* const loose_;
   PackedObjects& packed_;
   const DroppedObjects* const dropped_;
+  const DamageWatch* const damage_;
 };
 
 // Where a look-up may continue: each is asked until one has the object.

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "env/posix/mapped_file.h"
+#include "objects/damage_watch.h"
 #include "objects/internal/read/pack_view.h"
 
 namespace quorate::objects::internal {
@@ -73,6 +74,9 @@ Result<std::optional<Found>> PackedObjects::Search(const git::ObjectId& id, cons
       Result<Found> found =
           position ? read(*at, *position) : Error(Code::kCorruption, "the index cannot be read");
       if (found) {
+        if (damage && !reopens && damage_ != nullptr) {
+          damage_->Report(*damage);
+        }
         return std::optional<Found>(*std::move(found));
       }
       if (found.error().code() != Code::kCorruption) {

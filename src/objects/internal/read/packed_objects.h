@@ -27,17 +27,27 @@
 #include "objects/stored_object.h"
 
 namespace quorate::objects {
+class DamageWatch;
 struct ObjectCache;
-}
+}  // namespace quorate::objects
 
 namespace quorate::objects::internal {
 
+// For an entry that does not match the CRC-32 in the index of its pack.
+inline Error WrongCrc(const git::ObjectId& id) {
+  return {Code::kCorruption, "object " + id.ToHex() + " does not match the CRC of its index"};
+}
+
 class PackedObjects {
  public:
-  // `files` and `cache` outlive it.
+  // `files`, `cache` and `damage` outlive it. `damage` hears of a damaged copy that a look-up passes over; it may be null.
   PackedObjects(std::string directory, git::ObjectFormat format, env::FileSystem& files,
-                ObjectCache& cache)
-      : directory_(std::move(directory)), format_(format), files_(files), cache_(cache) {}
+                ObjectCache& cache, const DamageWatch* damage = nullptr)
+      : directory_(std::move(directory)),
+        format_(format),
+        files_(files),
+        cache_(cache),
+        damage_(damage) {}
 
   // Reads only indexes.
   Result<bool> Contains(const git::ObjectId& id);
@@ -76,6 +86,7 @@ class PackedObjects {
   const git::ObjectFormat format_;
   env::FileSystem& files_;
   ObjectCache& cache_;
+  const DamageWatch* const damage_;
 
   // Also held while the directory is listed. So a listing cannot miss both a new pack and those that it replaces.
   Mutex mutex_;

@@ -27,7 +27,7 @@ Status Receiver::Write(std::string_view bytes) {
   if (failed_) {
     return *failed_;
   }
-  Status status = TakeIn(bytes);
+  Status status = context_.damage.Examined(TakeIn(bytes));
   if (!status) {
     failed_ = status.error();
     indexing_.reset();
@@ -96,7 +96,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::Finish() {
     return *failed_;
   }
   Result<std::unique_ptr<QuarantinedPack>> pack =
-      indexing_ != nullptr ? FinishIndexed() : FinishInMemory();
+      context_.damage.Examined(indexing_ != nullptr ? FinishIndexed() : FinishInMemory());
   if (!pack) {
     failed_ = pack.error();
     indexing_.reset();
@@ -159,7 +159,8 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
 }
 
 Result<PackReceiver::Target> Receiver::Resolve(const git::ObjectId& id) {
-  const ResolvedTarget target = QUORATE_TRY(ResolveTarget(id, Source(), peeled_));
+  const ResolvedTarget target =
+      QUORATE_TRY(context_.damage.Examined(ResolveTarget(id, Source(), peeled_)));
   return Target{target.type, target.peeled};
 }
 
@@ -167,7 +168,7 @@ Result<bool> Receiver::IsAncestor(const git::ObjectId& ancestor, const git::Obje
   const ObjectSource source = Source();
   Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
   if (nearby || nearby.error().code() != Code::kResourceExhausted) {
-    return nearby;
+    return context_.damage.Examined(std::move(nearby));
   }
   for (const git::ObjectId& id : {ancestor, descendant}) {
     const std::optional<ObjectHead> head = QUORATE_TRY(source.find_head(id));
@@ -181,7 +182,7 @@ Result<bool> Receiver::IsAncestor(const git::ObjectId& ancestor, const git::Obje
   };
   const GitPlace place = QUORATE_TRY(Place());
   const std::vector<git::ObjectId> stored = QUORATE_TRY(LeaveNewCommits(descendant, find_new));
-  return AskGitIsAncestor(ancestor, stored, place, context_.children);
+  return context_.damage.Examined(AskGitIsAncestor(ancestor, stored, place, context_.children));
 }
 
 // Returns the directories in which git finds the store, and the pack unless that is in memory.

@@ -314,7 +314,7 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
     old.push_back(context_.packs() + "/" + pack.name + ".idx");
     // Git takes the names of the objects from the index, and verifies their bytes by it.
     QUORATE_TRY(
-        context_.ReportIfDamaged(VerifyChecksum(context_.files, context_.format, old.back())));
+        context_.damage.Reported(VerifyChecksum(context_.files, context_.format, old.back())));
   }
   const std::string scratch = ScratchPath("");
   // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.

@@ -1,0 +1,77 @@
+// DamageWatch is the one place at which the readers of a store report damage to its owner (StoreOwner::on_damage).
+//
+// A failed checksum is evidence, and the reader reports it. Other failures are not: a missing object, or a `git` process
+// that dies, may as well be the client's fault, and a client can put any text into Git's messages. For those, Examine()
+// looks at the files, and reports only what it finds there.
+//
+// Safe from any thread. Calls may block on the disk.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/result.h"
+#include "git/object/object_id.h"
+#include "objects/inventory.h"
+
+namespace quorate::objects {
+
+namespace internal {
+struct StoreContext;
+}
+
+class DamageWatch {
+ public:
+  // Both outlive it.
+  DamageWatch(internal::StoreContext& context, const StoreOwner& owner)
+      : context_(context), owner_(owner) {}
+
+  // Stored bytes have failed a check.
+  void Report(const Error& damage) const { owner_.on_damage(damage); }
+  // Returns the result of reading stored bytes, and reports it if it is kCorruption.
+  template <class T>
+  Result<T> Reported(Result<T> read) const {
+    if (!read && read.error().code() == Code::kCorruption) {
+      Report(read.error());
+    }
+    return read;
+  }
+
+  // An operation on the store has failed with this text. Compares the inventory, reads the objects that the text names,
+  // and verifies indexes.
+  void Examine(std::string_view failure);
+  // Returns the result of an operation, and examines its error unless that is about time or resources.
+  template <class T>
+  Result<T> Examined(Result<T> outcome) {
+    if (!outcome && MayBeDamage(outcome.error())) {
+      Examine(outcome.error().message());
+    }
+    return outcome;
+  }
+  // Another server has refused a pack that Git made from this store. Verifies packs.
+  void ExaminePacks();
+
+ private:
+  // Goes round a list of files, one call after the other. Clients can cause failures at will, so each call earns only some
+  // bytes. A larger file is verified on credit.
+  struct Rotation {
+    std::string last{};  // The path that was verified last.
+    std::int64_t credit = 64 << 20;
+  };
+
+  static bool MayBeDamage(const Error& error);
+  Status CheckObject(const git::ObjectId& id);
+  void VerifyFiles(std::vector<std::string> paths, Rotation& rotation, std::int64_t earned);
+  void VerifyFile(const std::string& path);
+
+  internal::StoreContext& context_;
+  const StoreOwner& owner_;
+  Mutex mutex_;  // Guards the rotations. Not held while a file is read.
+  Rotation indexes_;
+  Rotation packs_;
+};
+
+}  // namespace quorate::objects

@@ -2116,6 +2116,7 @@ components:
         hold: {type: array, items: {type: string}}
         outside_leader_zones: {type: boolean}
         problems: {type: array, items: {type: string}}
+        unanswered: {type: array, items: {type: string}}
         handicaps: {type: array, items: {type: object, properties: {kind: {type: string}, what: {type: string}}}}
         sync_micros: {type: integer, nullable: true}
         links:

@@ -66,6 +66,9 @@ std::string HindranceOf(const Json& node) {
   if (node.value("stopping", false)) {
     return "is stopping";
   }
+  if (!MemberOf(node, "unanswered").empty()) {
+    return "has not reported on: " + List(node, "unanswered");
+  }
   return MemberOf(node, "spare_bytes") == 0 ? "has a full disk" : "";
 }
 

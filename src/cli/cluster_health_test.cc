@@ -54,6 +54,15 @@ TEST_F(ClusterHealthTest, AnArchiveThatFailsIsATroubleButKeepsNoNodeFromStopping
   EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
 }
 
+TEST_F(ClusterHealthTest, ANodeThatLeftAQuestionUnansweredDoesNotCount) {
+  status_["nodes"][1]["damaged_partitions"] = nullptr;  // An earlier release.
+  EXPECT_THAT(FindTroubles(status_), ElementsAre());
+
+  status_["nodes"][1]["unanswered"] = {"damage"};
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("node 2 has not reported on: damage"));
+  EXPECT_THAT(MayStop(), ElementsAre(2));
+}
+
 TEST_F(ClusterHealthTest, ADamagedReplicaDoesNotCount) {
   status_["nodes"][0]["damaged_partitions"] = {2};
   EXPECT_THAT(FindTroubles(status_), ElementsAre("node 1 has 1 fenced or damaged replicas"));

@@ -21,6 +21,7 @@ constexpr std::chrono::seconds kStatusTimeout(2);
 constexpr std::size_t kReplicas = 3;
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::uint64_t kSpareBytesLow = 1 << 30;
+constexpr std::string_view kArchiveTopic = "archive";
 
 const NodeDescription* FindNode(const ClusterDescription& cluster, NodeId id) {
   const auto found = std::ranges::find(cluster.nodes, id, &NodeDescription::id);
@@ -200,6 +201,43 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   return findings;
 }
 
+// The inner value is missing if the node writes no archive.
+std::optional<std::optional<ArchiveDescription>> DecodeArchive(const std::string& answer) {
+  std::optional<ArchiveDescription> archive = DecodeFields<ArchiveDescription>(answer);
+  if (!archive && !answer.empty()) {
+    return std::nullopt;
+  }
+  return std::make_optional(std::move(archive));
+}
+
+std::optional<std::string> DecodeUnknownState(const Result<std::string>& answer) {
+  const auto message = internal::ParseResponse<proto::UnknownArchiveState>(answer);
+  return message ? std::optional(message->unknown()) : std::nullopt;
+}
+
+// Decodes the answers of one node, and notes the topics of those that are missing.
+class FurtherAnswers {
+ public:
+  FurtherAnswers(NodeId node, std::vector<std::string>& unanswered)
+      : node_(node), unanswered_(unanswered) {}
+
+  // An earlier release has nothing to report on a call that it does not know, and must not hold up its own upgrade.
+  template <class Decode>
+  auto Take(internal::Answers& answers, std::string_view topic, Decode decode) {
+    const Result<std::string> answer = answers.at(node_).get();
+    auto decoded = answer ? decode(*answer) : std::nullopt;
+    if (!decoded && !internal::IsUnknownCall(answer) &&
+        std::ranges::count(unanswered_, topic) == 0) {
+      unanswered_.emplace_back(topic);
+    }
+    return decoded;
+  }
+
+ private:
+  const NodeId node_;
+  std::vector<std::string>& unanswered_;
+};
+
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                       std::vector<std::string>& advice) {
   if (!findings.kept.empty()) {
@@ -232,6 +270,12 @@ void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
 }
 
 void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std::string>& advice) {
+  if (!node.unanswered.empty()) {
+    advice.push_back(fmt::format(
+        "Node {} is connected, but has not reported on: {}. This status may lack faults there. If "
+        "that lasts, check the node's load, disks and log.",
+        node.id.value, fmt::join(node.unanswered, ", ")));
+  }
   for (const std::string& problem : node.problems) {
     advice.push_back(fmt::format("Node {} {}: {}.", node.id.value,
                                  node.read_replica ? "has a problem" : "does not lead", problem));
@@ -303,6 +347,11 @@ void AdviseOnLayout(const ClusterDescription& cluster, std::vector<std::string>&
 
 // Each node reports on its own replicas. An acknowledged change is on a majority, so the reports of one majority show it.
 std::string FindUnknownArchiveState(const NodeReports& reports, const ClusterDescription& cluster) {
+  for (const auto& [node, report] : reports) {
+    if (std::ranges::count(report.unanswered, kArchiveTopic) > 0) {
+      return "a node does not answer";
+    }
+  }
   if (!cluster.without_archive.empty()) {
     return fmt::format("node {} writes no archive", cluster.without_archive.front().value);
   }
@@ -388,24 +437,28 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
       internal::CallAll(links, nodes, internal::kDescribeFindings, "", kStatusTimeout);
   internal::Answers processes =
       internal::CallAll(links, nodes, internal::kDescribeProcess, "", kStatusTimeout);
+  // NodeHealth may have no recent report, and then shows no problem.
+  internal::Answers healths =
+      internal::CallAll(links, nodes, internal::kReportHealth, "", kStatusTimeout);
   NodeReports reports;
   for (auto& [node, answer] : answers) {
     const Result<std::string> bytes = answer.get();
-    if (auto report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt) {
-      const Result<std::string> archive = archives.at(node).get();
-      report->archive = archive ? DecodeFields<ArchiveDescription>(*archive) : std::nullopt;
-      if (const Result<std::string> unknown_state = unknown_states.at(node).get();
-          report->archive && !internal::IsUnknownCall(unknown_state)) {
-        const auto parsed = internal::ParseResponse<proto::UnknownArchiveState>(unknown_state);
-        report->archive->unknown = parsed ? parsed->unknown() : "a node does not answer";
-      }
-      if (const Result<std::string> its_faults = faults.at(node).get()) {
-        report->faults = DecodeFields<FaultReport>(*its_faults).value_or(FaultReport());
-      }
-      report->findings = DecodeFindings(findings.at(node).get());
-      report->process = DecodeProcess(processes.at(node).get());
-      reports.emplace(node, *std::move(report));
+    std::optional<NodeReport> report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt;
+    if (!report) {
+      continue;
     }
+    FurtherAnswers further(node, report->unanswered);
+    report->archive = further.Take(archives, kArchiveTopic, DecodeArchive).value_or(std::nullopt);
+    const auto unknown_state = further.Take(unknown_states, kArchiveTopic, DecodeUnknownState);
+    if (report->archive) {
+      report->archive->unknown = unknown_state.value_or("");
+    }
+    report->faults =
+        further.Take(faults, "links", DecodeFields<FaultReport>).value_or(FaultReport());
+    report->findings = further.Take(findings, "damage", DecodeFindings);
+    report->process = further.Take(processes, "process", DecodeProcess);
+    report->health = further.Take(healths, "health", DecodeHealth);
+    reports.emplace(node, *std::move(report));
   }
   return reports;
 }
@@ -497,7 +550,8 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
                          report.archive->failing.end());
     }
     if (const NodeDescription* const one = FindNode(cluster, node);
-        !report.archive && (one == nullptr || !one->read_replica)) {
+        !report.archive && std::ranges::count(report.unanswered, kArchiveTopic) == 0 &&
+        (one == nullptr || !one->read_replica)) {
       cluster.without_archive.push_back(node);
     }
     const auto described = std::ranges::find(cluster.nodes, node, &NodeDescription::id);
@@ -509,6 +563,16 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->events = report.faults.events;
       described->findings = report.findings;
       described->process = report.process;
+      described->unanswered = report.unanswered;
+      if (report.health) {
+        described->problems = report.health->Problems();
+        described->links = report.health->links;
+      }
+    }
+  }
+  for (NodeDescription& node : cluster.nodes) {
+    if (node.alive && !reports.contains(node.id)) {
+      node.unanswered = {"everything"};
     }
   }
   if (cluster.archive && cluster.archive->unknown.empty()) {

@@ -18,6 +18,7 @@
 #include "base/fields.h"
 #include "base/ids.h"
 #include "cluster/common/descriptions.h"
+#include "cluster/liveness/health_report.h"
 #include "cluster/partition/partition_registry.h"
 #include "consensus/conf_state.h"
 #include "env/metrics.h"
@@ -53,6 +54,8 @@ struct NodeReport {
   FaultReport faults{};
   std::optional<ReplicaFindings> findings{};
   std::optional<ProcessDescription> process{};
+  std::optional<HealthReport> health{};
+  std::vector<std::string> unanswered{};  // NodeDescription::unanswered
 };
 
 using NodeReports = std::map<NodeId, NodeReport>;
@@ -69,7 +72,8 @@ std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry);
 // Sets the metrics of the groups that this node leads, and of the copies that it makes.
 void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env::Metrics& metrics);
 
-// Asks `nodes` at the same time. Those that do not answer within two seconds are missing in the result.
+// Asks `nodes` at the same time. Those that do not answer within two seconds are missing in the result. If
+// only one of the further calls fails, the report names it as unanswered.
 // `unknown` are partitions of which the asking node has no replica. Blocks.
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown);

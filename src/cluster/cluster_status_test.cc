@@ -4,6 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/testing/held_calls.h"
 #include "env/testing/fake_metrics.h"
 
 namespace quorate::cluster {
@@ -49,6 +52,60 @@ TEST_F(ClusterStatusTest, AWholeClusterNeedsNobody) {
   EXPECT_EQ(partition().replicas_missing, 0U);
   EXPECT_EQ(partition().replicas.size(), 3U);
   EXPECT_EQ(partition().replicas[0].behind, std::nullopt) << "no node leads the group";
+}
+
+// Nodes without faults or an archive. One call of node 2 fails.
+class OneFailingCall final : public HeldCalls {
+ public:
+  OneFailingCall(std::string_view method, Code code) : method_(method), code_(code) {}
+
+  void Call(NodeId to, peer::Channel, std::string method, std::string, std::chrono::milliseconds,
+            Callback<Result<std::string>> done) override {
+    std::string answer;
+    if (method == internal::kDescribe) {
+      answer = EncodeFields(NodeReport{
+          .groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kAmpleSpace, .joins = true});
+    } else if (method == internal::kDescribeFaults) {
+      answer = EncodeFields(FaultReport());
+    }
+    std::move(done)(to == NodeId{2} && method == method_ ? Result<std::string>(Error(code_, "no"))
+                                                         : std::move(answer));
+  }
+
+ private:
+  const std::string_view method_;
+  const Code code_;
+};
+
+TEST_F(ClusterStatusTest, EachCallThatFailsIsShownUnlessTheReleaseDoesNotKnowIt) {
+  const ClusterDescription before = cluster_;
+  const auto advice_if = [&](std::string_view method, Code code) {
+    OneFailingCall links(method, code);
+    cluster_ = before;
+    reports_ = AskForReports(links, {NodeId{1}, NodeId{2}, NodeId{3}}, {});
+    return Advice();
+  };
+  for (const auto& [method, topic] : {std::pair(internal::kDescribeArchive, "archive"),
+                                      std::pair(internal::kDescribeUnknownArchiveState, "archive"),
+                                      std::pair(internal::kDescribeFaults, "links"),
+                                      std::pair(internal::kDescribeFindings, "damage"),
+                                      std::pair(internal::kDescribeProcess, "process"),
+                                      std::pair(internal::kReportHealth, "health")}) {
+    EXPECT_THAT(advice_if(method, Code::kInvalidArgument), IsEmpty()) << method;
+    EXPECT_THAT(advice_if(method, Code::kDeadlineExceeded),
+                ElementsAre(HasSubstr("Node 2 is connected, but")));
+    EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre(topic));
+  }
+  advice_if(internal::kDescribe, Code::kUnavailable);
+  EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre("everything"));
+}
+
+TEST_F(ClusterStatusTest, ANodeThatSaysNothingOfItsArchiveIsNotTakenToHaveNone) {
+  reports_[NodeId{1}].archive = reports_[NodeId{3}].archive = ArchiveDescription();
+  reports_[NodeId{2}].unanswered = {"archive"};
+  AddReports(reports_, cluster_);
+  EXPECT_THAT(cluster_.without_archive, IsEmpty());
+  EXPECT_EQ(cluster_.archive.value().unknown, "a node does not answer");
 }
 
 TEST_F(ClusterStatusTest, TheLeaderKnowsHowFarTheOthersAre) {

@@ -142,6 +142,9 @@ struct NodeDescription {
   std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
   std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
   std::optional<ProcessDescription> process{};       // The same.
+  // The topics of the calls that have failed although the node is alive, such as "damage". The members above say nothing
+  // about those.
+  std::vector<std::string> unanswered{};
 };
 
 // Those that are not read replicas.

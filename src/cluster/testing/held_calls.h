@@ -11,7 +11,7 @@
 
 namespace quorate::cluster {
 
-class HeldCalls final : public peer::Links {
+class HeldCalls : public peer::Links {
  public:
   struct Held {
     NodeId to;

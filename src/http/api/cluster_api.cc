@@ -67,6 +67,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"read_replica", node.read_replica},
           {"hold", node.hold},
           {"problems", node.problems},
+          {"unanswered", node.unanswered},
           {"handicaps", std::move(handicaps)},
           {"sync_micros", node.sync_time ? Json(node.sync_time->count()) : Json()},
           {"links", DescribeLinks(node.links)},

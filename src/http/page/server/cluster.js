@@ -38,7 +38,8 @@ function nodeState(node) {
     return span('badge bad', 'does not answer');
   }
   const state = node.drained ? 'drained' : node.leaving ? 'leaving' : 'running';
-  const problems = [...node.problems, ...node.handicaps.map(({what}) => what)];
+  const unknown = node.unanswered.length === 0 ? [] : [`has not reported on: ${node.unanswered.join(', ')}`];
+  const problems = [...unknown, ...node.problems, ...node.handicaps.map(({what}) => what)];
   const isFine = state === 'running' && problems.length === 0;
   return [span(isFine ? 'badge good' : 'badge', state), problems.map((problem) => div('warning', problem))];
 }

@@ -1,6 +1,6 @@
 find_package(fmt REQUIRED)
 quorate_module(access
-  HEADERS access_changes.h access_table.h mirrors.h names.h people.h records.h renaming.h ssh_keys.h tokens.h
+  HEADERS access_changes.h access_table.h expiry.h mirrors.h names.h people.h records.h renaming.h ssh_keys.h tokens.h
   SOURCES access_changes.cc access_table.cc mirrors.cc names.cc people.cc records.cc renaming.cc ssh_keys.cc tokens.cc
   TESTS access_table_test.cc names_test.cc ssh_keys_test.cc tokens_test.cc
   TEST_DEPS env_testing txn_testing

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "access/expiry.h"
 #include "access/ssh_keys.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
@@ -18,7 +19,8 @@ namespace quorate::access {
 namespace {
 
 constexpr int kAttempts = 20;
-constexpr std::size_t kTokensMax = 1000;            // Of one user.
+constexpr std::size_t kStoredTokensMax =
+    2 * kTokensMax;                                 // With expired ones that cannot be removed yet.
 constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
 constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of the secret.
 constexpr std::int64_t kDaySeconds = 86'400;
@@ -79,6 +81,20 @@ Result<std::vector<std::pair<std::string, Token>>> FindTokens(txn::Transaction& 
         return true;
       }));
   return tokens;
+}
+
+// Removes tokens that had expired at `ended`, the earliest first, until one more fits. The others stay, so that their
+// users learn why they are refused.
+Status MakeRoom(txn::Transaction& transaction, std::int64_t ended,
+                std::vector<std::pair<std::string, Token>>& tokens) {
+  std::ranges::sort(tokens, std::greater(), [ended](const auto& one) {
+    return HasExpired(one.second, ended) ? one.second.expires_unix : kExpiryMax;
+  });
+  for (; tokens.size() >= kTokensMax && HasExpired(tokens.back().second, ended);
+       tokens.pop_back()) {
+    QUORATE_TRY(Remove(transaction, tokens.back().first));
+  }
+  return Ok();
 }
 
 Result<std::vector<std::pair<std::string, SshKey>>> FindSshKeys(txn::Transaction& transaction,
@@ -235,10 +251,20 @@ Status AccessChanges::Run(const Stage& stage) {
 
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,
                                  std::string_view token) const {
-  const auto others = QUORATE_TRY(FindTokens(transaction, record.user));
-  if (others.size() >= kTokensMax) {
+  auto others = QUORATE_TRY(FindTokens(transaction, record.user));
+  QUORATE_TRY(MakeRoom(transaction, FindSurelyEnded(clock_), others));
+  const auto is_valid = [now = Now()](const auto& one) { return !HasExpired(one.second, now); };
+  const auto valid = static_cast<std::size_t>(std::ranges::count_if(others, is_valid));
+  if (valid >= kTokensMax) {
     return Error(Code::kResourceExhausted,
-                 fmt::format("{} has {} tokens. Revoke some", record.user, others.size()));
+                 fmt::format("{} has {} tokens. Revoke some", record.user, valid));
+  }
+  if (others.size() >= kStoredTokensMax) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("{} has {} tokens, and this node keeps the expired ones because {}. "
+                             "Revoke some, or try again later",
+                             record.user, others.size(),
+                             clock_.Doubt().value_or("they have expired only just now")));
   }
   for (const auto& [key, other] : others) {
     if (other.name == record.name) {
@@ -269,7 +295,7 @@ Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
     QUORATE_TRY(Put(transaction, UserKey(name),
                     Encode(User{.robot = user.robot,
                                 .administrator = user.administrator,
-                                .created_unix_micros = clock_.WallUnix().count()})));
+                                .created_unix_micros = clock_.Now().count()})));
     return token.empty() ? Ok() : StageToken(transaction, record, token);
   });
   return created ? Result<std::string>(std::move(token)) : created.error();
@@ -308,7 +334,7 @@ Status AccessChanges::CreateGroup(std::string_view group) {
   const std::string name = QUORATE_TRY(ParseName(group));
   return Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(CheckNameIsFree(transaction, name));
-    return Put(transaction, GroupKey(name), EncodeTime(clock_.WallUnix().count()));
+    return Put(transaction, GroupKey(name), EncodeTime(clock_.Now().count()));
   });
 }
 
@@ -332,7 +358,7 @@ Status AccessChanges::AddMember(std::string_view group, std::string_view user) {
     if (!QUORATE_TRY(Has(transaction, GroupKey(member.first)))) {
       return Missing("group", member.first);
     }
-    return Put(transaction, member, EncodeTime(clock_.WallUnix().count()));
+    return Put(transaction, member, EncodeTime(clock_.Now().count()));
   });
 }
 
@@ -474,7 +500,7 @@ Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) 
   }
   Webhook record = webhook;
   record.scope = QUORATE_TRY(ParseScope(webhook.scope));
-  record.created_unix_micros = clock_.WallUnix().count();
+  record.created_unix_micros = clock_.Now().count();
   return Run([&](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(Has(transaction, key))) {
       return Error(Code::kAlreadyExists, fmt::format("there is a webhook {} already", key.first));
@@ -501,7 +527,7 @@ Status AccessChanges::SetScript(std::string_view event, std::string_view scope, 
     const auto stored = QUORATE_TRY(transaction.FindKey(key.Encode()));
     const Result<Script> former = DecodeScript(stored.value_or(""));
     record.created_unix_micros =
-        stored && former ? former->created_unix_micros : clock_.WallUnix().count();
+        stored && former ? former->created_unix_micros : clock_.Now().count();
     return Put(transaction, key, Encode(record));
   });
 }
@@ -544,7 +570,7 @@ Status AccessChanges::NoteUses(const std::vector<std::string>& keys) {
     for (const std::string& key : keys) {
       const auto value = QUORATE_TRY(transaction.FindKey(key));
       Result<Token> token = DecodeToken(value.value_or(""));
-      if (value && token && token->used_day < today) {
+      if (value && token && IsNewDayOfUse(*token, today)) {
         token->used_day = today;
         QUORATE_TRY(transaction.StageKey(key, std::nullopt, Encode(*token)));
       }

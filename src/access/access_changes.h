@@ -20,8 +20,8 @@
 #include "access/names.h"
 #include "access/records.h"
 #include "base/result.h"
-#include "env/clock.h"
 #include "env/random.h"
+#include "env/wall_clock.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::access {
@@ -30,6 +30,7 @@ inline constexpr std::array<std::string_view, 3> kScriptEvents = {"pre-receive",
                                                                   "post-receive"};
 inline constexpr std::size_t kScriptBytesMax = 1 << 20;
 
+inline constexpr std::size_t kTokensMax = 1000;  // Of one user. Expired ones do not count.
 inline constexpr std::int64_t kExpiryMax = 253'402'300'799;  // The end of the year 9999.
 
 // The key of the meta partition whose value signs short-lived credentials. It is not archived.
@@ -49,7 +50,7 @@ Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name);
 class AccessChanges {
  public:
   // `by` is the actor of the transactions. All references outlive it.
-  AccessChanges(txn::TransactionManager& meta, env::Random& random, const env::Clock& clock,
+  AccessChanges(txn::TransactionManager& meta, env::Random& random, const env::WallClock& clock,
                 std::string by)
       : meta_(meta), random_(random), clock_(clock), by_(std::move(by)) {}
 
@@ -82,7 +83,7 @@ class AccessChanges {
 
   // When a new token expires that is meant to expire at `wanted`: no later than the caller's own.
   std::int64_t ExpiryOf(std::int64_t wanted) const;
-  // Returns the token, which nobody can ask for again.
+  // Returns the token, which nobody can ask for again. At the limit, expired tokens make room.
   Result<std::string> CreateToken(const NewToken& token);
   Status RevokeToken(std::string_view user, std::string_view name);
 
@@ -121,11 +122,11 @@ class AccessChanges {
  private:
   Status StageToken(txn::Transaction& transaction, const Token& record,
                     std::string_view token) const;
-  std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return clock_.NowSeconds(); }
 
   txn::TransactionManager& meta_;
   env::Random& random_;
-  const env::Clock& clock_;
+  const env::WallClock& clock_;
   const std::string by_;
   std::int64_t caller_expires_ = 0;  // 0: never.
   Stage check_caller_;               // Null: the server itself makes the changes.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "access/expiry.h"
 #include "access/mirrors.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
@@ -15,10 +16,6 @@ namespace {
 constexpr std::int64_t kDaySeconds = 86'400;
 // So long a revoked token may still work on a node that hears of no other.
 constexpr std::chrono::minutes kUnconfirmedMax(5);
-
-bool HasExpired(const Token& token, std::int64_t now_unix) {
-  return token.expires_unix != 0 && token.expires_unix <= now_unix;
-}
 
 }  // namespace
 
@@ -327,7 +324,7 @@ Result<Caller> AccessTable::OwnerOfToken(const std::string& key) {
     return Error(Code::kInvalidArgument,
                  fmt::format("token {} of {} has expired", record.name, record.user));
   }
-  if (record.used_day < now / kDaySeconds) {
+  if (IsNewDayOfUse(record, now / kDaySeconds)) {
     first_uses_.insert(key);
   }
   return Caller{.user = record.user,
@@ -368,12 +365,12 @@ Result<Caller> AccessTable::AuthenticateSession(std::string_view secret) {
 
 std::vector<std::string> AccessTable::SessionsDisplacedBy(const Session& added) const {
   constexpr std::size_t kExpiredAtOnce = 100;
-  const std::int64_t now = Now();
+  const std::int64_t ended = FindSurelyEnded(wall_);
   std::vector<std::string> keys;
   std::multimap<std::int64_t, std::string> siblings;  // By expiry.
   const MutexLock lock(mutex_);
   for (const auto& [key, session] : sessions_) {
-    if (session.expires_unix <= now && keys.size() < kExpiredAtOnce) {
+    if (session.expires_unix <= ended && keys.size() < kExpiredAtOnce) {
       keys.push_back(key);
     } else if (session.user == added.user && session.token == added.token) {
       siblings.emplace(session.expires_unix, key);

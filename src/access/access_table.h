@@ -27,6 +27,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/clock.h"
+#include "env/wall_clock.h"
 #include "git/rules/ref_protection.h"
 #include "txn/transaction_manager.h"
 
@@ -65,8 +66,8 @@ struct Caller {
 
 class AccessTable {
  public:
-  // `clock` outlives it.
-  explicit AccessTable(const env::Clock& clock) : clock_(clock) {}
+  // The clocks outlive it.
+  AccessTable(const env::Clock& clock, const env::WallClock& wall) : clock_(clock), wall_(wall) {}
 
   AccessTable(const AccessTable&) = delete;
   AccessTable& operator=(const AccessTable&) = delete;
@@ -229,9 +230,10 @@ class AccessTable {
   Result<Caller> OwnerOfToken(const std::string& key);
   std::optional<Session> FindLiveSession(const std::string& key) const;
   std::string NearestName(std::string_view name) const;
-  std::int64_t Now() const { return clock_.WallUnix() / std::chrono::seconds(1); }
+  std::int64_t Now() const { return wall_.NowSeconds(); }
 
   const env::Clock& clock_;
+  const env::WallClock& wall_;
   std::atomic<std::chrono::nanoseconds> confirmed_{kNever};
   std::atomic<bool> allows_unconfirmed_{false};
   std::atomic<bool> has_users_{false};

@@ -46,7 +46,8 @@ class AccessTableTest : public ::testing::Test {
   }
 
   txn::World world_{txn::NewLocalMode(), std::nullopt};
-  AccessTable table_{world_.env()};
+  env::WallClock wall_{world_.env()};
+  AccessTable table_{world_.env(), wall_};
   Lsn lsn_{100};
 };
 
@@ -59,6 +60,9 @@ TEST_F(AccessTableTest, ASessionEndsWithItsLifetime) {
   EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty());
   world_.env().Advance(std::chrono::seconds(60));
   EXPECT_FALSE(table_.AuthenticateSession("s"));
+  EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty())
+      << "the clock may be a little ahead";
+  world_.env().Advance(env::WallClock::kJumpMax);
   EXPECT_THAT(table_.SessionsDisplacedBy({.user = "bob"}),
               ::testing::ElementsAre(KeyOfSession("s").Encode()));
 }
@@ -256,7 +260,7 @@ TEST_F(AccessTableTest, WebhooksHaveALimit) {
 }
 
 TEST_F(AccessTableTest, AStartIsNoConfirmation) {
-  AccessTable started(world_.env());
+  AccessTable started(world_.env(), wall_);
   ASSERT_TRUE(started.Load(world_.manager()));
   const std::string token = MakeToken(world_.env());
   started.OnKeys(NextLsn(),

@@ -1,8 +1,11 @@
 // Users, groups, grants and tokens of a node, through the transactions that change them.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
+#include <vector>
 
+#include "access/tokens.h"
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 
@@ -25,6 +28,24 @@ class NodeAccessTest : public ::testing::Test {
     return table().LevelOf({.user = user}, repository);
   }
 
+  // Gives the user "build" as many tokens as it may have, in one transaction. Each expires a second after the one before.
+  std::vector<std::string> FillTokens(std::chrono::seconds lifetime) {
+    EXPECT_TRUE(changes().CreateUser({.name = "build"}));
+    std::vector<std::string> tokens(access::kTokensMax);
+    EXPECT_TRUE(changes().Run([&](txn::Transaction& transaction) -> Status {
+      access::Token record{
+          .user = "build", .name = {}, .expires_unix = world_.wall.NowSeconds() + lifetime.count()};
+      for (std::string& token : tokens) {
+        token = access::MakeToken(world_.random);
+        record.name = "job" + std::to_string(++record.expires_unix);
+        QUORATE_TRY(
+            transaction.StageKey(access::KeyOfToken(token).Encode(), std::nullopt, Encode(record)));
+      }
+      return Ok();
+    }));
+    return tokens;
+  }
+
   const env::TemporaryFolder folder_;
   World world_{folder_.path() + "/data", LogMode::kRaft};
   std::string token_;
@@ -38,6 +59,35 @@ TEST(FirstUserTest, MustBeAnAdministratorWithAToken) {
   EXPECT_FALSE(changes.CreateUser({.name = "ann", .administrator = true}));
   EXPECT_FALSE(changes.CreateUser({.name = "ann", .token = "laptop"}));
   EXPECT_FALSE(world.node->access().has_users());
+}
+
+TEST_F(NodeAccessTest, TheTokenThatExpiredFirstMakesRoom) {
+  const std::vector<std::string> tokens = FillTokens(-std::chrono::hours(2));
+  ASSERT_TRUE(changes().CreateToken({.user = "build", .name = "next"}));
+  EXPECT_EQ(table().Authenticate(tokens[0]).error().message(),
+            "the token is unknown or was revoked");
+  EXPECT_TRUE(table().Authenticate(tokens[1]).error().message().ends_with("has expired"));
+}
+
+TEST_F(NodeAccessTest, AClockThatIsAheadEndsTokensAndSessionsButRemovesNone) {
+  const std::vector<std::string> tokens = FillTokens(std::chrono::hours(2));
+  const access::Session session{
+      .user = "build",
+      .user_created_unix_micros = table().FindUser("build").value().created_unix_micros,
+      .expires_unix = world_.wall.NowSeconds() + 3600};
+  const std::string secret = changes().StartSession(session, {}).value();
+  EXPECT_EQ(changes().CreateToken({.user = "build", .name = "next"}).error().code(),
+            Code::kResourceExhausted);
+
+  world_.clock.ahead = std::chrono::days(100);
+  EXPECT_FALSE(table().Authenticate(tokens[0]));
+  EXPECT_FALSE(table().AuthenticateSession(secret));
+  EXPECT_TRUE(changes().CreateToken({.user = "build", .name = "next"}));
+  EXPECT_TRUE(table().SessionsDisplacedBy(session).empty());
+
+  world_.clock.ahead = std::chrono::days(0);
+  EXPECT_TRUE(table().Authenticate(tokens[0]));
+  EXPECT_TRUE(table().AuthenticateSession(secret));
 }
 
 TEST_F(NodeAccessTest, StaysAfterARestart) {

@@ -112,8 +112,9 @@ TEST_F(WebhooksTest, ALaterRepositoryIsFollowedFromItsStartWhateverTheClocksShow
   cluster::SetClock elsewhere;
   elsewhere.ahead = std::chrono::hours(1);
   ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(access::AccessChanges(world_.node->meta(), world_.random, elsewhere, "test")
-                  .AddWebhook("ci", {.url = server_.url()}));
+  ASSERT_TRUE(
+      access::AccessChanges(world_.node->meta(), world_.random, env::WallClock(elsewhere), "test")
+          .AddWebhook("ci", {.url = server_.url()}));
   repository_ = world_.Create("later").value();
   Push({"refs/heads/main"}, "text");
   EXPECT_EQ(State().delivered, Lsn{});

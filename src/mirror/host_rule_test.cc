@@ -10,7 +10,8 @@ namespace {
 // Nothing here connects, or asks DNS.
 struct HostRuleTest : ::testing::Test {
   env::ManualEnv clock;
-  access::AccessTable table{clock};
+  env::WallClock wall{clock};
+  access::AccessTable table{clock, wall};
   std::vector<std::string> addresses = {"127.0.0.1:443"};
   HostOptions options{.resolve = [this](const std::string& /*host*/) { return addresses; }};
   access::Mirror mirror{.url = "https://old.example/a", .calls_any_host = true};

@@ -94,7 +94,7 @@ class Node::Impl {
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   ClusterVersion& version() { return version_; }
   access::AccessChanges ChangeAccess(std::string by) {
-    return {meta_->transactions(), env_.random, env_.clock, std::move(by)};
+    return {meta_->transactions(), env_.random, env_.wall, std::move(by)};
   }
   std::string views() const { return data_->views(); }
 
@@ -173,7 +173,7 @@ class Node::Impl {
   ClusterVersion version_;
   const std::chrono::nanoseconds begun_;
 
-  access::AccessTable access_{env_.clock};
+  access::AccessTable access_{env_.clock, env_.wall};
   NodeEvents events_{env_.clock};
   ArchiveLink archive_;
   ProcessProbe probe_;

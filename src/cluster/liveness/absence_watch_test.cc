@@ -23,7 +23,8 @@ class AbsenceWatchTest : public ::testing::Test {
   env::ManualEnv env_;
   const txn::Pace pace_;
   LeaderContact contact_{env_, pace_};
-  access::AccessTable access_{env_};
+  env::WallClock wall_{env_};
+  access::AccessTable access_{env_, wall_};
   Callback<bool> asked_;
   AbsenceWatch watch_{
       {env_, access_, contact_, [this](Callback<bool> done) { asked_ = std::move(done); }}};

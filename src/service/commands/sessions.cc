@@ -15,7 +15,7 @@ namespace quorate::service {
 namespace {
 
 std::int64_t SessionClock(const Services& services) {
-  return services.deps.clock.WallUnix() / std::chrono::seconds(1);
+  return services.deps.node.wall_clock().NowSeconds();
 }
 
 Result<NewSession> StoreSession(const Services& services, const access::Session& session,
@@ -50,8 +50,8 @@ Result<access::StagedPerson> CommitPerson(const Services& services, const access
   access::StagedPerson staged;
   const Status made =
       node.ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
-        staged = QUORATE_TRY(
-            access::StagePerson(transaction, person, services.deps.clock.WallUnix().count()));
+        staged =
+            QUORATE_TRY(access::StagePerson(transaction, person, node.wall_clock().Now().count()));
         return Ok();
       });
   for (const std::string& change : staged.changes) {

@@ -10,6 +10,7 @@
 #include <rocksdb/advanced_cache.h>  // Newer releases of RocksDB define Cache here.
 #endif
 
+#include <array>
 #include <atomic>
 #include <filesystem>
 #include <functional>
@@ -177,6 +178,7 @@ bool IsAboutWal(std::string_view message) {
 struct RocksDbStore::Impl {
   Impl(const RocksDbOptions& options, env::Logger& logger)
       : read_only(options.read_only),
+        range_deletes_max(options.range_deletes_max),
         on_damage(options.on_damage),
         failure(options.on_fatal, logger) {}
   ~Impl() {
@@ -234,7 +236,29 @@ struct RocksDbStore::Impl {
     for (const WriteBatch::Change& change : batch.changes()) {
       QUORATE_TRY(FromRocksDb(AddChange(change, handle(change.family), encoded), "encode a batch"));
     }
-    return WriteEncoded(encoded, options);
+    QUORATE_TRY(WriteEncoded(encoded, options));
+    for (const WriteBatch::Change& change : batch.changes()) {
+      if (change.kind == WriteBatch::Kind::kDeleteRange) {
+        NoteRangeDelete(change.family);
+      }
+    }
+    return Ok();
+  }
+
+  // Does not wait for the flush. A second one beside a running one could stall writes, so a later call begins it.
+  void NoteRangeDelete(Family family) {
+    std::atomic<std::uint32_t>& count = range_deletes.at(static_cast<std::size_t>(family));
+    std::uint64_t flushing = 0;
+    if (++count < range_deletes_max ||
+        !db->GetIntProperty(handle(family), rocksdb::DB::Properties::kNumImmutableMemTable,
+                            &flushing) ||
+        flushing > 0 || count.exchange(0) < range_deletes_max) {
+      return;
+    }
+    rocksdb::FlushOptions flush;
+    flush.wait = false;
+    flush.allow_write_stall = true;  // Otherwise this call may wait for a compaction.
+    db->Flush(flush, handle(family)).PermitUncheckedError();  // The next write meets the error.
   }
 
   // Refuses every write after a failure, even if RocksDB would accept it.
@@ -267,12 +291,15 @@ struct RocksDbStore::Impl {
   }
 
   const bool read_only;
+  const std::uint32_t range_deletes_max;
   const OnDamage on_damage;
   bool was_torn = false;
   internal::FirstFailure failure;
   std::optional<internal::ReplayEnd> replay_end;  // Of a torn log that is only read.
   std::optional<internal::SyncMarker> marker;
   std::atomic<std::uint64_t> synced{0};  // The sequence number that finished syncs have reached.
+  std::array<std::atomic<std::uint32_t>, kFamilies>
+      range_deletes{};                                    // Since NoteRangeDelete() flushed.
   std::shared_ptr<internal::SyncAtWalSwitch> wal_switch;  // The database calls it.
   std::unique_ptr<rocksdb::DB> db;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

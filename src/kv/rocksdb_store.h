@@ -38,6 +38,9 @@ struct RocksDbOptions {
   std::size_t block_cache_bytes_max = 32 << 20;
   // Roughly the most that a restart must replay.
   std::uint64_t wal_bytes_max = 64 << 20;
+  // A family is flushed after so many range deletes. After each one, the next read sorts all that the memtable has, into
+  // memory that the limits above do not count.
+  std::uint32_t range_deletes_max = 1000;
   int open_files_max = 256;
   // For `quorate inspect`: changes nothing on disk, takes no lock; every Write() fails. kNotFound
   // if there is no store.

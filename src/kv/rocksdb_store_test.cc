@@ -318,6 +318,21 @@ TEST_F(RocksDbStoreTest, MemoryStaysBoundedHoweverMuchIsWritten) {
   EXPECT_LT(store->MemoryBytes(), 16U << 20);
 }
 
+TEST_F(RocksDbStoreTest, ManyRangeDeletesBeginAFlush) {
+  const auto store = TryOpen({.range_deletes_max = 10}).value();
+  Put(*store, "kept");
+  const fs::path log = NewestLog();
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(NewestLog(), log);
+    WriteBatch batch;
+    batch.DeleteRange(Family::kLog, std::to_string(i), std::to_string(i) + "z");
+    ASSERT_TRUE(store->Write(std::move(batch), {}));
+  }
+  Put(*store, "later");
+  EXPECT_NE(NewestLog(), log) << "a new memtable comes with a new log";
+  EXPECT_TRUE(store->Get(Family::kLog, "kept").value());
+}
+
 TEST_F(RocksDbStoreTest, ErasedValuesLeaveTheDiskOnceNoReaderNeedsThem) {
   const std::string secret = "correct horse battery staple";
   const auto is_on_disk = [&] {

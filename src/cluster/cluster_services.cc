@@ -275,6 +275,11 @@ void ClusterServices::AddTasks() {
         [this](NodeId node) { return commands_.RemoveNode(node); });
   });
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
+  placing_.Add("forget_deleted_groups", {1min}, [this] {
+    placement_.ForgetDeleted();
+    hibernation_.ForgetDeleted(
+        [this](PartitionId id) { return local_.catalog.FindName(id).has_value(); });
+  });
   placing_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},

@@ -52,6 +52,13 @@ void Hibernation::WakeForReturned() {
   }
 }
 
+void Hibernation::ForgetDeleted(const std::function<bool(PartitionId)>& exists) {
+  const MutexLock lock(mutex_);
+  for (auto& [node, partitions] : left_behind_) {
+    std::erase_if(partitions, std::not_fn(exists));
+  }
+}
+
 void Hibernation::Evict() {
   std::size_t surplus = deps_.repositories.CountSurplus();
   if (surplus == 0) {

@@ -141,6 +141,19 @@ void Placement::PlaceMembers() {
   }
 }
 
+// A group that closes while this node leads it stays in the tables.
+void Placement::ForgetDeleted() {
+  const auto is_deleted = [this](PartitionId id) {
+    return id != kMetaPartition && !deps_.catalog.FindName(id);
+  };
+  const auto is_of_deleted = [&is_deleted](const auto& one) { return is_deleted(one.first); };
+  const MutexLock lock(mutex_);
+  std::erase_if(complete_, is_deleted);
+  std::erase_if(moves_, is_of_deleted);
+  std::erase_if(deleted_, is_of_deleted);
+  std::erase_if(asked_, is_of_deleted);
+}
+
 // Another attempt during a hand-over would start a second election.
 void Placement::AwaitSuccessor(PartitionId partition, std::chrono::nanoseconds at_least) {
   next_attempts_[partition] =

@@ -60,6 +60,8 @@ class Placement {
 
   // Twice a second, on one thread.
   void PlaceMembers();
+  // Now and then, on the same thread.
+  void ForgetDeleted();
 
   // Whether the group, which is led here, has all its members where they should be.
   bool IsComplete(PartitionId partition) const;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
@@ -87,6 +88,7 @@ void HistoryComparison::Poll() {
     }
   }
   seen_ = std::move(seen);
+  std::erase_if(fenced_, [this](PartitionId number) { return !MayHaveReplica(logs_, number); });
   for (const auto& [leader, replicas] : due) {
     Compare(leader, replicas);
   }

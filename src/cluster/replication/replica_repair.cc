@@ -20,6 +20,9 @@ constexpr std::chrono::seconds kDescribeTimeout(5);
 }  // namespace
 
 Status ReplicaRepair::Poll() {
+  const auto is_deleted = [this](PartitionId id) { return !deps_.catalog.FindName(id); };
+  std::erase_if(reported_, is_deleted);
+  std::erase_if(leaders_applied_, [&is_deleted](const auto& one) { return is_deleted(one.first); });
   Status failure = Ok();
   for (const PartitionId partition : deps_.repositories.ListDamaged()) {
     const auto named = deps_.catalog.FindNamed(partition);

@@ -191,6 +191,7 @@ void Scrubber::Save() {
 
 Status Scrubber::Confirm() {
   MutexLock lock(mutex_);
+  std::erase_if(disputed_, [this](PartitionId number) { return !FindFormat(number); });
   const auto next = std::ranges::find_if(suspects_, [this](const auto& one) {
     return one.second.due <= deps_.env.clock.Monotonic() || !FindFormat(one.first);
   });

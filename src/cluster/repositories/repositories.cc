@@ -482,6 +482,15 @@ std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closin
   return closed;
 }
 
+// The callers of ClosedSince() have had one period to see them.
+void Repositories::ForgetDeleted() {
+  const MutexLock lock(mutex_);
+  const std::uint64_t seen = std::exchange(closings_at_last_sweep_, closings_);
+  std::erase_if(last_closing_, [this, seen](const auto& one) {
+    return one.second.any <= seen && !catalog_.FindName(one.first);
+  });
+}
+
 Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {
   const auto named = catalog_.FindNamed(id);
   if (!named) {

@@ -131,6 +131,8 @@ class Repositories {
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
   // As Node::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
+  // Now and then. Forgets the closings of deleted repositories that happened before the last call.
+  void ForgetDeleted();
   // As Node::ReadStored().
   Result<StoredRepository> ReadStored(PartitionId id) const;
   // Open or not. Blocks on the store.
@@ -290,6 +292,7 @@ class Repositories {
   std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of Evict().
   // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
   std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::uint64_t closings_at_last_sweep_ QUORATE_GUARDED_BY(mutex_) = 0;
   struct LastClosing {
     std::uint64_t any = 0;
     std::uint64_t led = 0;  // The last one at which this node led.

@@ -489,6 +489,10 @@ void Replica::Step(const Message& message) {
   } else if (!FenceOnError(stepped)) {
     return;
   }
+  if (stepped &&
+      header->type == static_cast<std::uint32_t>(consensus::MessageType::kHeartbeatResponse)) {
+    answered_at_[message.from] = ticks_;
+  }
   if (header->type == static_cast<std::uint32_t>(consensus::MessageType::kHeartbeat)) {
     ignored_pre_vote_.reset();  // The leader has outlived it.
     // An idle leader announces its last commits this way, and no entry follows to complete a batch.

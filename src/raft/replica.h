@@ -231,6 +231,7 @@ class Replica final : public log::LogManager {
   bool AskForReads() QUORATE_REQUIRES(strand_);
   Result<consensus::Checkpoint> OfferCheckpoint(ReplicaId to) QUORATE_REQUIRES(strand_);
   void RepeatOffers() QUORATE_REQUIRES(strand_);
+  bool Answers(const consensus::PeerProgress& peer) const QUORATE_REQUIRES(strand_);
   Lsn KeptForOffers() QUORATE_REQUIRES(strand_);
   bool Has(Position position) QUORATE_REQUIRES(strand_);
   bool CampaignIfAlone() QUORATE_REQUIRES(strand_);
@@ -305,6 +306,7 @@ class Replica final : public log::LogManager {
     std::uint64_t since = 0;
   };
   std::map<ReplicaId, Standstill> standstills_ QUORATE_GUARDED_BY(strand_);
+  std::map<ReplicaId, std::uint64_t> answered_at_ QUORATE_GUARDED_BY(strand_);  // In ticks.
   std::uint64_t ticks_ QUORATE_GUARDED_BY(strand_) = 0;
   std::uint32_t round_ticks_ QUORATE_GUARDED_BY(strand_) = 0;     // As of the last tick.
   std::uint32_t overtime_ticks_ QUORATE_GUARDED_BY(strand_) = 0;  // Since LeaderWaits() is true.

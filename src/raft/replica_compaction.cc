@@ -41,16 +41,24 @@ Lsn Replica::CompactionFloor() {
   const auto peers = node_->Progress();
   if (!peers) {
     standstills_.clear();
+    answered_at_.clear();
     return options_.offers_checkpoints ? floor : std::min(floor, everywhere_);
   }
   for (const consensus::PeerProgress& peer : *peers) {
-    const bool copies =
-        offers_.contains(peer.id) || !peer.recent_active || IsStuck(peer, now.applied);
+    const bool copies = offers_.contains(peer.id) || !Answers(peer) || IsStuck(peer, now.applied);
     if (!options_.offers_checkpoints || !copies) {
       floor = std::min(floor, peer.matched);
     }
   }
   return std::min(floor, KeptForOffers());
+}
+
+// The engine clears `recent_active` once in each election timeout. A log that is cut before the next answer would cost a
+// member that is catching up another copy.
+bool Replica::Answers(const consensus::PeerProgress& peer) const {
+  const auto answered = answered_at_.find(peer.id);
+  return peer.recent_active ||
+         (answered != answered_at_.end() && ticks_ - answered->second < options_.election_ticks);
 }
 
 bool Replica::IsStuck(const consensus::PeerProgress& peer, Lsn applied) {

@@ -418,6 +418,34 @@ TEST(CompactionTest, NoLogIsKeptForTheCopyOfALearnerThatIsAway) {
   EXPECT_TRUE(drops_new_entry());
 }
 
+TEST(CompactionTest, TheLogIsKeptForAMemberBetweenAnyTwoOfItsAnswers) {
+  ClusterOptions options;
+  options.replica.offers_checkpoints = true;
+  Notes notes;
+  Cluster cluster(options, notes);
+  for (const ReplicaId id : cluster.ids()) {
+    ASSERT_TRUE(cluster.Start(id));
+  }
+  Replica& leader = *cluster.replica(kOne);
+  cluster.Run(kOne, [&] { EXPECT_TRUE(leader.Campaign()); });
+  cluster.Settle();
+  cluster.network().SetGate([](const Message& message) {
+    return message.to != ReplicaId{3} || message.bytes.find("awaited") == std::string::npos;
+  });
+  Lsn awaited;
+  cluster.Run(kOne, [&] { awaited = leader.Append("awaited").value().lsn; });
+  for (std::uint32_t tick = 0; tick < 3 * options.replica.election_ticks; ++tick) {
+    cluster.Run(kOne, [&] {
+      leader.Tick();
+      leader.Compact(leader.status().applied);
+    });
+    cluster.Settle();
+  }
+
+  EXPECT_GE(cluster.StatusOf(kOne).applied, awaited);
+  EXPECT_LE(cluster.StatusOf(kOne).first, awaited);
+}
+
 TEST(CompactionTest, NoEndlessLogIsKeptForAMemberThatAnswersAndDoesNotAdvance) {
   ClusterOptions options;
   options.replica.offers_checkpoints = true;

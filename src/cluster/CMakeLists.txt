@@ -104,6 +104,7 @@ quorate_module(cluster COLD
     placement/group_waker.h
     placement/hibernation.h
     placement/manual_moves.h
+    placement/learner_rounds.h
     placement/member_plan.h
     placement/move_plan.h
     placement/node_commands.h
@@ -246,6 +247,7 @@ quorate_module(cluster COLD
     placement/group_waker.cc
     placement/hibernation.cc
     placement/manual_moves.cc
+    placement/learner_rounds.cc
     placement/member_plan.cc
     placement/move_plan.cc
     placement/node_commands.cc
@@ -342,6 +344,7 @@ quorate_module(cluster COLD
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
     placement/group_plan_test.cc
+    placement/learner_rounds_test.cc
     placement/member_plan_test.cc
     placement/move_plan_test.cc
     placement/replica_sizes_test.cc

@@ -9,13 +9,12 @@
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/placement/learner_rounds.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::size_t kMetaVoters = 5;
-// A learner may vote when it lacks no more than it gets with the next message or two.
-constexpr std::uint64_t kBehindMax = 100;
 
 std::size_t VotersFor(std::size_t nodes, std::size_t most) {
   const std::size_t odd = nodes % 2 == 0 && nodes > 0 ? nodes - 1 : nodes;
@@ -71,7 +70,7 @@ bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
 // The engine continues probing a member whose copy has the last entry, until there is another one.
 bool HasTheLog(const consensus::PeerProgress& peer, Lsn last) {
   const bool follows = peer.state == consensus::ProgressState::kReplicate &&
-                       peer.matched.value + kBehindMax >= last.value;
+                       peer.matched.value + kEntriesBehindMax >= last.value;
   return peer.recent_active && (follows || peer.matched == last);
 }
 
@@ -259,7 +258,9 @@ class Planner {
 
   bool MayVote(ReplicaId learner) const {
     const auto peer = std::ranges::find(group_.progress, learner, &consensus::PeerProgress::id);
-    return peer != group_.progress.end() && HasTheLog(*peer, group_.last);
+    return peer != group_.progress.end() &&
+           (HasTheLog(*peer, group_.last) ||
+            (peer->recent_active && std::ranges::count(group_.keep_up, learner) > 0));
   }
 
   // All at once: with an even number of voters in between, one lost node could stop the group.

@@ -93,6 +93,8 @@ struct GroupState {
   // Waits while a member is away. It has an effect only on a group with all its voters.
   std::optional<MemberMove> move{};
   std::vector<NodeId> may_lead{};  // The nodes that could take over if the leader's replica leaves.
+  std::vector<ReplicaId>
+      keep_up{};  // Learners that may vote without the whole log (learner_rounds.h).
 };
 
 struct MemberPlan {

@@ -96,6 +96,20 @@ TEST_F(MemberPlanTest, LearnersOfAnIdleGroupGetTheirVotes) {
   EXPECT_EQ(Voters().size(), 3U);
 }
 
+TEST_F(MemberPlanTest, LearnersThatAreProbedVoteIfTheyKeepUp) {
+  copied_ = false;
+  EXPECT_FALSE(Settle(3).complete);
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.matched = Lsn{group_.last.value - 1};
+    peer.state = consensus::ProgressState::kProbe;
+  }
+  EXPECT_FALSE(Settle(3).complete);
+
+  group_.keep_up = group_.members.learners;
+  EXPECT_TRUE(Settle(3).complete);
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
 TEST_F(MemberPlanTest, ANodeAloneIsComplete) {
   EXPECT_TRUE(Settle(1).complete);
   EXPECT_EQ(steps_, 0);

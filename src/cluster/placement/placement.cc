@@ -115,6 +115,7 @@ void Placement::PlaceMembers() {
       asked_.erase(partition->id());
       feeds_.erase(partition->id());
       next_attempts_.erase(partition->id());
+      rounds_.erase(partition->id());
       continue;
     }
     const PartitionId id = partition->id();
@@ -147,6 +148,7 @@ void Placement::ForgetDeleted() {
     return id != kMetaPartition && !deps_.catalog.FindName(id);
   };
   const auto is_of_deleted = [&is_deleted](const auto& one) { return is_deleted(one.first); };
+  std::erase_if(rounds_, is_of_deleted);
   const MutexLock lock(mutex_);
   std::erase_if(complete_, is_deleted);
   std::erase_if(moves_, is_of_deleted);
@@ -307,16 +309,22 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
     static_cast<void>(partition.ChangeMembers(*change));
     return true;
   }
+  std::vector<ReplicaId> keep_up =
+      rounds_[partition.id()].Note(deps_.env.clock.Monotonic(), group.last, group.progress);
   const GroupState state{.partition = partition.id(),
                          .leader = partition.replica(),
                          .members = std::move(group.members),
                          .last = group.last,
                          .progress = std::move(group.progress),
                          .move = FindMove(partition.id()),
-                         .may_lead = may_lead};
+                         .may_lead = may_lead,
+                         .keep_up = std::move(keep_up)};
   const MemberPlan plan =
       NotePlan(partition.id(), PlanGroup(state, deps_.catalog.FindName(partition.id()), nodes,
                                          WeighRooms(rooms, deps_.records.SizeOf(partition.id()))));
+  if (plan.complete) {
+    rounds_.erase(partition.id());
+  }
   Status changed;
   if (plan.change && !PromotesUnknownNode(*plan.change, nodes) &&
       deps_.release.MayChange(partition.id(), *plan.change)) {

@@ -24,6 +24,7 @@
 #include "cluster/placement/chosen_leaders.h"
 #include "cluster/placement/departures.h"
 #include "cluster/placement/group_plan.h"
+#include "cluster/placement/learner_rounds.h"
 #include "cluster/placement/node_roles.h"
 #include "cluster/placement/replica_release.h"
 #include "cluster/repositories/repositories.h"
@@ -116,6 +117,8 @@ class Placement {
   std::atomic<bool> led_{true};
   // Until then a hand-over is under way. Used on the thread of PlaceMembers().
   std::map<PartitionId, std::chrono::nanoseconds> next_attempts_;
+  std::map<PartitionId, LearnerRounds>
+      rounds_;  // Of groups that are not complete. The same thread.
 
   mutable Mutex mutex_;                                     // Guards what follows.
   NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,

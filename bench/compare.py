@@ -18,6 +18,7 @@ import time
 
 from against import compare_builds, first_pushes
 from branch_writers import shared_branch_row
+from churn import churn_rows
 from day import day_rows
 from failures import gap_rows, slow_disk_rows
 from fairness import fairness_rows
@@ -43,13 +44,14 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs", "trips", "gitea")
+         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs", "trips", "gitea",
+         "churn")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea"}
+                          "trips", "gitea", "churn"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
-         "files": 1000, "commits": 1200, "job_pushes": 40}
+         "files": 1000, "commits": 1200, "job_pushes": 40, "cycles": 200}
 
 def small_pushes(bench: Bench, quorate: Quorate, peer: HttpBackend) -> None:
     for server in (quorate, peer):
@@ -261,6 +263,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
     if "trips" in arguments.only:
         round_trip_rows(bench, binary, folder / "trips", servers)
+    if "churn" in arguments.only:
+        churn_rows(bench, binary, folder / "churn", servers, arguments.cycles)
     if arguments.gitea and wanted("gitea"):
         gitea_rows(bench, quorate("beside-gitea"), arguments.gitea.resolve(), folder, arguments.repository.resolve(), arguments.revision,
                    arguments.steps)
@@ -324,6 +328,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--files", type=int, default=300_000, help="of the monorepo that is generated without --repository")
     parser.add_argument("--commits", type=int, default=100_000, help="of that monorepo")
     parser.add_argument("--job-pushes", type=int, default=2000, help="pushes onto the large repository (part: jobs)")
+    parser.add_argument("--cycles", type=int, default=50_000, help="repositories that are created and deleted (part: churn)")
     parser.add_argument("--steps", type=int, default=40, help="commits of the day, along first parents")
     parser.add_argument("--hidden-refs", type=int, default=0, help="references that the repository of the day hides, as a forge does")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to try the program: the figures mean nothing")

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "a2df4d6bcdd3caf712b9558de9d7be823aee59c8"
+BASE = "0f12dd3438165e0820b2a677ace31f40dd3bb36e"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

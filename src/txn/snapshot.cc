@@ -8,6 +8,7 @@
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
+#include "txn/stored_replica.h"
 #include "txn/transaction_records.h"
 
 namespace quorate::txn {
@@ -403,13 +404,22 @@ Result<std::uint64_t> Snapshot::CountTransactions() const {
   return count;
 }
 
-Status ForEachTransaction(const Snapshot& snapshot,
-                          const std::function<void(const CommittedTransaction&)>& visit) {
+Status ForEachTransactionId(
+    const Snapshot& snapshot,
+    const std::function<void(std::string_view id, const CommittedTransaction&)>& visit) {
+  const std::size_t id_at = internal::TransactionKey(snapshot.partition(), 0, "").size();
   return Walk(snapshot.view(), internal::TransactionsPrefix(snapshot.partition()),
-              [&visit](std::string_view, std::string_view value) -> Result<bool> {
-                visit(QUORATE_TRY(internal::DecodeTransaction(value)));
+              [&](std::string_view key, std::string_view value) -> Result<bool> {
+                visit(key.substr(std::min(id_at, key.size())),
+                      QUORATE_TRY(internal::DecodeTransaction(value)));
                 return true;
               });
+}
+
+Status ForEachTransaction(const Snapshot& snapshot,
+                          const std::function<void(const CommittedTransaction&)>& visit) {
+  return ForEachTransactionId(
+      snapshot, [&visit](std::string_view, const CommittedTransaction& one) { visit(one); });
 }
 
 void EraseState(PartitionId partition, kv::WriteBatch& batch) {

@@ -20,7 +20,8 @@ namespace {
 // and collects the names of all packs that lie beside the log.
 class Redo {
  public:
-  Redo(const TransactionManagerDeps& deps, Lsn applied) : deps_(deps), applied_(applied) {}
+  Redo(objects::PackInstaller& packs, Lsn present, Lsn applied)
+      : packs_(packs), present_(present), applied_(applied) {}
 
   Status Visit(const consensus::Entry& entry) {
     Status redone = RedoEntry(entry);
@@ -36,10 +37,10 @@ class Redo {
       return Ok();
     }
     const LogRecord record = QUORATE_TRY(DecodeRecord(entry.data));
-    const bool lost = entry.lsn <= applied_ && entry.lsn > deps_.objects_installed;
+    const bool lost = entry.lsn <= applied_ && entry.lsn > present_;
     for (const Change& change : record.changes) {
       if (const auto* drop = std::get_if<ObjectDrop>(&change); drop != nullptr && lost) {
-        QUORATE_TRY(deps_.packs->Drop(entry.lsn, drop->names));
+        QUORATE_TRY(packs_.Drop(entry.lsn, drop->names));
       }
       const auto* add = std::get_if<PackAdd>(&change);
       if (add == nullptr) {
@@ -50,14 +51,15 @@ class Redo {
             {.digest = add->pack.digest, .entry = entry.lsn, .kind = add->pack.kind});
       }
       if (lost) {
-        QUORATE_TRY(deps_.packs->Install(entry.lsn, add->pack, nullptr));
+        QUORATE_TRY(packs_.Install(entry.lsn, add->pack, nullptr));
         ++installed_;
       }
     }
     return Ok();
   }
 
-  const TransactionManagerDeps& deps_;
+  objects::PackInstaller& packs_;
+  const Lsn present_;  // The objects of the entries up to here are installed.
   const Lsn applied_;
   std::vector<objects::NamedPack> beside_the_log_;
   std::uint64_t installed_ = 0;
@@ -99,7 +101,7 @@ Status CheckReaches(const log::StoredLog& stored, const Recovered& found) {
 Status RedoObjects(const TransactionManagerDeps& deps, Recovered& found) {
   // Packs of this process are whole, although no sync covered them.
   QUORATE_TRY(deps.packs->BeginRedo(std::max(found.objects_durable, deps.objects_installed)));
-  Redo redo(deps, found.applied.lsn);
+  Redo redo(*deps.packs, deps.objects_installed, found.applied.lsn);
   found.log = QUORATE_TRY(deps.log_store.Load(
       deps.partition, {.applied = found.applied, .durable = found.objects_durable},
       [&redo](const consensus::Entry& entry) { return redo.Visit(entry); }));
@@ -133,6 +135,15 @@ std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, PartitionI
   }
   window->Trim(bounds, applied, applied, std::chrono::microseconds::min());
   return window;
+}
+
+Status RedoStoredObjects(PartitionId partition, const log::SettledState& state,
+                         const log::LogStore& logs, objects::PackInstaller& packs) {
+  QUORATE_TRY(packs.BeginRedo(state.durable));
+  Redo redo(packs, state.durable, state.applied.lsn);
+  QUORATE_TRY(logs.Load(partition, state,
+                        [&redo](const consensus::Entry& entry) { return redo.Visit(entry); }));
+  return Ok();
 }
 
 Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds& bounds) {

@@ -30,4 +30,8 @@ Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds
 std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, PartitionId partition,
                                            Lsn applied, const WindowBounds& bounds);
 
+// Only the objects, for a replica that will not run. Blocks.
+Status RedoStoredObjects(PartitionId partition, const log::SettledState& state,
+                         const log::LogStore& logs, objects::PackInstaller& packs);
+
 }  // namespace quorate::txn::internal

@@ -1,0 +1,33 @@
+#include "txn/stored_replica.h"
+
+#include <utility>
+#include <variant>
+
+#include "txn/internal/apply/recovery.h"
+#include "txn/internal/formats/entry_codec.h"
+
+namespace quorate::txn {
+
+Result<LoggedTransaction> ReadLoggedTransaction(Lsn lsn, std::string_view data) {
+  internal::LogRecord record = QUORATE_TRY(internal::DecodeRecord(data));
+  LoggedTransaction logged{.id = std::move(record.transaction_id),
+                           .record = {.lsn = lsn,
+                                      .time_unix_micros = record.time_unix_micros,
+                                      .actor = std::move(record.actor)},
+                           .keys = {}};
+  for (internal::Change& change : record.changes) {
+    if (auto* const key = std::get_if<internal::KeyChange>(&change)) {
+      logged.keys.push_back({.key = std::move(key->key), .value = std::move(key->after)});
+    }
+  }
+  return logged;
+}
+
+Status InstallLoggedObjects(const Snapshot& state, const log::LogStore& logs,
+                            objects::PackInstaller& packs) {
+  return internal::RedoStoredObjects(
+      state.partition(),
+      {.applied = state.position(), .durable = QUORATE_TRY(state.ObjectsDurable())}, logs, packs);
+}
+
+}  // namespace quorate::txn

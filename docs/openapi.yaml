@@ -1529,9 +1529,37 @@ paths:
       summary: Make the survivors a new cluster
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, items: {type: integer}}}}}}
+        content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, items: {type: integer}}, histories: {type: array, items: {type: string}}}}}}
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/recovery/result:
+    get:
+      operationId: showRecoveryResult
+      tags: [cluster]
+      summary: List what the nodes have set aside, and where they differ from the plan of a recovery
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        id: {type: integer}
+                        error: {type: string}
+                        set_aside:
+                          type: array
+                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean}}}
+                        unchecked: {type: integer}
+                        differences:
+                          type: array
+                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, what: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -1823,6 +1851,8 @@ components:
         missed_nodes: {type: array, items: {type: integer}}
         forks: {type: array, items: {type: string}}
         hidden_forks: {type: integer}
+        set_aside: {type: array, items: {type: object, properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
+        other_set_aside: {type: integer}
         archive: {type: object, properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}}}
         reached:
           type: array

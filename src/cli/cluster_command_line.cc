@@ -131,7 +131,7 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   CLI::App* discard = line.AddClientCommand(
       *cluster, "discard",
       "Delete the former replicas that a node keeps because they have pushes which their "
-      "repositories lack.",
+      "repositories lack, or because a recovery has set them aside.",
       [&arguments](ApiClient& c) { return ClusterDiscard(c, arguments.node); });
   discard->add_option("NODE", arguments.node, "Its id.")->required();
   return *cluster;

@@ -58,8 +58,28 @@ void PrintLfsCheck(const Json& result, const std::string& name) {
   }
 }
 
+void PrintSetAside(const Json& result) {
+  for (const Json& one : result.value("set_aside", Json::array())) {
+    const auto node = one.value("node", std::uint64_t{0});
+    Print("node {} has set aside a former replica in {}, which may have a copy. {}\n", node,
+          one.value("path", ""),
+          fmt::format(one.value("unchosen", false)
+                          ? fmt::runtime("`quorate cluster discard {}` deletes it")
+                          : fmt::runtime("The node deletes it when all replicas serve, unless the "
+                                         "status then asks for `quorate cluster discard {}`"),
+                      node));
+  }
+  if (const auto others = result.value("other_set_aside", std::uint64_t{0}); others > 0) {
+    Print(
+        "replicas of other repositories that a recovery has set aside, and that may have a copy: "
+        "{}. `quorate cluster status` names them, and `quorate cluster discard` deletes them\n",
+        others);
+  }
+}
+
 // Where purged objects may still be.
 void PrintOtherCopies(const Json& result) {
+  PrintSetAside(result);
   const auto forks = result.value("forks", std::vector<std::string>());
   const auto hidden = result.value("hidden_forks", std::uint64_t{0});
   if (!forks.empty()) {

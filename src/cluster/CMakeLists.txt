@@ -116,9 +116,13 @@ quorate_module(cluster COLD
     raft_router.h
     recovery/damaged_log.h
     recovery/disk_repair.h
+    recovery/history.h
     recovery/live_recovery.h
     recovery/recovery.h
     recovery/recovery_file.h
+    recovery/recovery_report.h
+    recovery/recovery_result.h
+    replication/bare_repository.h
     replication/catalog_notices.h
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
@@ -259,9 +263,13 @@ quorate_module(cluster COLD
     raft_router.cc
     recovery/damaged_log.cc
     recovery/disk_repair.cc
+    recovery/history.cc
     recovery/live_recovery.cc
     recovery/recovery.cc
     recovery/recovery_file.cc
+    recovery/recovery_plan.cc
+    recovery/recovery_result.cc
+    replication/bare_repository.cc
     replication/catalog_notices.cc
     replication/checkpoint_client.cc
     replication/checkpoint_copy.cc
@@ -304,6 +312,7 @@ quorate_module(cluster COLD
     cluster_names_test.cc
     cluster_pace_test.cc
     cluster_quota_test.cc
+    cluster_recovery_test.cc
     cluster_rename_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
@@ -349,6 +358,7 @@ quorate_module(cluster COLD
     placement/move_plan_test.cc
     placement/replica_sizes_test.cc
     recovery/damaged_log_test.cc
+    recovery/history_test.cc
     recovery/live_recovery_test.cc
     recovery/recovery_file_test.cc
     recovery/recovery_test.cc

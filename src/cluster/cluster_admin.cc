@@ -11,8 +11,10 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/partition/partition_calls.h"
+#include "cluster/recovery/recovery_result.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
 
 namespace quorate::cluster {
@@ -133,8 +135,38 @@ Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {
   return impl_->recovery().Ask();
 }
 
-Result<std::string> ClusterAdmin::BeginRecovery(std::vector<NodeId> survivors) {
-  return impl_->recovery().Begin(std::move(survivors));
+Result<std::string> ClusterAdmin::BeginRecovery(std::vector<NodeId> survivors,
+                                                const std::vector<HistoryChoice>& choices) {
+  return impl_->recovery().Begin(std::move(survivors), choices);
+}
+
+std::map<NodeId, Result<RecoveryReport>> Node::Impl::DescribeRecovery() {
+  constexpr std::chrono::seconds kTimeout(3);
+  std::map<NodeId, Result<RecoveryReport>> reports;
+  reports.emplace(id(), ReportRecovery(*records_, *data_, *catalog_));
+  if (others_ == nullptr) {
+    return reports;
+  }
+  std::vector<NodeId> nodes;
+  for (const NodeDescription& node : others_->services().ListNodes()) {
+    if (node.id != id()) {
+      nodes.push_back(node.id);
+    }
+  }
+  for (auto& [node, answer] :
+       internal::CallAll(*others_->links(), nodes, internal::kDescribeRecovery, "", kTimeout)) {
+    const Result<std::string> bytes = answer.get();
+    if (auto report = bytes ? DecodeFields<RecoveryReport>(*bytes) : std::nullopt) {
+      reports.emplace(node, *std::move(report));
+    } else {
+      reports.emplace(node, bytes ? MalformedCall(internal::kDescribeRecovery) : bytes.error());
+    }
+  }
+  return reports;
+}
+
+std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const {
+  return impl_->DescribeRecovery();
 }
 
 Result<FinalizeReport> ClusterAdmin::Finalize() {

@@ -11,6 +11,8 @@
 #include "base/result.h"
 #include "cluster/common/descriptions.h"
 #include "cluster/node.h"
+#include "cluster/recovery/recovery.h"
+#include "cluster/recovery/recovery_report.h"
 
 namespace quorate::cluster {
 
@@ -64,7 +66,10 @@ class ClusterAdmin {
 
   // For a cluster that has lost its majority for good: LiveRecovery::Ask() and Begin(). Block.
   Result<std::vector<std::string>> AskForRecovery();
-  Result<std::string> BeginRecovery(std::vector<NodeId> survivors);
+  Result<std::string> BeginRecovery(std::vector<NodeId> survivors,
+                                    const std::vector<HistoryChoice>& choices = {});
+  // The reports of all members, or why they gave none. kInvalidArgument: that release has none. Blocks for some seconds.
+  std::map<NodeId, Result<RecoveryReport>> DescribeRecovery() const;
 
   // Raises the cluster version to the newest one of this release, if it is lower. Blocks.
   //   kUnavailable   a node runs an earlier release or does not answer; the message names it

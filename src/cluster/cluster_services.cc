@@ -247,8 +247,16 @@ void ClusterServices::RegisterCalls() {
              [this](const Call&) { return EncodeFields(Faults()); });
   rpc.Handle({internal::kDescribeFindings}, Pool::kWatch,
              [this](const Call&) { return EncodeFindings(Findings()); });
-  rpc.Handle({internal::kDescribeProcess}, Pool::kNone,
-             [this](const Call&) { return EncodeProcess(base_.options.describe_process()); });
+  const auto recovery = [this] {
+    return ReportRecovery(base_.records, base_.data, local_.catalog);
+  };
+  rpc.Handle({internal::kDescribeRecovery}, Pool::kWatch,
+             [recovery](const Call&) { return EncodeFields(recovery()); });
+  rpc.Handle({internal::kDescribeProcess}, Pool::kNone, [this, recovery](const Call&) {
+    ProcessDescription process = base_.options.describe_process();
+    WarnOfRecovery(recovery(), self_, process.warnings);
+    return EncodeProcess(process);
+  });
 }
 
 // docs/operating/metrics.md lists the names.
@@ -291,8 +299,12 @@ void ClusterServices::AddTasks() {
   });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
   discarding_.Add("erase_missed_purges", round, [this] { return missed_purges_.Poll(); });
-  discarding_.Add("drop_set_aside", round, [this] {
-    set_aside_.Poll();
+  discarding_.Add("check_recovery", {.period = soon.period, .first = 0ms},
+                  [this] { return recovery_check_.Poll(); });
+  discarding_.Add("drop_set_aside", {.period = round.period, .first = 0ms}, [this] {
+    if (!base_.recovery.held()) {  // Its plan may choose a former replica.
+      set_aside_.Poll();
+    }
     base_.env.metrics
         .GetGauge("quorate_replicas_kept",
                   "Former replicas here with changes that their groups lack.", {})

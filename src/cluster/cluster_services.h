@@ -33,6 +33,7 @@
 #include "cluster/placement/replica_sizes.h"
 #include "cluster/process_probe.h"
 #include "cluster/raft_router.h"
+#include "cluster/recovery/recovery_result.h"
 #include "cluster/replication/catalog_notices.h"
 #include "cluster/replication/checkpoint_source.h"
 #include "cluster/replication/history_comparison.h"
@@ -155,6 +156,8 @@ class ClusterServices {
   HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   ReplicaRepair repair_;
   SetAsideReplicas set_aside_;
+  RecoveryCheck recovery_check_{
+      {base_.env, base_.records, local_.meta, local_.catalog, local_.repositories}};
   ManualMoves orders_;
   ChosenLeaders chosen_leaders_{{self_, base_.env.clock, health_, network_.links}};
   ReplicaRelease release_;

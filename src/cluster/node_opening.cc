@@ -1,6 +1,7 @@
 // How a node starts: what it opens, in which order, and what it removes that earlier runs have left.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
+#include "cluster/recovery/recovery_result.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -46,6 +48,7 @@ Status Node::Impl::Open() {
   clock_watch_ = std::make_unique<ClockWatch>(env_, data_->clock());
   clock_watch_->Start(meta_->has_others());
   QUORATE_TRY(OpenVersion());
+  QUORATE_TRY(PrepareRecoveredNode(meta_->transactions(), *data_, *stores_->logs, *records_));
   NoteOthersInMarks();
   MarkVolumes();
   QUORATE_TRY(OpenRepositories());
@@ -439,12 +442,13 @@ Status Node::Impl::DropLeftovers() {
 Status Node::Impl::DropStrays() {
   strays_dropped_ = true;
   std::set<PartitionId> stray;
-  for (const PartitionId number : QUORATE_TRY(stores_->logs->Partitions())) {
-    stray.insert(LocalRecords::PartitionOf(number));
-  }
-  for (const PartitionId number : QUORATE_TRY(data_->PartitionDirectories())) {
-    stray.insert(LocalRecords::PartitionOf(number));
-  }
+  const auto add = [&](PartitionId number) {
+    if (!records_->FindUnchosen(number)) {
+      stray.insert(LocalRecords::PartitionOf(number));
+    }
+  };
+  std::ranges::for_each(QUORATE_TRY(stores_->logs->Partitions()), add);
+  std::ranges::for_each(QUORATE_TRY(data_->PartitionDirectories()), add);
   // After that: a replica has data only when the catalog names its partition.
   std::set<PartitionId> known = {kMetaPartition};
   for (const auto& [name, record] : catalog_->List()) {

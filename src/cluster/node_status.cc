@@ -9,6 +9,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/recovery/recovery_result.h"
 #include "cluster/repositories/open_repository.h"
 #include "consensus/conf_state.h"
 
@@ -116,6 +117,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   if (const std::optional<std::string> doubt = env_.wall.Warning()) {
     report.process->warnings.push_back("removes no objects or backups by age, because " + *doubt);
   }
+  WarnOfRecovery(ReportRecovery(*records_, *data_, *catalog_), id(), report.process->warnings);
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {
       report.fenced.push_back(open->id());

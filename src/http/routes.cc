@@ -175,6 +175,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/cluster/finalize", kManageCluster, kWithoutMajority, &Finalize},
     {"GET",    "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &ShowRecovery},
     {"POST",   "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &BeginRecovery, kJson, 202},
+    {"GET",    "/api/v1/cluster/recovery/result", kManageCluster, kWithoutMajority, &ShowRecoveryResult},
     {"GET",    "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &ShowNode},
     {"DELETE", "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &RemoveNode, kNoBody, 202},
     {"POST",   "/api/v1/cluster/nodes/{node}/keep", kManageCluster, kWithoutMajority, &KeepNode, kNoBody, 202},

@@ -105,9 +105,9 @@ std::map<std::string, Expectation> Expectations() {
        "POST repositories/{repository}/restore", "POST repositories/{repository}/archive"});
   add(Need::kServer, api + "cluster",
       {"GET ", "POST /leader", "POST /move", "POST /finalize", "GET /recovery", "POST /recovery",
-       "GET /nodes/{node}", "DELETE /nodes/{node}", "POST /nodes/{node}/keep",
-       "POST /nodes/{node}/discard", "POST /nodes/{node}/drain", "DELETE /nodes/{node}/drain",
-       "POST /nodes/{node}/replace"});
+       "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
+       "POST /nodes/{node}/keep", "POST /nodes/{node}/discard", "POST /nodes/{node}/drain",
+       "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
   add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top"});
   add(Need::kUser, api, {"GET mirrors"});
   add(Need::kAdminButNoJob, api + "mirrors",

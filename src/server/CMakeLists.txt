@@ -34,6 +34,7 @@ quorate_module(server COLD
     part_options.h
     private_directory.h
     recover.h
+    recovery_text.h
     repair.h
     restart.h
     restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
@@ -69,6 +70,7 @@ quorate_module(server COLD
     part_options.cc
     private_directory.cc
     recover.cc
+    recovery_text.cc
     repair.cc
     restart.cc
     restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc

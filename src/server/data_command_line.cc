@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "cli/repo_command_line.h"
+#include "cluster/recovery/recovery.h"
 #include "server/backup_commands.h"
 #include "server/cluster_certificates.h"
 #include "server/inspect.h"
@@ -14,6 +15,19 @@ namespace quorate::server {
 namespace {
 
 constexpr std::chrono::seconds kRecoverTimeout{300};  // All survivors answer first.
+
+void AddHistoryOption(CLI::App& command, RecoverArguments& arguments) {
+  command
+      .add_option("--history", arguments.histories,
+                  "If the survivors have different histories, continue those of this node, or its "
+                  "history of one repository. The others are set aside. May be repeated.")
+      ->type_name("[REPOSITORY=]NODE")
+      ->allow_extra_args(false)
+      ->check([](const std::string& text) {
+        const auto choice = cluster::HistoryChoice::Parse(text);
+        return choice ? std::string() : choice.error().message();
+      });
+}
 
 // The subcommands of `recover`, for nodes that are stopped.
 void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
@@ -27,6 +41,7 @@ void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
         ->add_option("SUMMARY", arguments.summaries,
                      "The files that `recover summary` made, of all survivors.")
         ->required();
+    AddHistoryOption(*command, arguments);
   };
   add("summary", "Print a summary of a stopped survivor's replicas. Changes nothing.",
       RecoverSummary)
@@ -35,7 +50,7 @@ void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
   add_summaries(add("plan", "Show what would be kept and lost. Changes nothing.", RecoverPlan));
   CLI::App* apply = add("apply",
                         "Make a stopped survivor part of the new cluster. Run it on each of them, "
-                        "with the same summaries.",
+                        "with the same summaries and the same --history.",
                         RecoverApply);
   apply->add_option("DATA", arguments.data, "Data directory.")->required();
   add_summaries(apply);
@@ -152,14 +167,15 @@ void AddRecover(cli::CommandLine& line) {
                    "of its socket.")
       ->capture_default_str();
   recover->add_flag("--yes", arguments.yes, "Do not ask for confirmation.");
+  AddHistoryOption(*recover, arguments);
   recover->callback([&line, &arguments, recover] {
     if (!recover->get_subcommands().empty()) {  // Those are for nodes that are stopped.
-      if (recover->count("--server") + recover->count("--yes") > 0) {
+      if (recover->count("--server") + recover->count("--yes") + recover->count("--history") > 0) {
         throw CLI::ArgumentMismatch("options belong after the name of the subcommand");
       }
       return;
     }
-    line.ChooseClient([&arguments](cli::ApiClient& c) { return RecoverCluster(c, arguments.yes); },
+    line.ChooseClient([&arguments](cli::ApiClient& c) { return RecoverCluster(c, arguments); },
                       kRecoverTimeout);
   });
   AddRecoverStopped(line, *recover);

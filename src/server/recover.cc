@@ -22,6 +22,7 @@
 #include "kv/rocksdb_store.h"
 #include "log/log_store.h"
 #include "server/private_directory.h"
+#include "server/recovery_text.h"
 #include "server/stopped_node.h"
 
 namespace quorate::server {
@@ -43,70 +44,37 @@ Result<Survivors> ReadSummaries(const std::vector<std::string>& paths) {
   return survivors;
 }
 
-std::string List(const std::vector<NodeId>& nodes) {
-  std::string text;
-  for (const NodeId node : nodes) {
-    text += fmt::format("{}{}", text.empty() ? "" : ", ", node.value);
-  }
-  return text.empty() ? "none" : text;
+std::string ReadAnswer() {
+  std::fflush(stdout);
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer;
 }
 
-std::string NameOf(const RecoveryPlan::Group& group) {
-  if (group.partition == kMetaPartition) {
-    return "(directory of repositories)";
-  }
-  return group.repository.empty()
-             ? fmt::format("(partition {}, created or deleted last)", group.partition.value)
-             : group.repository;
-}
-
-std::string_view DescribeLoss(const RecoveryPlan::Group& group) {
-  if (group.complete) {
-    return "none";
-  }
-  return group.last.lsn <= kBootstrapPosition.lsn ? "all its content" : "recent pushes may be lost";
-}
-
-void Print(const RecoveryPlan& plan) {
-  std::vector<NodeId> survivors;
-  for (const ListedNode& survivor : plan.survivors) {
-    survivors.push_back(survivor.node);
-  }
-  cli::Print("{:>6}  {:>10}  {:<26} {}\n", "NODE", "LAST ENTRY", "LOSS", "REPOSITORY");
-  std::size_t lost = 0;
-  std::size_t uncertain = 0;
-  std::size_t untouched = 0;
-  for (const RecoveryPlan::Group& group : plan.groups) {
-    const std::string name = NameOf(group);
-    if (group.from == NodeId{}) {
-      ++lost;
-      cli::Print("{:>6}  {:>10}  {:<26} {}\n", "-", "-", "everything", name);
-      continue;
+// Prints the plan. While it needs a choice, asks for one if it `may_ask`, and prints it again.
+Result<RecoveryPlan> PlanWithChoices(Survivors& survivors, const RecoverArguments& arguments,
+                                     bool may_ask) {
+  std::vector<cluster::HistoryChoice> choices =
+      QUORATE_TRY(cluster::ParseChoices(arguments.histories));
+  for (;;) {
+    QUORATE_TRY(survivors.Choose(choices));
+    RecoveryPlan plan = QUORATE_TRY(survivors.Plan());
+    PrintRecoveryPlan(plan);
+    const Status decided = plan.CheckDecided();
+    if (decided) {
+      return plan;
     }
-    uncertain += group.complete ? 0 : 1;
-    untouched += group.untouched ? 1 : 0;
-    cli::Print("{:>6}  {:>10}  {:<26} {}\n", group.from.value, group.last.lsn.value,
-               DescribeLoss(group), name);
-  }
-  cli::Print("\nSurvivors: node {}. Given up for good: node {}.\n", List(survivors),
-             List(plan.abandoned));
-  if (std::ranges::all_of(plan.survivors, &ListedNode::read_replica)) {
-    cli::Print("Only read replicas survive. They become full nodes, which vote and lead.\n");
-  }
-  if (untouched > 0) {
-    // The catalog is never untouched.
-    const auto repositories = std::ranges::count_if(
-        plan.groups, [](const auto& group) { return group.partition != kMetaPartition; });
-    cli::Print(
-        "{} of {} repositories have a majority among the survivors, and keep their replicas.\n",
-        untouched, repositories);
-  }
-  if (uncertain > 0) {
-    cli::Print("{} of {} may lack their last changes, if only lost nodes had them.\n", uncertain,
-               plan.groups.size());
-  }
-  if (lost > 0) {
-    cli::Print("{} repositories have no usable copy on any survivor and are lost.\n", lost);
+    std::string answer;
+    if (may_ask && plan.uncompared.empty()) {
+      cli::Print("\nType NODE or REPOSITORY=NODE to choose, or nothing to stop: ");
+      answer = ReadAnswer();
+      cli::Print("\n");
+    }
+    const Result<cluster::HistoryChoice> choice = cluster::HistoryChoice::Parse(answer);
+    if (!choice) {
+      return Error(Code::kConflict, "nothing was changed: " + decided.error().message());
+    }
+    choices.push_back(*choice);
   }
 }
 
@@ -115,10 +83,7 @@ bool Confirm() {
   cli::Print(
       "\nThis cannot be undone. Nodes that are given up must never be started again with their "
       "data.\nType yes to continue: ");
-  std::fflush(stdout);
-  std::string answer;
-  std::getline(std::cin, answer);
-  return answer == "yes";
+  return ReadAnswer() == "yes";
 }
 
 // Until it is part of the new cluster, and that has a leader.
@@ -137,6 +102,71 @@ Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
                "the recovery was begun, but the node does not serve again. Its log has the reason");
 }
 
+// How far the survivors have compared the result with the plan.
+struct Comparison {
+  std::uint64_t unchecked = 0;
+  std::vector<NodeId> silent{};
+  std::vector<std::string> differences{};
+};
+
+Comparison AskForComparison(cli::ApiClient& client, const RecoveryPlan& plan) {
+  const Result<cli::Json> answer = cli::Ask(client, "GET", "/api/v1/cluster/recovery/result");
+  const cli::Json nodes = answer ? answer->value("nodes", cli::Json::array()) : cli::Json::array();
+  Comparison comparison;
+  for (const ListedNode& survivor : plan.survivors) {
+    const auto report = std::find_if(nodes.begin(), nodes.end(), [&survivor](const cli::Json& one) {
+      return one.value("id", std::uint64_t{0}) == survivor.node.value && one.contains("unchecked");
+    });
+    if (report == nodes.end()) {
+      comparison.silent.push_back(survivor.node);
+      continue;
+    }
+    comparison.unchecked += report->value("unchecked", std::uint64_t{0});
+    for (const cli::Json& one : report->value("differences", cli::Json::array())) {
+      comparison.differences.push_back(one.value("repository", "") + " " + one.value("what", ""));
+    }
+  }
+  return comparison;
+}
+
+// Waits as long as the survivors make progress.
+Status CompareWithPlan(cli::ApiClient& client, const RecoveryPlan& plan) {
+  constexpr int kAsksWithoutProgressMax = 150;
+  Comparison now = AskForComparison(client, plan);
+  for (int asks = 0;
+       (now.unchecked > 0 || !now.silent.empty()) && asks < kAsksWithoutProgressMax;) {
+    env::Sleep(std::chrono::milliseconds(200));
+    const Comparison before = std::exchange(now, AskForComparison(client, plan));
+    asks = now.unchecked < before.unchecked && now.silent == before.silent ? 0 : asks + 1;
+  }
+  for (const std::string& difference : now.differences) {
+    cli::Print("{}\n", difference);
+  }
+  if (!now.differences.empty()) {
+    return Error(Code::kCorruption,
+                 "the result of the recovery differs from its plan. Keep all data directories, and "
+                 "see `quorate cluster status`");
+  }
+  if (now.unchecked == 0 && now.silent.empty()) {
+    cli::Print("The result agrees with the plan.\n");
+  } else {
+    cli::Print(
+        "The result is not compared with all of the plan yet. Repositories that do not answer: {}. "
+        "Nodes that do not answer: {}. `quorate cluster status` will report any difference.\n",
+        now.unchecked, ListNodeIds(now.silent));
+  }
+  return Ok();
+}
+
+// The summary of an earlier release has less, and lists other repositories.
+bool HasRunSince(const NodeSummary& given, NodeSummary now) {
+  if (!given.compared) {
+    now.compared = false;
+    now.repositories = given.repositories;
+  }
+  return cluster::EncodeSummary(given) != cluster::EncodeSummary(now);
+}
+
 Result<NodeSummary> SummarizeStopped(StoppedNode& node, const std::string& data) {
   env::PosixFileSystem files;
   NodeSummary summary = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
@@ -146,7 +176,7 @@ Result<NodeSummary> SummarizeStopped(StoppedNode& node, const std::string& data)
 
 }  // namespace
 
-Status RecoverCluster(cli::ApiClient& client, bool yes) {
+Status RecoverCluster(cli::ApiClient& client, const RecoverArguments& arguments) {
   constexpr const char* kPath = "/api/v1/cluster/recovery";
   Result<cli::Json> asked = cli::Ask(client, "GET", kPath);
   if (!asked && asked.error().code() == Code::kNotFound) {
@@ -160,9 +190,11 @@ Status RecoverCluster(cli::ApiClient& client, bool yes) {
   for (const cli::Json& summary : answer.value("summaries", cli::Json::array())) {
     QUORATE_TRY(survivors.Add(summary.dump()));
   }
-  const RecoveryPlan plan = QUORATE_TRY(cluster::PlanRecovery(survivors.nodes()));
-  Print(plan);
-  if (!yes && ::isatty(STDIN_FILENO) == 0) {
+  const bool yes = arguments.yes;
+  const bool has_terminal = ::isatty(STDIN_FILENO) != 0;
+  const RecoveryPlan plan =
+      QUORATE_TRY(PlanWithChoices(survivors, arguments, !yes && has_terminal));
+  if (!yes && !has_terminal) {
     return Error(Code::kInvalidArgument,
                  "nothing was changed: without a terminal, only --yes confirms");
   }
@@ -173,10 +205,14 @@ Status RecoverCluster(cli::ApiClient& client, bool yes) {
   for (const ListedNode& survivor : plan.survivors) {
     request["survivors"].push_back(survivor.node.value);
   }
+  for (const cluster::HistoryChoice& choice : survivors.choices()) {
+    request["histories"].push_back(choice.ToString());
+  }
   const cli::Json begun = QUORATE_TRY(cli::Ask(client, "POST", kPath, request.dump()));
   cli::Print("\nThe survivors restart as a new cluster.\n");
   std::fflush(stdout);
   QUORATE_TRY(WaitUntilRecovered(client, begun.value("id", "")));
+  QUORATE_TRY(plan.uncompared.empty() ? CompareWithPlan(client, plan) : Ok());
   cli::Print("The cluster is recovered. This node serves again.\n");
   return Ok();
 }
@@ -204,14 +240,15 @@ Status RecoverSummary(const RecoverArguments& arguments) {
 }
 
 Status RecoverPlan(const RecoverArguments& arguments) {
-  const Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
-  Print(QUORATE_TRY(cluster::PlanRecovery(survivors.nodes())));
+  Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
+  QUORATE_TRY(survivors.Choose(QUORATE_TRY(cluster::ParseChoices(arguments.histories))));
+  PrintRecoveryPlan(QUORATE_TRY(survivors.Plan()));
   return Ok();
 }
 
 Status RecoverApply(const RecoverArguments& arguments) {
-  const Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
-  const RecoveryPlan plan = QUORATE_TRY(cluster::PlanRecovery(survivors.nodes()));
+  Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
+  QUORATE_TRY(survivors.Choose(QUORATE_TRY(cluster::ParseChoices(arguments.histories))));
   QUORATE_TRY(BecomeOwnerOf(arguments.data));  // Only now: the summaries may be root's.
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {}));
@@ -225,17 +262,31 @@ Status RecoverApply(const RecoverArguments& arguments) {
     return Error(Code::kInvalidArgument,
                  fmt::format("no summary is that of node {}, whose data this is", now.node.value));
   }
-  if (cluster::EncodeSummary(*given) != cluster::EncodeSummary(now)) {
+  if (given->cluster != now.cluster) {
+    return Error(
+        Code::kConflict,
+        fmt::format("node {} belongs to another cluster than its summary. If it is "
+                    "recovered already, that was with other summaries or another --history",
+                    now.node.value));
+  }
+  if (HasRunSince(*given, now)) {
     return Error(Code::kConflict, fmt::format("node {} has run since its summary was made. Create "
                                               "all summaries again, while all nodes are stopped",
                                               now.node.value));
   }
-  Print(plan);
+  const RecoveryPlan plan = QUORATE_TRY(PlanWithChoices(survivors, arguments, !arguments.yes));
   if (!arguments.yes && !Confirm()) {
     return Error(Code::kCancelled, "nothing was changed");
   }
   QUORATE_TRY(cluster::Recover(plan, survivors.cluster(), node.store(), node.logs()));
   cli::Print("node {} is recovered. Start it when all survivors are.\n", now.node.value);
+  std::string options;
+  for (const cluster::HistoryChoice& choice : survivors.choices()) {
+    options += " --history " + choice.ToString();
+  }
+  if (!plan.forks.empty()) {
+    cli::Print("Each survivor needs the same choice:{}\n", options);
+  }
   return Ok();
 }
 

@@ -256,6 +256,17 @@ Result<std::vector<std::string>> DataDirectory::Places() const {
   return places;
 }
 
+void DataDirectory::MoveUnchosen(PartitionId number) {
+  if (files_.Exists(partition(number)) && !files_.Rename(partition(number), unchosen(number))) {
+    unmoved_.insert(number);
+  }
+}
+
+std::string DataDirectory::unchosen(PartitionId number) const {
+  return unmoved_.contains(number) ? partition(number)
+                                   : fmt::format("{}/unchosen-{}", partitions(), number.value);
+}
+
 Status DataDirectory::RemovePartition(PartitionId id) {
   return files_.RemoveAll(partition(id));
 }

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -89,6 +90,12 @@ class DataDirectory {
   Result<std::vector<PartitionId>> PartitionDirectories() const;
   Status RemovePartition(PartitionId id);
 
+  // Gives the folder of a replica that a recovery did not choose a name that no release takes for a partition. Each start
+  // repeats it. A folder that cannot be renamed, such as a mount, stays. Blocks. Before other threads use this object.
+  void MoveUnchosen(PartitionId number);
+  // Where that folder is afterwards.
+  std::string unchosen(PartitionId number) const;
+
  private:
   DataDirectory(std::string path, env::FileSystem& files, std::unique_ptr<env::FileLock> lock)
       : path_(std::move(path)), files_(files), lock_(std::move(lock)) {}
@@ -101,7 +108,8 @@ class DataDirectory {
   const std::string path_;
   env::FileSystem& files_;
   const std::unique_ptr<env::FileLock> lock_;
-  Mutex mutex_;  // Held while VERSION is written.
+  Mutex mutex_;                    // Held while VERSION is written.
+  std::set<PartitionId> unmoved_;  // By MoveUnchosen().
   bool bootstrapped_ = false;
   int version_ = 0;  // That of VERSION.
 };

@@ -21,6 +21,7 @@ enum class Kind : char {
   kBegin = 'B',
   kChosenIncarnation = 'C',
   kSetAside = 'D',
+  kFirstStart = 'E',
   kFence = 'F',
   kHeard = 'H',
   kIdentity = 'I',
@@ -30,7 +31,9 @@ enum class Kind : char {
   kRecovery = 'R',
   kSize = 'S',
   kContacts = 'T',
-  kMarks = 'V'
+  kUnchosen = 'U',
+  kMarks = 'V',
+  kPlanned = 'X'
 };
 
 // Partition 0 does not exist, so its part of the store is free.
@@ -176,6 +179,8 @@ Status LocalRecords::Load() {
     set_aside_.insert(PartitionId{ReadBigEndian64(aside->key().substr(8 + 1))});
   }
   QUORATE_TRY(aside->status());
+  QUORATE_TRY(LoadUnchosen());
+  QUORATE_TRY(LoadPlanned());
   QUORATE_TRY(LoadSizes());
   const std::string first = Key(Kind::kNumber, PartitionId{0});
   const std::string end = Key(Kind::kNumber, PartitionId{~std::uint64_t{0}});
@@ -192,6 +197,40 @@ Status LocalRecords::Load() {
 
 std::string LocalRecords::InventoryKey(PartitionId number) {
   return Key(Kind::kInventory, number);
+}
+
+Status LocalRecords::LoadUnchosen() {
+  const auto it = store_.NewIterator(Family::kState, Key(Kind::kUnchosen, PartitionId{0}),
+                                     Key(Kind::kUnchosen, PartitionId{~std::uint64_t{0}}));
+  for (; it->Valid(); it->Next()) {
+    if (it->value().empty()) {
+      return Damaged("the name of a replica that is set aside cannot be read");
+    }
+    // An earlier release may have deleted the data.
+    if (const PartitionId number{ReadBigEndian64(it->key().substr(8 + 1))};
+        set_aside_.contains(number)) {
+      unchosen_.emplace(number, it->value().substr(1));
+    }
+  }
+  return it->status();
+}
+
+Status LocalRecords::LoadPlanned() {
+  const auto it = store_.NewIterator(Family::kState, Key(Kind::kPlanned, PartitionId{0}),
+                                     Key(Kind::kPlanned, PartitionId{~std::uint64_t{0}}));
+  for (; it->Valid(); it->Next()) {
+    const std::string_view value = it->value();
+    if (value.size() < 1 + 8 + 8 + 8) {
+      return Damaged("the plan of its recovery cannot be read");
+    }
+    planned_.emplace(
+        PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
+        PlannedGroup{.identity = ReadBigEndian64(value.substr(1)),
+                     .lsn = Lsn{ReadBigEndian64(value.substr(1 + 8))},
+                     .hash = static_cast<std::uint32_t>(ReadBigEndian64(value.substr(1 + 8 + 8))),
+                     .difference = std::string(value.substr(1 + 8 + 8 + 8))});
+  }
+  return it->status();
 }
 
 Status LocalRecords::LoadSizes() {
@@ -474,6 +513,8 @@ void LocalRecords::PutRecovery(const NodeIdentity& identity, const RecoveryRest&
   batch.Delete(Family::kState, Key(Kind::kHeard));
   batch.Delete(Family::kState, Key(Kind::kBegin));
   batch.Delete(Family::kState, Key(Kind::kRejoining));
+  batch.DeleteRange(Family::kState, Key(Kind::kPlanned, PartitionId{0}),
+                    Key(Kind::kPlanned, PartitionId{~std::uint64_t{0}}));
 }
 
 void LocalRecords::PutNumber(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {
@@ -508,10 +549,97 @@ Status LocalRecords::SaveSetAside(PartitionId number) {
 Status LocalRecords::DropSetAside(PartitionId number) {
   kv::WriteBatch batch;
   batch.Delete(Family::kState, Key(Kind::kSetAside, number));
+  batch.Delete(Family::kState, Key(Kind::kUnchosen, number));
   QUORATE_TRY(store_.Write(std::move(batch), {}));
   const MutexLock lock(mutex_);
   set_aside_.erase(number);
+  unchosen_.erase(number);
   return Ok();
+}
+
+void LocalRecords::PutUnchosen(PartitionId number, const std::string& name, kv::WriteBatch& batch) {
+  PutSetAside(number, batch);
+  batch.Put(Family::kState, Key(Kind::kUnchosen, number), kFormatVersion + name);
+}
+
+std::map<PartitionId, std::string> LocalRecords::Unchosen() const {
+  const MutexLock lock(mutex_);
+  return unchosen_;
+}
+
+std::optional<std::string> LocalRecords::FindUnchosen(PartitionId number) const {
+  const MutexLock lock(mutex_);
+  const auto found = unchosen_.find(number);
+  return found == unchosen_.end() ? std::nullopt : std::optional(found->second);
+}
+
+Status LocalRecords::SaveUnchosen(PartitionId number) {
+  const PartitionId partition = PartitionOf(number);
+  const bool is_in_use = StoredAs(partition) == number;
+  kv::WriteBatch batch;
+  PutUnchosen(number, "", batch);
+  if (is_in_use) {
+    PutNumber(partition, NextNumber(number), batch);
+  }
+  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  const MutexLock lock(mutex_);
+  set_aside_.insert(number);
+  unchosen_.emplace(number, "");
+  if (is_in_use) {
+    numbers_.insert_or_assign(partition, NextNumber(number));
+  }
+  return Ok();
+}
+
+void LocalRecords::PutPlanned(PartitionId partition, const PlannedGroup& group,
+                              kv::WriteBatch& batch) {
+  std::string value(1, kFormatVersion);
+  AppendBigEndian64(value, group.identity);
+  AppendBigEndian64(value, group.lsn.value);
+  AppendBigEndian64(value, group.hash);
+  batch.Put(Family::kState, Key(Kind::kPlanned, partition), value + group.difference);
+}
+
+std::map<PartitionId, PlannedGroup> LocalRecords::planned() const {
+  const MutexLock lock(mutex_);
+  return planned_;
+}
+
+Status LocalRecords::SavePlanned(PartitionId partition, const std::optional<PlannedGroup>& group) {
+  kv::WriteBatch batch;
+  if (group) {
+    PutPlanned(partition, *group, batch);
+  } else {
+    batch.Delete(Family::kState, Key(Kind::kPlanned, partition));
+  }
+  QUORATE_TRY(store_.Write(std::move(batch), {}));
+  const MutexLock lock(mutex_);
+  if (group) {
+    planned_.insert_or_assign(partition, *group);
+  } else {
+    planned_.erase(partition);
+  }
+  return Ok();
+}
+
+void LocalRecords::PutFirstStart(PartitionId next_partition, kv::WriteBatch& batch) {
+  std::string value(1, kFormatVersion);
+  AppendBigEndian64(value, next_partition.value);
+  batch.Put(Family::kState, Key(Kind::kFirstStart), std::move(value));
+}
+
+Result<std::optional<PartitionId>> LocalRecords::ReadFirstStart() const {
+  const auto value = QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kFirstStart)));
+  if (value && value->size() != 1 + 8) {
+    return Damaged("the record of its first start after a recovery cannot be read");
+  }
+  return value ? std::optional(PartitionId{ReadBigEndian64(value->substr(1))}) : std::nullopt;
+}
+
+Status LocalRecords::ForgetFirstStart() {
+  kv::WriteBatch batch;
+  batch.Delete(Family::kState, Key(Kind::kFirstStart));
+  return store_.Write(std::move(batch), {.sync = true});
 }
 
 PartitionId LocalRecords::PartitionOf(PartitionId number) {

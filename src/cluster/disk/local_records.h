@@ -50,6 +50,17 @@ struct Rejoining {
   friend bool operator==(const Rejoining&, const Rejoining&) = default;
 };
 
+// What the plan of a recovery has promised of a group.
+struct PlannedGroup {
+  std::uint64_t identity = 0;
+  // Its newest transaction.
+  Lsn lsn{};
+  std::uint32_t hash = 0;
+  std::string difference{};  // Empty: the result has yet to be compared.
+
+  friend bool operator==(const PlannedGroup&, const PlannedGroup&) = default;
+};
+
 // How far the data of another node was durable, as it said itself.
 struct HeardOfNode {
   std::uint64_t run = 0;  // Which of its processes said so.
@@ -108,6 +119,22 @@ class LocalRecords {
   // It is gone. The next start removes what is left.
   Status DropSetAside(PartitionId number);
 
+  // Those of them that a recovery did not choose, with the names that they had. Only a person discards them.
+  std::map<PartitionId, std::string> Unchosen() const;
+  std::optional<std::string> FindUnchosen(PartitionId number) const;
+  // If the number is in use, its partition gets the next one. Durable when it returns.
+  Status SaveUnchosen(PartitionId number);
+
+  // The groups whose chosen replica was here, until they are known to serve what the plan has promised.
+  std::map<PartitionId, PlannedGroup> planned() const;
+  // Unsynced. Nothing removes the record.
+  Status SavePlanned(PartitionId partition, const std::optional<PlannedGroup>& group);
+
+  // Only until the first start after a recovery has prepared the node: the least id that the catalog may assign, or 0 if
+  // another node sees to that.
+  Result<std::optional<PartitionId>> ReadFirstStart() const;
+  Status ForgetFirstStart();  // Durable when it returns.
+
   // Only if this node was recovered, and has not finished that since.
   const std::optional<RecoveryRest>& recovery() const { return recovery_; }
   // Durable when it returns. Before other threads use this object.
@@ -152,7 +179,7 @@ class LocalRecords {
   Status SaveBegin(std::optional<std::uint64_t> begun_at);
 
   // Adds to `batch` that this node belongs to another cluster from now on, and what is left to do.
-  // What other nodes of the former cluster said of themselves is forgotten.
+  // What other nodes of the former cluster said of themselves is forgotten, and so is an earlier plan.
   static void PutRecovery(const NodeIdentity& identity, const RecoveryRest& rest,
                           kv::WriteBatch& batch);
   // Adds to `batch` that the data of `partition` is under `number`, as Switch() does.
@@ -162,6 +189,11 @@ class LocalRecords {
   // The data under `number` stays until the group has all its replicas again.
   static void PutSetAside(PartitionId number, kv::WriteBatch& batch);
 
+  // The data under `number` stays until a person discards it.
+  static void PutUnchosen(PartitionId number, const std::string& name, kv::WriteBatch& batch);
+  static void PutPlanned(PartitionId partition, const PlannedGroup& group, kv::WriteBatch& batch);
+  static void PutFirstStart(PartitionId next_partition, kv::WriteBatch& batch);
+
   // Of the InventoryRecord of the data under `number`.
   static std::string InventoryKey(PartitionId number);
 
@@ -170,6 +202,8 @@ class LocalRecords {
 
  private:
   Status LoadWrites();
+  Status LoadUnchosen() QUORATE_REQUIRES(mutex_);
+  Status LoadPlanned() QUORATE_REQUIRES(mutex_);
   Status LoadSizes() QUORATE_REQUIRES(mutex_);
 
   kv::Store& store_;
@@ -183,6 +217,8 @@ class LocalRecords {
   std::set<PartitionId> set_aside_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, PartitionId> numbers_
       QUORATE_GUARDED_BY(mutex_);  // Of partitions whose number is not their id.
+  std::map<PartitionId, std::string> unchosen_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, PlannedGroup> planned_ QUORATE_GUARDED_BY(mutex_);
   Sizes sizes_ QUORATE_GUARDED_BY(mutex_);
 };
 

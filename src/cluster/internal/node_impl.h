@@ -111,6 +111,7 @@ class Node::Impl {
   Quotas& quotas() { return *quotas_; }
   ReplicaChecks& replica_checks() { return *replica_checks_; }
   LiveRecovery& recovery() { return *recovery_; }
+  std::map<NodeId, Result<RecoveryReport>> DescribeRecovery();
 
   ProcessProbe& probe() { return probe_; }
   std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic);

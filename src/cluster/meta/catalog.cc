@@ -16,7 +16,6 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::string_view kNextPartitionKey = "next-partition";
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
 constexpr int kAttemptsMax = 20;
 constexpr int kAdditionAttemptsMax = 500;  // Of the creations under one quota, one wins each round.
@@ -136,6 +135,14 @@ Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta,
                                                 const std::string& name) {
   const std::optional<std::string> stored = QUORATE_TRY(meta.FindKey(NameKey(name)));
   return stored ? std::optional(QUORATE_TRY(CatalogRecord::Decode(*stored))) : std::nullopt;
+}
+
+Status StageNextPartition(txn::Transaction& transaction, PartitionId at_least) {
+  const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(kNextPartitionKey));
+  return stored >= EncodeId(at_least)
+             ? Ok()
+             : transaction.StageKey(std::string(kNextPartitionKey),
+                                    Expectation(std::in_place, stored), EncodeId(at_least));
 }
 
 Status DeclareNameRead(txn::Transaction& transaction, PartitionId partition,

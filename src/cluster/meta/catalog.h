@@ -28,6 +28,7 @@
 namespace quorate::cluster {
 
 inline constexpr std::string_view kRepositoryKeyPrefix = "repository/";
+inline constexpr std::string_view kNextPartitionKey = "next-partition";
 
 // As in CreateRepositoryOptions.
 struct NameRules {
@@ -46,6 +47,9 @@ Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const
 // the name before a rename, do not count. A serializable transaction conflicts with others that take the same place.
 Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& name,
                             const std::string& former = {});
+
+// No later repository gets a partition id below `at_least`, except from a block that a running node has reserved.
+Status StageNextPartition(txn::Transaction& transaction, PartitionId at_least);
 
 // Makes a serializable transaction conflict with a rename or the deletion of a repository. kNotFound: `name` is not its
 // present name, or its deletion has begun.

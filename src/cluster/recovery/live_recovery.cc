@@ -43,6 +43,11 @@ Error CannotTakePart(NodeId node, const Error& error) {
                                  error.message(), kStopped));
 }
 
+Status ChooseAll(const std::vector<HistoryChoice>& choices, Survivors& survivors) {
+  QUORATE_TRY(survivors.Choose(choices));
+  return QUORATE_TRY(survivors.Plan()).CheckDecided();
+}
+
 }  // namespace
 
 Status LiveRecovery::Load() {
@@ -112,18 +117,22 @@ Result<Survivors> LiveRecovery::Gather(const std::vector<NodeId>& others) {
 }
 
 Result<std::vector<std::string>> LiveRecovery::Ask() {
-  const Survivors survivors = QUORATE_TRY(Gather(FindOthers()));
-  const RecoveryPlan plan = QUORATE_TRY(PlanRecovery(survivors.nodes()));
+  return QUORATE_TRY(GatherIfNeeded()).texts();
+}
+
+Result<Survivors> LiveRecovery::GatherIfNeeded() {
+  Survivors survivors = QUORATE_TRY(Gather(FindOthers()));
+  const RecoveryPlan plan = QUORATE_TRY(survivors.Plan());
   const std::set<PartitionId> available = QUORATE_TRY(deps_.available());
   const bool needed = std::ranges::any_of(plan.groups, [&](const RecoveryPlan::Group& group) {
     return group.impaired || (!group.complete && !available.contains(group.partition));
   });
-  if (!needed) {
+  if (!needed && plan.forks.empty()) {
     return Error(Code::kConflict,
                  "every repository has a majority of its replicas within reach. A recovery could "
                  "only lose data");
   }
-  return survivors.texts();
+  return survivors;
 }
 
 // --- The coordinator ---
@@ -143,12 +152,13 @@ Status LiveRecovery::Tell(const std::vector<NodeId>& others, std::string_view me
   return told;
 }
 
-Result<std::string> LiveRecovery::Begin(std::vector<NodeId> survivors) {
+Result<std::string> LiveRecovery::Begin(std::vector<NodeId> survivors,
+                                        const std::vector<HistoryChoice>& choices) {
   if (coordinating_.exchange(true)) {
     return Error(Code::kConflict, "a recovery is under way");
   }
   std::ranges::sort(survivors);
-  Result<std::string> cluster = Decide(survivors);
+  Result<std::string> cluster = Decide(survivors, choices);
   if (cluster) {
     deps_.proceed();
     return cluster;
@@ -188,7 +198,8 @@ std::string LiveRecovery::OwnUndecided() {
   return is_own ? stored_->survivors.cluster() : std::string();
 }
 
-Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
+Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors,
+                                         const std::vector<HistoryChoice>& choices) {
   Poll();  // This node may have missed a decision.
   {
     const MutexLock lock(mutex_);
@@ -197,7 +208,8 @@ Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
     }
   }
   QUORATE_TRY(Drop(self(), OwnUndecided()));  // What an earlier attempt could not remove.
-  QUORATE_TRY(Ask());
+  Survivors running = QUORATE_TRY(GatherIfNeeded());
+  QUORATE_TRY(ChooseAll(choices, running));  // Before any survivor is held.
   std::vector<NodeId> others = FindOthers();
   std::vector<NodeId> reached = others;
   reached.push_back(self());
@@ -208,7 +220,7 @@ Result<std::string> LiveRecovery::Decide(const std::vector<NodeId>& survivors) {
   QUORATE_TRY(Hold(self()));
   QUORATE_TRY(Tell(others, internal::kRecoverHold, ""));
   StoredRecovery recovery{.coordinator = self(), .survivors = QUORATE_TRY(Gather(others))};
-  QUORATE_TRY(PlanRecovery(recovery.survivors.nodes()));
+  QUORATE_TRY(ChooseAll(choices, recovery.survivors));
   const std::string cluster = recovery.survivors.cluster();
   {
     const MutexLock lock(mutex_);
@@ -363,7 +375,7 @@ void LiveRecovery::Poll() {
     recovery = *stored_;
   }
   const std::string cluster = recovery.survivors.cluster();
-  const Result<RecoveryPlan> plan = PlanRecovery(recovery.survivors.nodes());
+  const Result<RecoveryPlan> plan = recovery.survivors.Plan();
   for (const ListedNode& survivor : plan ? plan->survivors : std::vector<ListedNode>()) {
     if (survivor.node == self()) {
       continue;

@@ -58,12 +58,14 @@ class LiveRecovery {
   Status Load();
 
   // The summaries of all nodes that can be reached, this one among them.
-  //   kConflict      every group has a majority, so there is nothing to recover
+  //   kConflict      every group has a majority and one history, so there is nothing to recover
   //   kUnavailable   a node does not take part; the message names it
   Result<std::vector<std::string>> Ask();
   // Makes these nodes a cluster of their own. Returns its id. When this returns, all of them will continue
-  // by themselves. Errors as above, and kConflict: other nodes can be reached now.
-  Result<std::string> Begin(std::vector<NodeId> survivors);
+  // by themselves. Errors as above, and kConflict: other nodes can be reached now. kInvalidArgument: a history
+  // has yet to be chosen.
+  Result<std::string> Begin(std::vector<NodeId> survivors,
+                            const std::vector<HistoryChoice>& choices = {});
 
   // Now and then. Finds out what was decided.
   void Poll();
@@ -81,9 +83,11 @@ class LiveRecovery {
   Result<std::string> Summary();
   Result<std::vector<std::string>> AskAll(const std::vector<NodeId>& others);
   Result<Survivors> Gather(const std::vector<NodeId>& others);
+  Result<Survivors> GatherIfNeeded();
   Status Tell(const std::vector<NodeId>& others, std::string_view method,
               const std::string& request);
-  Result<std::string> Decide(const std::vector<NodeId>& survivors);
+  Result<std::string> Decide(const std::vector<NodeId>& survivors,
+                             const std::vector<HistoryChoice>& choices);
   void GiveUp(const std::vector<NodeId>& others);
   bool DropOwn(const std::string& cluster);
   std::string OwnUndecided();

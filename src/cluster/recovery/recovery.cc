@@ -1,16 +1,14 @@
 #include "cluster/recovery/recovery.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
 #include <utility>
 
+#include "base/bytes.h"
+#include "base/digest.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/inventory_record.h"
 #include "cluster/disk/local_records.h"
@@ -20,9 +18,15 @@
 #include "log/forced_members.h"
 #include "txn/entry_trial.h"
 #include "txn/snapshot.h"
+#include "txn/stored_replica.h"
 
 namespace quorate::cluster {
 namespace {
+
+// So many of a replica's newest transactions all have a mark. The repositories share the last number, which bounds a summary.
+constexpr std::size_t kMarksMin = 16;
+constexpr std::size_t kMarksMax = 4096;
+constexpr std::size_t kMarksOfAll = 32768;
 
 // A replica's log, and how much of it the state has.
 struct CheckedLog {
@@ -31,6 +35,7 @@ struct CheckedLog {
   bool members_change = false;  // By an entry that is not applied yet.
   // The state cannot apply the entry after `stored.last`. The log continues, but with another history.
   bool mixed = false;
+  std::vector<txn::LoggedTransaction> unapplied{};  // Up to `stored.last`.
 };
 
 // Reads what a start would need of the log, with the same checks.
@@ -46,6 +51,13 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
     checked.members_change |=
         entry.type != consensus::EntryType::kNormal && entry.lsn > member.conf_state_lsn;
     checked.mixed = !trial.Fits(entry);
+    if (!checked.mixed && entry.lsn > state.lsn() && entry.type == consensus::EntryType::kNormal &&
+        !entry.data.empty()) {
+      // Like the trial, this leaves an entry that cannot be decoded to the start.
+      if (auto read = txn::ReadLoggedTransaction(entry.lsn, entry.data)) {
+        checked.unapplied.push_back(*std::move(read));
+      }
+    }
     return Ok();
   };
   checked.stored =
@@ -58,7 +70,18 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
   return checked;
 }
 
-ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
+Result<ReplicaHistory> ReadHistory(PartitionId number, const CheckedLog& log, std::size_t marks,
+                                   const kv::Store& store) {
+  HistoryReader reader;
+  QUORATE_TRY(reader.AddApplied(QUORATE_TRY(txn::Snapshot::Take(number, store))));
+  for (const txn::LoggedTransaction& transaction : log.unapplied) {
+    reader.Add(transaction.id, transaction.record);
+  }
+  const Lsn committed = std::min(log.stored.hard_state.commit, log.stored.last);
+  return std::move(reader).Finish(std::max(committed, log.applied), marks);
+}
+
+ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number, std::size_t marks,
                                 const LocalRecords& records, const kv::Store& store,
                                 const log::LogStore& logs) {
   ReplicaSummary summary{
@@ -74,6 +97,10 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
     if (!log.members_change && !members.joint()) {
       summary.voters = members.voters;
     }
+    // A replica with unreadable records may still be the only one.
+    const Result<ReplicaHistory> history = ReadHistory(number, log, marks, store);
+    summary.fenced |= !history;
+    summary.history = history ? *history : ReplicaHistory();
     return Ok();
   };
   if (const Status done = read(); !done) {
@@ -82,14 +109,56 @@ ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number,
   return summary;
 }
 
-Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary) {
+// The keys of repositories and of the next partition.
+using CatalogKeys = std::map<std::string, std::string>;
+
+Status ListRepositories(const CatalogKeys& keys, NodeSummary& summary) {
+  for (const auto& [key, value] : keys) {
+    if (key == kNextPartitionKey && value.size() == 8) {
+      summary.next_partition = PartitionId{ReadBigEndian64(value)};
+    }
+    if (!key.starts_with(kRepositoryKeyPrefix)) {
+      continue;
+    }
+    const CatalogRecord record = QUORATE_TRY(CatalogRecord::Decode(value));
+    const std::string name = key.substr(kRepositoryKeyPrefix.size());
+    // These are deleted after the recovery, so the plan must not promise them.
+    const bool ends =
+        record.is_unfinished_fork() || record.state == CatalogRecord::State::kDeleting;
+    (ends ? summary.unfinished : summary.repositories)
+        .push_back({.partition = record.partition,
+                    .name = name,
+                    .identity = DigestOfIdentity(record.identity, name)});
+  }
+  return Ok();
+}
+
+// The catalog as it will be if this replica is chosen. Returns the identities by partition, also of what the end of the log
+// deletes.
+Result<std::map<PartitionId, std::uint64_t>> ReadMeta(PartitionId number, const kv::Store& store,
+                                                      const log::LogStore& logs,
+                                                      NodeSummary& summary) {
   const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(number, store));
-  for (const auto& [name, record] : QUORATE_TRY(ReadCatalog(meta))) {
-    // Such a fork is deleted after the recovery, unless the end of the log finishes it. So the plan must not promise it.
-    if (!record.is_unfinished_fork()) {
-      summary.repositories.push_back({.partition = record.partition, .name = name});
+  CatalogKeys keys;
+  for (const std::string_view prefix : {kRepositoryKeyPrefix, kNextPartitionKey}) {
+    QUORATE_TRY(meta.ForEachKey(prefix, [&keys](std::string_view key, std::string_view value) {
+      keys.emplace(key, value);
+      return true;
+    }));
+  }
+  NodeSummary applied;
+  QUORATE_TRY(ListRepositories(keys, applied));
+  const CheckedLog log = QUORATE_TRY(CheckLog(kMetaPartition, number, store, logs));
+  for (const txn::LoggedTransaction& transaction : log.unapplied) {
+    for (const txn::KeyUpdate& update : transaction.keys) {
+      if (update.value) {
+        keys.insert_or_assign(update.key, *update.value);
+      } else {
+        keys.erase(update.key);
+      }
     }
   }
+  QUORATE_TRY(ListRepositories(keys, summary));
   for (const auto& [node, record] : QUORATE_TRY(ReadNodes(meta))) {
     if (record.state != NodeRecord::State::kRemoved) {
       summary.nodes.push_back({.node = node,
@@ -98,165 +167,128 @@ Status ReadMeta(PartitionId number, const kv::Store& store, NodeSummary& summary
                                .read_replica = record.is_read_replica()});
     }
   }
-  return Ok();
-}
-
-Error CannotPlan(std::string why) {
-  return Error(Code::kInvalidArgument, std::move(why));
-}
-
-Status CheckFit(const std::vector<NodeSummary>& survivors) {
-  if (survivors.empty()) {
-    return CannotPlan("no survivor is given");
-  }
-  std::set<NodeId> seen;
-  for (const NodeSummary& survivor : survivors) {
-    if (survivor.cluster != survivors.front().cluster) {
-      return CannotPlan(fmt::format("nodes {} and {} belong to different clusters",
-                                    survivors.front().node.value, survivor.node.value));
-    }
-    if (!seen.insert(survivor.node).second) {
-      return CannotPlan(fmt::format("node {} is given twice", survivor.node.value));
+  std::map<PartitionId, std::uint64_t> identities;
+  for (const auto* list :
+       {&applied.repositories, &applied.unfinished, &summary.repositories, &summary.unfinished}) {
+    for (const ListedRepository& repository : *list) {
+      identities.emplace(repository.partition, repository.identity);
     }
   }
-  return Ok();
+  return identities;
 }
 
-struct Candidate {
-  NodeId node;
-  ReplicaSummary replica;
-  bool read_replica = false;
-
-  std::pair<Term, Lsn> length() const { return {replica.last.term, replica.last.lsn}; }
-  // Higher is better.
-  auto rank() const {
-    return std::tuple(!replica.fenced, length(), !replica.set_aside, !read_replica,
-                      replica.applied);
-  }
-};
-
-// In the order of nodes. Without the details, unless all survivors have them.
-std::vector<Candidate> ListCandidates(PartitionId partition,
-                                      const std::vector<NodeSummary>& survivors, bool detailed) {
-  std::vector<Candidate> candidates;
-  for (const NodeSummary& survivor : survivors) {
-    const auto found =
-        std::ranges::lower_bound(survivor.replicas, partition, {}, &ReplicaSummary::partition);
-    if (found == survivor.replicas.end() || found->partition != partition) {
-      continue;
-    }
-    const auto own = std::ranges::find(survivor.nodes, survivor.node, &ListedNode::node);
-    const bool reads = own != survivor.nodes.end() && own->read_replica;
-    ReplicaSummary& replica =
-        candidates
-            .emplace_back(
-                Candidate{.node = survivor.node, .replica = *found, .read_replica = reads})
-            .replica;
-    if (!detailed) {
-      replica.applied = {};
-      replica.fenced = replica.set_aside = false;
+// The newest replica of `partition` that was set aside. What an earlier recovery did not choose may be another repository.
+std::optional<PartitionId> FindFormer(PartitionId partition, const LocalRecords& records,
+                                      const log::LogStore& logs) {
+  std::optional<PartitionId> newest;
+  for (const PartitionId number : records.SetAside()) {  // Ascending.
+    if (LocalRecords::PartitionOf(number) == partition && !records.FindUnchosen(number) &&
+        MayHaveReplica(logs, number)) {
+      newest = number;
     }
   }
-  return candidates;
+  return newest;
 }
 
-// Of the usable replicas of a group an unfenced one with the longest log. Of equal ones that of a full node,
-// then that which has applied most, and then that on the first node.
-RecoveryPlan::Group Choose(PartitionId partition, const std::vector<NodeSummary>& survivors) {
-  const bool detailed = std::ranges::all_of(survivors, &NodeSummary::detailed);
-  std::vector<Candidate> usable = ListCandidates(partition, survivors, detailed);
-  const bool damaged =
-      std::erase_if(usable, [](const Candidate& one) { return !one.replica.damage.empty(); }) > 0;
-  if (usable.empty()) {
-    return {.partition = partition, .repository = {}, .from = {}, .last = {}};
-  }
-  const Candidate& chosen = *std::ranges::max_element(usable, {}, &Candidate::rank);
-  const Candidate& longest = *std::ranges::max_element(usable, {}, &Candidate::length);
-  const std::vector<ReplicaId>& voters = longest.replica.voters;
-  std::size_t logs = 0;
-  std::size_t intact = 0;
-  for (const Candidate& one : usable) {
-    const bool votes =
-        !one.replica.set_aside && std::ranges::count(voters, one.replica.replica) > 0;
-    logs += votes ? 1 : 0;
-    intact += votes && !one.replica.fenced ? 1 : 0;
-  }
-  const bool serves = detailed && intact > voters.size() / 2;
-  const bool untouched = serves && partition != kMetaPartition &&
-                         !QUORATE_INJECTED(injected_bugs, recover_intact_groups);
-  return {
-      .partition = partition,
-      .repository = {},
-      .from = chosen.node,
-      .last = chosen.replica.last,
-      .complete = untouched || (logs > voters.size() / 2 && chosen.length() == longest.length()),
-      .untouched = untouched,
-      .impaired = detailed && !serves && !voters.empty() && (damaged || intact < logs)};
-}
-
-// The members of the new cluster. The chosen catalog must know each of them.
-Status ListNodes(const std::vector<NodeSummary>& survivors, const NodeSummary& directory,
-                 RecoveryPlan& plan) {
-  for (const NodeSummary& survivor : survivors) {
-    const auto listed = std::ranges::find(directory.nodes, survivor.node, &ListedNode::node);
-    const bool known =
-        listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
-    if (!known && survivors.size() > 1) {
-      return CannotPlan(fmt::format("node {} is no longer a member of the cluster. Omit it",
-                                    survivor.node.value));
-    }
-    plan.survivors.push_back(known ? *listed
-                                   : ListedNode{.node = survivor.node,
-                                                .incarnation = survivor.incarnation,
-                                                .address = {}});
-  }
-  for (const ListedNode& listed : directory.nodes) {
-    if (std::ranges::find(survivors, listed.node, &NodeSummary::node) == survivors.end()) {
-      plan.abandoned.push_back(listed.node);
-    }
-  }
-  return Ok();
-}
-
-// The end of the catalog's log may create repositories that its state does not list yet. They have
-// replicas.
-void AddUnlisted(const std::vector<NodeSummary>& survivors, RecoveryPlan& plan) {
-  std::set<PartitionId> planned;
-  for (const RecoveryPlan::Group& group : plan.groups) {
-    planned.insert(group.partition);
-  }
-  for (const NodeSummary& survivor : survivors) {
-    for (const ReplicaSummary& replica : survivor.replicas) {
-      if (planned.insert(replica.partition).second) {
-        plan.groups.push_back(Choose(replica.partition, survivors));
-      }
-    }
-  }
-}
-
-// The data of `partition` on this node: its replica, or the newest one that was set aside.
+// The data of `partition` on this node: its replica, or else a former one.
 PartitionId NumberOf(PartitionId partition, const LocalRecords& records,
                      const log::LogStore& logs) {
   const PartitionId in_use = records.StoredAs(partition);
-  if (MayHaveReplica(logs, in_use)) {
-    return in_use;
-  }
-  PartitionId newest{};
+  return MayHaveReplica(logs, in_use) ? in_use
+                                      : FindFormer(partition, records, logs).value_or(in_use);
+}
+
+// Earlier replicas of the partition go with it: the group with which they would be compared has another history.
+void PutUnchosen(const RecoveryPlan::SetAside& aside, const LocalRecords& records,
+                 const log::LogStore& logs, kv::WriteBatch& batch) {
+  LocalRecords::PutUnchosen(NumberOf(aside.partition, records, logs), aside.repository, batch);
   for (const PartitionId number : records.SetAside()) {
-    if (LocalRecords::PartitionOf(number) == partition && MayHaveReplica(logs, number)) {
-      newest = std::max(newest, number);
+    if (LocalRecords::PartitionOf(number) == aside.partition && !records.FindUnchosen(number)) {
+      LocalRecords::PutUnchosen(number, aside.repository, batch);
     }
   }
-  return newest == PartitionId{} ? in_use : newest;
+  LocalRecords::PutNumber(aside.partition, records.NumberOfNextCopy(aside.partition), batch);
+}
+
+bool HasTransaction(PartitionId number, HistoryMark mark, const kv::Store& store,
+                    const log::LogStore& logs) {
+  const Result<CheckedLog> log = CheckLog(LocalRecords::PartitionOf(number), number, store, logs);
+  const Result<ReplicaHistory> history =
+      log ? ReadHistory(number, *log, kMarksMax, store) : log.error();
+  return history && Contains(*history, {.marks = {mark}}, mark.lsn) == Containment::kYes;
+}
+
+// A running node may have finished a copy of another history since its summary, and have set the chosen replica aside. The
+// next start removes that copy, whose source has the same data.
+PartitionId NumberOfChosen(const RecoveryPlan::Group& group, const LocalRecords& records,
+                           const kv::Store& store, const log::LogStore& logs) {
+  const PartitionId newest = NumberOf(group.partition, records, logs);
+  const std::optional<PartitionId> former = FindFormer(group.partition, records, logs);
+  return former && *former != newest && !HasTransaction(newest, group.newest, store, logs) &&
+                 HasTransaction(*former, group.newest, store, logs)
+             ? *former
+             : newest;
+}
+
+Status PutOnlyMember(const RecoveryPlan::Group& group, const LocalRecords& records,
+                     const kv::Store& store, const log::LogStore& logs, kv::WriteBatch& batch) {
+  const PartitionId partition = group.partition;
+  const PartitionId number = NumberOfChosen(group, records, store, logs);
+  if (number != records.StoredAs(partition)) {
+    LocalRecords::PutBack(partition, number, batch);
+  }
+  CheckedLog log = QUORATE_TRY(CheckLog(partition, number, store, logs));
+  // The id of a replica says on which node it lives, and this node may have been another one.
+  const NodeId self = records.identity()->node;
+  if (ReplicaId& replica = log.stored.identity.replica; NodeOf(replica) != self) {
+    replica = NewReplicaId(self, log.stored.last.Next());
+  }
+  consensus::ConfState alone;
+  alone.voters = {log.stored.identity.replica};
+  log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
+  // Deleting is safe: this replica can never apply them, and the plan has announced where its log ends.
+  if (log.mixed) {
+    log::ForceEnd(number, log.stored.last, batch);
+  }
+  return Ok();
+}
+
+Status PutGroup(const RecoveryPlan::Group& group, const LocalRecords& records,
+                const kv::Store& store, const log::LogStore& logs, kv::WriteBatch& batch) {
+  const bool is_chosen = group.from == records.identity()->node;
+  const bool is_promised = group.partition == kMetaPartition || !group.repository.empty();
+  if (is_chosen && is_promised) {
+    LocalRecords::PutPlanned(
+        group.partition,
+        {.identity = group.identity, .lsn = group.newest.lsn, .hash = group.newest.hash}, batch);
+  }
+  if (group.untouched || group.from == NodeId{}) {
+    return Ok();
+  }
+  if (is_chosen) {
+    return PutOnlyMember(group, records, store, logs, batch);
+  }
+  // The old data may be needed if the chosen replica turns out to be damaged.
+  if (const PartitionId number = NumberOf(group.partition, records, logs);
+      group.partition != kMetaPartition && MayHaveReplica(logs, number)) {
+    LocalRecords::PutSetAside(number, batch);
+  }
+  LocalRecords::PutNumber(group.partition, records.NumberOfNextCopy(group.partition), batch);
+  return Ok();
 }
 
 }  // namespace
+
+std::uint64_t DigestOfIdentity(const RepositoryIdentity& identity, std::string_view name) {
+  return identity.random != 0 ? identity.random
+                              : ReadBigEndian64(Sha256(identity.NameInSegments(name)).view()) | 1;
+}
 
 Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
   LocalRecords records(store);
   QUORATE_TRY(records.Load());
   if (!records.identity()) {
-    return CannotPlan("the data directory has never been part of a cluster");
+    return Error(Code::kInvalidArgument, "the data directory has never been part of a cluster");
   }
   NodeSummary summary{.cluster = records.identity()->cluster,
                       .node = records.identity()->node,
@@ -264,7 +296,8 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
                       .replicas = {},
                       .nodes = {},
                       .repositories = {},
-                      .detailed = true};
+                      .detailed = true,
+                      .compared = true};
   std::set<PartitionId> partitions;
   for (const PartitionId number : QUORATE_TRY(logs.Partitions())) {
     const PartitionId partition = LocalRecords::PartitionOf(number);
@@ -273,13 +306,30 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
     }
   }
   for (const PartitionId partition : partitions) {
-    summary.replicas.push_back(
-        SummarizeReplica(partition, NumberOf(partition, records, logs), records, store, logs));
+    const std::size_t marks =
+        partition == kMetaPartition
+            ? kMarksMax
+            : std::clamp(kMarksOfAll / partitions.size(), kMarksMin, kMarksMax);
+    summary.replicas.push_back(SummarizeReplica(partition, NumberOf(partition, records, logs),
+                                                marks, records, store, logs));
   }
-  if (partitions.contains(kMetaPartition) && summary.replicas.front().damage.empty()) {
-    const Status read = ReadMeta(NumberOf(kMetaPartition, records, logs), store, summary);
-    if (!read) {
-      summary.replicas.front().damage = read.error().message();
+  if (!partitions.contains(kMetaPartition) || !summary.replicas.front().damage.empty()) {
+    return summary;
+  }
+  const auto identities = ReadMeta(NumberOf(kMetaPartition, records, logs), store, logs, summary);
+  if (!identities) {
+    summary.replicas.front().damage = identities.error().message();
+    return summary;
+  }
+  const auto is_in_use = [&](PartitionId partition) {
+    return NumberOf(partition, records, logs) == records.StoredAs(partition);
+  };
+  for (ReplicaSummary& replica : summary.replicas) {
+    // A catalog that was copied after a rejoin says nothing of the replicas from before.
+    if (const auto found = identities->find(replica.partition);
+        found != identities->end() &&
+        (is_in_use(replica.partition) || !is_in_use(kMetaPartition))) {
+      replica.identity = found->second;
     }
   }
   return summary;
@@ -304,27 +354,10 @@ Status NoteLostFiles(kv::Store& store, const log::LogStore& logs, env::FileSyste
   return Ok();
 }
 
-Result<RecoveryPlan> PlanRecovery(const std::vector<NodeSummary>& given) {
-  std::vector<NodeSummary> survivors = given;
-  std::ranges::sort(survivors, {}, &NodeSummary::node);
-  QUORATE_TRY(CheckFit(survivors));
-  RecoveryPlan plan;
-  plan.groups.push_back(Choose(kMetaPartition, survivors));
-  const auto directory = std::ranges::find(survivors, plan.groups.front().from, &NodeSummary::node);
-  if (directory == survivors.end()) {
-    return CannotPlan("no survivor has a readable directory of repositories");
-  }
-  QUORATE_TRY(ListNodes(survivors, *directory, plan));
-  for (const ListedRepository& repository : directory->repositories) {
-    plan.groups.push_back(Choose(repository.partition, survivors));
-    plan.groups.back().repository = repository.name;
-  }
-  AddUnlisted(survivors, plan);
-  return plan;
-}
-
 Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& store,
                const log::LogStore& logs) {
+  // A coordinator of an earlier release decides without a choice, and all must follow.
+  QUORATE_TRY(plan.uncompared.empty() ? plan.CheckDecided() : Ok());
   LocalRecords records(store);
   QUORATE_TRY(records.Load());
   NodeIdentity identity = records.identity().value();
@@ -337,34 +370,15 @@ Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& 
   }
   kv::WriteBatch batch;
   LocalRecords::PutRecovery(identity, rest, batch);
+  LocalRecords::PutFirstStart(
+      plan.groups.front().from == identity.node ? plan.next_partition : PartitionId{}, batch);
+  for (const RecoveryPlan::SetAside& aside : plan.set_aside) {
+    if (std::ranges::count(aside.nodes, identity.node) > 0) {
+      PutUnchosen(aside, records, logs, batch);
+    }
+  }
   for (const RecoveryPlan::Group& group : plan.groups) {
-    if (group.untouched) {
-      continue;
-    }
-    const PartitionId number = NumberOf(group.partition, records, logs);
-    if (group.from == identity.node) {
-      if (number != records.StoredAs(group.partition)) {
-        LocalRecords::PutBack(group.partition, number, batch);
-      }
-      CheckedLog log = QUORATE_TRY(CheckLog(group.partition, number, store, logs));
-      // The id of a replica says on which node it lives, and this node may have been another one.
-      if (ReplicaId& replica = log.stored.identity.replica; NodeOf(replica) != identity.node) {
-        replica = NewReplicaId(identity.node, log.stored.last.Next());
-      }
-      consensus::ConfState alone;
-      alone.voters = {log.stored.identity.replica};
-      log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
-      // Deleting is safe: this replica can never apply them, and the plan has announced where its log ends.
-      if (log.mixed) {
-        log::ForceEnd(number, log.stored.last, batch);
-      }
-    } else if (group.from != NodeId{}) {
-      // The old data may be needed if the chosen replica turns out to be damaged.
-      if (group.partition != kMetaPartition && MayHaveReplica(logs, number)) {
-        LocalRecords::PutSetAside(number, batch);
-      }
-      LocalRecords::PutNumber(group.partition, records.NumberOfNextCopy(group.partition), batch);
-    }
+    QUORATE_TRY(PutGroup(group, records, store, logs, batch));
   }
   return store.Write(std::move(batch), {.sync = true});
 }

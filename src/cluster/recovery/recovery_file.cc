@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "cluster/disk/local_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -17,6 +18,25 @@ constexpr std::size_t kClusterBytes = 16;
 
 std::string PathIn(const std::string& data) {
   return data + "/recovery";
+}
+
+Json ToJson(const std::vector<ListedRepository>& repositories, bool compared) {
+  Json list = Json::array();
+  for (const ListedRepository& repository : repositories) {
+    list.push_back({{"partition", repository.partition.value}, {"name", repository.name}});
+    if (compared) {
+      list.back()["identity"] = repository.identity;
+    }
+  }
+  return list;
+}
+
+Json ToJson(const ReplicaHistory& history) {
+  return {{"marks", EncodeMarks(history.marks)},
+          {"complete_from", history.complete_from.value},
+          {"committed", history.committed.value},
+          {"changed_unix_micros", history.changed_unix_micros},
+          {"changed_by", history.changed_by}};
 }
 
 Json ToJson(const NodeSummary& summary) {
@@ -37,6 +57,10 @@ Json ToJson(const NodeSummary& summary) {
                               {"fenced", replica.fenced},
                               {"set_aside", replica.set_aside}});
     }
+    if (summary.compared) {
+      replicas.back().update(
+          {{"identity", replica.identity}, {"history", ToJson(replica.history)}});
+    }
   }
   Json nodes = Json::array();
   for (const ListedNode& node : summary.nodes) {
@@ -46,25 +70,45 @@ Json ToJson(const NodeSummary& summary) {
       nodes.back()["read_replica"] = true;
     }
   }
-  Json repositories = Json::array();
-  for (const ListedRepository& repository : summary.repositories) {
-    repositories.push_back({{"partition", repository.partition.value}, {"name", repository.name}});
-  }
   Json json = {{"format", kFormat},
                {"cluster", HexEncode(summary.cluster)},
                {"node", summary.node.value},
                {"incarnation", summary.incarnation},
                {"replicas", std::move(replicas)},
                {"nodes", std::move(nodes)},
-               {"repositories", std::move(repositories)}};
+               {"repositories", ToJson(summary.repositories, summary.compared)}};
   if (summary.detailed) {
     json["detailed"] = true;
+  }
+  if (summary.compared) {
+    json.update({{"compared", true},
+                 {"unfinished", ToJson(summary.unfinished, true)},
+                 {"next_partition", summary.next_partition.value}});
   }
   return json;
 }
 
-// Throws what the JSON library throws if a field is missing or has another type.
-NodeSummary FromJson(const Json& json) {
+// These throw what the JSON library throws if a field is missing or has another type.
+std::vector<ListedRepository> RepositoriesFromJson(const Json& list) {
+  std::vector<ListedRepository> repositories;
+  for (const Json& one : list) {
+    repositories.push_back({.partition = PartitionId{one.at("partition").get<std::uint64_t>()},
+                            .name = one.at("name").get<std::string>(),
+                            .identity = one.value("identity", std::uint64_t{0})});
+  }
+  return repositories;
+}
+
+Result<ReplicaHistory> HistoryFromJson(const Json& json) {
+  std::vector<HistoryMark> marks = QUORATE_TRY(DecodeMarks(json.at("marks").get<std::string>()));
+  return ReplicaHistory{.marks = std::move(marks),
+                        .complete_from = Lsn{json.at("complete_from").get<std::uint64_t>()},
+                        .committed = Lsn{json.at("committed").get<std::uint64_t>()},
+                        .changed_unix_micros = json.at("changed_unix_micros").get<std::int64_t>(),
+                        .changed_by = json.at("changed_by").get<std::string>()};
+}
+
+Result<NodeSummary> FromJson(const Json& json) {
   const auto number = [](const Json& object, const char* field) {
     return object.at(field).get<std::uint64_t>();
   };
@@ -73,8 +117,13 @@ NodeSummary FromJson(const Json& json) {
                       .incarnation = number(json, "incarnation"),
                       .replicas = {},
                       .nodes = {},
-                      .repositories = {},
-                      .detailed = json.value("detailed", false)};
+                      .repositories = RepositoriesFromJson(json.at("repositories")),
+                      .detailed = json.value("detailed", false),
+                      .compared = json.value("compared", false)};
+  if (summary.compared) {
+    summary.unfinished = RepositoriesFromJson(json.at("unfinished"));
+    summary.next_partition = PartitionId{number(json, "next_partition")};
+  }
   for (const Json& replica : json.at("replicas")) {
     ReplicaSummary& read = summary.replicas.emplace_back();
     read = {.partition = PartitionId{number(replica, "partition")},
@@ -88,16 +137,16 @@ NodeSummary FromJson(const Json& json) {
     for (const Json& voter : replica.at("voters")) {
       read.voters.push_back(ReplicaId{voter.get<std::uint64_t>()});
     }
+    if (summary.compared) {
+      read.identity = number(replica, "identity");
+      read.history = QUORATE_TRY(HistoryFromJson(replica.at("history")));
+    }
   }
   for (const Json& node : json.at("nodes")) {
     summary.nodes.push_back({.node = NodeId{number(node, "id")},
                              .incarnation = number(node, "incarnation"),
                              .address = node.at("peer").get<std::string>(),
                              .read_replica = node.value("read_replica", false)});
-  }
-  for (const Json& repository : json.at("repositories")) {
-    summary.repositories.push_back({.partition = PartitionId{number(repository, "partition")},
-                                    .name = repository.at("name").get<std::string>()});
   }
   return summary;
 }
@@ -109,7 +158,7 @@ Error OtherRelease() {
 }  // namespace
 
 std::string EncodeSummary(const NodeSummary& summary) {
-  return ToJson(summary).dump(1);
+  return ToJson(summary).dump(1, ' ', false, Json::error_handler_t::replace);
 }
 
 Status Survivors::Add(std::string_view text) {
@@ -118,13 +167,26 @@ Status Survivors::Add(std::string_view text) {
     if (json.at("format").get<int>() != kFormat) {
       return OtherRelease();
     }
-    nodes_.push_back(FromJson(json));
+    nodes_.push_back(QUORATE_TRY(FromJson(json)));
     texts_.push_back(json.dump());
     return Ok();
   } catch (const Json::exception&) {
     return Error(Code::kInvalidArgument,
                  "is not a summary; `quorate recover summary DATA > FILE` makes one");
   }
+}
+
+Status Survivors::Choose(std::vector<HistoryChoice> choices) {
+  const RecoveryPlan plan = QUORATE_TRY(PlanRecovery(nodes_, choices));
+  choices_ = std::move(choices);
+  chosen_.clear();
+  for (const RecoveryPlan::Fork& fork : plan.forks) {
+    if (fork.chosen) {
+      AppendBigEndian64(chosen_, fork.partition.value);
+      AppendBigEndian64(chosen_, *fork.chosen);
+    }
+  }
+  return Ok();
 }
 
 const NodeSummary* Survivors::Find(NodeId node) const {
@@ -139,14 +201,30 @@ std::string Survivors::cluster() const {
   for (const std::string& text : sorted) {
     hasher.Update(text);
   }
+  // An earlier release would make another plan of these summaries, so it must not find the same cluster.
+  if (std::ranges::all_of(nodes_, &NodeSummary::compared)) {
+    hasher.Update("compared" + chosen_);
+  }
   return std::string(hasher.Finish().view().substr(0, kClusterBytes));
 }
 
+Result<std::vector<HistoryChoice>> ParseChoices(const std::vector<std::string>& texts) {
+  std::vector<HistoryChoice> choices;
+  choices.reserve(texts.size());
+  for (const std::string& text : texts) {
+    choices.push_back(QUORATE_TRY(HistoryChoice::Parse(text)));
+  }
+  return choices;
+}
+
 std::string EncodeRecovery(const StoredRecovery& recovery) {
-  const Json json = {{"format", kFormat},
-                     {"coordinator", recovery.coordinator.value},
-                     {"decided", recovery.decided},
-                     {"summaries", recovery.survivors.texts()}};
+  Json json = {{"format", kFormat},
+               {"coordinator", recovery.coordinator.value},
+               {"decided", recovery.decided},
+               {"summaries", recovery.survivors.texts()}};
+  for (const HistoryChoice& choice : recovery.survivors.choices()) {
+    json["histories"].push_back(choice.ToString());
+  }
   return json.dump(1) + "\n";
 }
 
@@ -160,6 +238,10 @@ Result<StoredRecovery> DecodeRecovery(std::string_view text) {
                             .decided = json.at("decided").get<bool>()};
     for (const Json& summary : json.at("summaries")) {
       QUORATE_TRY(recovery.survivors.Add(summary.get<std::string>()));
+    }
+    if (json.contains("histories")) {
+      QUORATE_TRY(recovery.survivors.Choose(
+          QUORATE_TRY(ParseChoices(json.at("histories").get<std::vector<std::string>>()))));
     }
     return recovery;
   } catch (const Json::exception&) {
@@ -197,14 +279,16 @@ Status RemoveRecovery(const std::string& data, env::FileSystem& files) {
 
 Status FinishRecovery(const Survivors& survivors, kv::Store& store, const log::LogStore& logs,
                       env::Logger& logger) {
-  const NodeSummary now = QUORATE_TRY(Summarize(store, logs));
+  LocalRecords records(store);
+  QUORATE_TRY(records.Load());
+  const NodeIdentity now = records.identity().value_or(NodeIdentity());
   const NodeSummary* const given = survivors.Find(now.node);
   if (given == nullptr || given->cluster != now.cluster) {
     return Ok();
   }
   // Its own logs may have grown since the summary, by entries that no other node has taken. Those of
   // chosen replicas are kept.
-  const RecoveryPlan plan = QUORATE_TRY(PlanRecovery(survivors.nodes()));
+  const RecoveryPlan plan = QUORATE_TRY(survivors.Plan());
   QUORATE_TRY(Recover(plan, survivors.cluster(), store, logs));
   logger.Info("recovered", {{"node", now.node.value},
                             {"cluster", HexEncode(survivors.cluster())},

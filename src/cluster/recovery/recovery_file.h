@@ -29,18 +29,27 @@ class Survivors {
   // `text` is what EncodeSummary() returned. kInvalidArgument: it is something else, or was written by
   // another release.
   Status Add(std::string_view text);
+  // After the last Add(). Replaces earlier choices. Errors as PlanRecovery()'s.
+  Status Choose(std::vector<HistoryChoice> choices);
+  Result<RecoveryPlan> Plan() const { return PlanRecovery(nodes_, choices_); }
 
   const std::vector<NodeSummary>& nodes() const { return nodes_; }
   const std::vector<std::string>& texts() const { return texts_; }
+  const std::vector<HistoryChoice>& choices() const { return choices_; }
   const NodeSummary* Find(NodeId node) const;
-  // The id of the cluster that they become. It follows from the summaries, in whatever order, so that
-  // each survivor finds the same.
+  // The id of the cluster that they become. It follows from the summaries, in whatever order, and from the chosen
+  // histories. So survivors find the same one only if they make the same plan.
   std::string cluster() const;
 
  private:
   std::vector<NodeSummary> nodes_;
   std::vector<std::string> texts_;  // Each on one line.
+  std::vector<HistoryChoice> choices_;
+  std::string chosen_;  // Their effect: each fork with its history.
 };
+
+// HistoryChoice::Parse() of each.
+Result<std::vector<HistoryChoice>> ParseChoices(const std::vector<std::string>& texts);
 
 struct StoredRecovery {
   NodeId coordinator;    // The node that decides.

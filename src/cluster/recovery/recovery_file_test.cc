@@ -34,6 +34,40 @@ TEST(RecoveryFileTest, SummariesInAnyOrderMakeTheSameCluster) {
   EXPECT_FALSE(one.Add("{}"));
 }
 
+TEST(RecoveryFileTest, SurvivorsThatChooseDifferentlyMakeDifferentClusters) {
+  StoredRecovery recovery{.coordinator = NodeId{1}};
+  for (const std::uint32_t node : {1U, 2U}) {
+    NodeSummary summary = SampleSummary(node);
+    summary.detailed = summary.compared = true;
+    summary.nodes.push_back({.node = NodeId{2}, .incarnation = 7, .address = "127.0.0.1:2"});
+    summary.repositories[0].identity = 9;
+    summary.unfinished = {{.partition = PartitionId{3}, .name = "fork", .identity = 8}};
+    summary.next_partition = PartitionId{66};
+    summary.replicas[0] = {.partition = kMetaPartition,
+                           .replica = ReplicaId{node},
+                           .last = {.lsn = Lsn{7}, .term = Term{3}},
+                           .voters = {},
+                           .damage = "",
+                           .history = {.marks = {{.lsn = Lsn{7}, .hash = node}},
+                                       .complete_from = Lsn{6},
+                                       .committed = Lsn{7},
+                                       .changed_unix_micros = 5,
+                                       .changed_by = "ann"}};
+    ASSERT_TRUE(recovery.survivors.Add(EncodeSummary(summary)));
+    EXPECT_EQ(recovery.survivors.nodes().back(), summary);
+  }
+  ASSERT_TRUE(recovery.survivors.Choose({{.node = NodeId{1}}}));
+  const std::string first = recovery.survivors.cluster();
+  ASSERT_TRUE(recovery.survivors.Choose({{.node = NodeId{1}}, {.node = NodeId{2}}}));
+  EXPECT_EQ(recovery.survivors.cluster(), first) << "the effect is the same";
+  ASSERT_TRUE(recovery.survivors.Choose({{.node = NodeId{2}}}));
+  EXPECT_NE(recovery.survivors.cluster(), first);
+
+  const Survivors read = DecodeRecovery(EncodeRecovery(recovery)).value().survivors;
+  EXPECT_EQ(read.cluster(), recovery.survivors.cluster());
+  EXPECT_EQ(read.Plan()->groups[0].from, NodeId{2});
+}
+
 TEST(RecoveryFileTest, KeepsWhatWasDecided) {
   env::PosixFileSystem files;
   const env::TemporaryFolder folder;

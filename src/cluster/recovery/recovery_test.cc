@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cctype>
+
 namespace quorate::cluster {
 namespace {
 
@@ -131,6 +133,155 @@ TEST(RecoveryTest, RefusesSummariesThatDoNotFit) {
   NodeSummary damaged = Survivor(2, 3, 10);
   damaged.replicas[0].damage = "unreadable";
   EXPECT_THAT(WhyNot({damaged}), HasSubstr("directory"));
+}
+
+// Each letter is a transaction, from LSN 6 on, and a dot an entry without one. Capitals are not known to be committed.
+void SetLog(ReplicaSummary& replica, std::uint64_t term, std::string_view log) {
+  replica.last = {.lsn = Lsn{5}, .term = Term{term}};
+  replica.history = {};
+  for (const char entry : log) {
+    replica.last.lsn = replica.last.lsn.Next();
+    if (entry != '.') {
+      replica.history.marks.push_back(
+          {.lsn = replica.last.lsn, .hash = static_cast<std::uint32_t>(std::tolower(entry))});
+    }
+    if (std::islower(entry) != 0) {
+      replica.history.committed = replica.last.lsn;
+    }
+  }
+}
+
+// Node 4 is a read replica.
+NodeSummary Compared(std::uint64_t node, std::uint64_t term, std::string_view log,
+                     std::string_view catalog = "a") {
+  NodeSummary summary = Detailed(Survivor(node, 1, 1));
+  summary.compared = true;
+  summary.nodes.push_back(
+      {.node = NodeId{4}, .incarnation = 4, .address = "a", .read_replica = true});
+  summary.repositories[0].identity = summary.replicas[1].identity = 1;
+  SetLog(summary.replicas[0], 1, catalog);
+  SetLog(summary.replicas[1], term, log);
+  return summary;
+}
+
+NodeSummary With(NodeSummary summary, std::uint64_t partition, const std::string& name) {
+  const std::uint64_t identity = DigestOfIdentity({}, name);
+  summary.repositories.push_back(
+      {.partition = PartitionId{partition}, .name = name, .identity = identity});
+  ReplicaSummary& replica =
+      summary.replicas.emplace_back(Replica(PartitionId{partition}, summary.node.value, 1, 1));
+  replica.identity = identity;
+  SetLog(replica, 1, name);
+  return summary;
+}
+
+std::vector<std::string> ListSetAside(const RecoveryPlan& plan) {
+  std::vector<std::string> all;
+  for (const RecoveryPlan::SetAside& aside : plan.set_aside) {
+    for (const NodeId node : aside.nodes) {
+      all.push_back(std::to_string(node.value) + " " + aside.repository);
+    }
+  }
+  return all;
+}
+
+TEST(RecoveryTest, WhatRaftLeavesNeedsNoChoice) {
+  for (const auto& [term, log] : {std::pair(3U, "a"), {3U, "aB"}, {2U, "aXYZ"}, {2U, ""}}) {
+    const RecoveryPlan plan = PlanRecovery({Compared(1, term, log), Compared(2, 3, "abC")}).value();
+    EXPECT_TRUE(plan.forks.empty() && plan.set_aside.empty()) << log;
+    EXPECT_EQ(plan.groups[1].from, NodeId{2}) << log;
+    EXPECT_TRUE(plan.groups[1].untouched && plan.groups[1].complete) << log;
+    EXPECT_EQ(plan.groups[1].newest.lsn, Lsn{7}) << "the group may still drop its last entry";
+  }
+}
+
+TEST(RecoveryTest, AMajorityFromSnapshotsDoesNotKeepItsGroup) {
+  // The voters have only had elections since.
+  for (const auto& [term, log] : {std::pair(3U, "a"), {9U, "a..."}}) {
+    for (const std::uint64_t newer : {3U, 4U}) {
+      const RecoveryPlan plan =
+          PlanRecovery({Compared(1, term, log), Compared(2, term, log), Compared(newer, 3, "ab")})
+              .value();
+      EXPECT_TRUE(plan.forks.empty() && plan.set_aside.empty());
+      EXPECT_EQ(plan.groups[1].from, NodeId{newer});
+      EXPECT_FALSE(plan.groups[1].untouched) << "the two would elect one of them";
+      EXPECT_FALSE(plan.groups[1].complete) << "they may have forgotten more";
+    }
+  }
+}
+
+TEST(RecoveryTest, OnlyALearnerHasTheChosenLog) {
+  const RecoveryPlan::Group group =
+      PlanRecovery({Compared(1, 3, "a"), Compared(2, 3, "a"), Compared(4, 3, "aB")})->groups[1];
+  EXPECT_EQ(group.from, NodeId{4});
+  EXPECT_FALSE(group.untouched);
+  EXPECT_TRUE(group.complete);
+}
+
+TEST(RecoveryTest, TwoHistoriesNeedAChoiceWhateverTheirNumbers) {
+  for (const auto& [term, log] : {std::pair(3U, "ax"), {3U, "aX"}, {2U, "axyz"}, {9U, "a.X"}}) {
+    const std::vector survivors = {Compared(1, 3, "ab"), Compared(2, 3, "a"),
+                                   Compared(4, term, log)};
+    const RecoveryPlan open = PlanRecovery(survivors).value();
+    ASSERT_NE(open.FindOpenFork(), nullptr) << log;
+    EXPECT_THAT(open.CheckDecided().error().message(), HasSubstr("--history"));
+    EXPECT_EQ(open.forks[0].histories[0].nodes, std::vector{NodeId{1}});
+    EXPECT_EQ(open.forks[0].histories[1].nodes, std::vector{NodeId{4}});
+    EXPECT_FALSE(PlanRecovery(survivors, {{.node = NodeId{2}}})->CheckDecided())
+        << "it has neither";
+
+    const RecoveryPlan plan = PlanRecovery(survivors, {{.node = NodeId{1}}}).value();
+    EXPECT_TRUE(plan.CheckDecided());
+    EXPECT_EQ(plan.groups[1].from, NodeId{1});
+    EXPECT_FALSE(plan.groups[1].untouched || plan.groups[1].complete);
+    EXPECT_THAT(ListSetAside(plan), testing::ElementsAre("4 project"));
+  }
+}
+
+TEST(RecoveryTest, APartitionWithTwoRepositoriesServesThatOfTheChosenCatalog) {
+  const std::vector survivors = {With(With(Compared(1, 3, "a", "ab"), 3, "first"), 4, "second"),
+                                 With(Compared(4, 3, "ab", "ax"), 3, "old")};
+  const RecoveryPlan open = PlanRecovery(survivors).value();
+  ASSERT_EQ(open.forks.size(), 1U);
+  EXPECT_THAT(open.forks[0].histories[0].repositories, testing::ElementsAre("first", "second"));
+  EXPECT_THAT(open.forks[0].histories[1].repositories, testing::ElementsAre("old"));
+
+  const RecoveryPlan old = PlanRecovery(survivors, {{.node = NodeId{4}}}).value();
+  ASSERT_EQ(old.groups.size(), 3U);
+  EXPECT_EQ(old.groups[2].from, NodeId{4}) << "the longer log is that of another repository";
+  EXPECT_THAT(ListSetAside(old), testing::ElementsAre("1 ", "1 first", "1 second"));
+  EXPECT_EQ(old.next_partition, PartitionId{5});
+
+  const RecoveryPlan young = PlanRecovery(survivors, {{.node = NodeId{1}}}).value();
+  EXPECT_EQ(young.groups[1].from, NodeId{4}) << "a repository with one history loses nothing";
+  EXPECT_THAT(ListSetAside(young), testing::ElementsAre("4 ", "4 old"));
+}
+
+TEST(RecoveryTest, AChoiceForOneRepositoryPrecedesTheOthers) {
+  const std::vector survivors = {Compared(1, 3, "ab", "ab"), Compared(2, 3, "ax", "ax")};
+  const auto plan = [&survivors](const char* second) {
+    return PlanRecovery(survivors, {{.node = NodeId{1}}, HistoryChoice::Parse(second).value()});
+  };
+  EXPECT_EQ(plan("project=2")->groups[0].from, NodeId{1});
+  EXPECT_EQ(plan("project=2")->groups[1].from, NodeId{2});
+  EXPECT_EQ(plan("2")->groups[1].from, NodeId{1});
+  EXPECT_FALSE(plan("projekt=2"));
+  EXPECT_FALSE(plan("3"));
+  for (const char* bad : {"", "=1", "project=", "project", "1,2", "-1"}) {
+    EXPECT_FALSE(HistoryChoice::Parse(bad)) << bad;
+  }
+}
+
+TEST(RecoveryTest, BesideAnEarlierReleaseThePlanIsThatOfTheEarlierRelease) {
+  std::vector survivors = {Compared(1, 3, "ab"), Compared(2, 3, "ab"), Compared(4, 3, "abc")};
+  survivors[1].compared = false;
+  const RecoveryPlan plan = PlanRecovery(survivors).value();
+  EXPECT_EQ(plan.uncompared, std::vector{NodeId{2}});
+  EXPECT_TRUE(plan.groups[1].untouched && plan.CheckDecided());
+
+  SetLog(survivors[2].replicas[1], 3, "ax");
+  EXPECT_THAT(PlanRecovery(survivors)->CheckDecided().error().message(), HasSubstr("Upgrade"));
+  EXPECT_FALSE(PlanRecovery(survivors, {{.node = NodeId{1}}}));
 }
 
 }  // namespace

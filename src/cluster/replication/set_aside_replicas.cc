@@ -5,6 +5,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
+#include "cluster/replication/bare_repository.h"
 #include "cluster/replication/replica_repair.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
@@ -79,21 +80,25 @@ void SetAsideReplicas::Register(RpcServer& rpc) {
       [this](const auto& request, NodeId) -> Result<std::string> {
         return QUORATE_TRY(FindChanges(deps_.repositories, request)).SerializeAsString();
       });
-  rpc.Handle({internal::kDiscardKept}, Pool::kNone, [this](const Call&) {
+  rpc.Handle({internal::kDiscardKept}, Pool::kStorage, [this](const Call&) -> Result<std::string> {
     proto::DiscardResponse response;
-    response.set_replicas(DiscardHere());
+    response.set_replicas(QUORATE_TRY(DiscardHere()));
     return response.SerializeAsString();
   });
 }
 
 void SetAsideReplicas::Poll() {
+  for (const auto& [number, name] : deps_.records.Unchosen()) {
+    if (reported_.insert(number).second) {
+      ReportUnchosen(number, name);
+    }
+  }
   if (deps_.records.rejoining()) {
     return;  // The groups still count on what was set aside.
   }
   groups_.reset();
   for (const PartitionId number : deps_.records.SetAside()) {
-    if (MayDelete(number) && deps_.repositories.DestroyData(number) &&
-        deps_.records.DropSetAside(number)) {
+    if (MayDelete(number) && Delete(number)) {
       const bool has_moved = deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number;
       deps_.env.logger.Info(has_moved ? "LFS files handed over" : "damaged replica deleted",
                             {{"partition", LocalRecords::PartitionOf(number).value}});
@@ -104,9 +109,34 @@ void SetAsideReplicas::Poll() {
   }
 }
 
+// The record goes last, so that no data is left which nothing reports.
+Status SetAsideReplicas::Delete(PartitionId number) {
+  QUORATE_TRY(deps_.repositories.DestroyData(number));
+  if (deps_.records.FindUnchosen(number)) {
+    QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.unchosen(number)));
+    QUORATE_TRY(deps_.env.files.Sync(deps_.data.partitions()));
+  }
+  return deps_.records.DropSetAside(number);
+}
+
+void SetAsideReplicas::ReportUnchosen(PartitionId number, const std::string& name) {
+  const PartitionId partition = LocalRecords::PartitionOf(number);
+  const std::string root = deps_.data.unchosen(number);
+  deps_.env.logger.Warn("replica set aside: a recovery did not choose it",
+                        {{"repository", name}, {"partition", partition.value}, {"path", root}});
+  if (const Status made = MakeBareRepository(number, root, deps_.stores, deps_.env); !made) {
+    deps_.env.logger.Warn("replica set aside: Git cannot read its folder",
+                          {{"path", root}, {"reason", made.error().ToString()}});
+  }
+}
+
 // Deleting is safe if the repository is gone, or if the group has as many voters as it had, all of them serve,
 // and they have every change and every LFS file of this data.
 bool SetAsideReplicas::MayDelete(PartitionId number) {
+  if (deps_.records.FindUnchosen(number)) {
+    const MutexLock lock(mutex_);
+    return discarded_.contains(number);
+  }
   const PartitionId partition = LocalRecords::PartitionOf(number);
   const Result<log::Member> member = deps_.stores.logs->FindMember(number);
   const bool has_moved = deps_.records.StoredAs(partition) == number;
@@ -197,11 +227,22 @@ bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
   return false;
 }
 
+std::set<PartitionId> SetAsideReplicas::ListKeptNumbers() const {
+  std::set<PartitionId> numbers = kept_;
+  for (const auto& [number, name] : deps_.records.Unchosen()) {
+    if (!discarded_.contains(number)) {
+      numbers.insert(number);
+    }
+  }
+  return numbers;
+}
+
 std::vector<PartitionId> SetAsideReplicas::ListKept() const {
-  std::vector<PartitionId> partitions;
   const MutexLock lock(mutex_);
-  partitions.reserve(kept_.size());
-  for (const PartitionId number : kept_) {
+  const std::set<PartitionId> numbers = ListKeptNumbers();
+  std::vector<PartitionId> partitions;
+  partitions.reserve(numbers.size());
+  for (const PartitionId number : numbers) {
     partitions.push_back(LocalRecords::PartitionOf(number));
   }
   return partitions;
@@ -218,11 +259,16 @@ Result<std::size_t> SetAsideReplicas::Discard(NodeId node) {
 }
 
 // Only what was reported. After a restart before the next Poll() it is reported again.
-std::size_t SetAsideReplicas::DiscardHere() {
+Result<std::size_t> SetAsideReplicas::DiscardHere() {
+  for (const auto& [partition, group] : deps_.records.planned()) {
+    QUORATE_TRY(group.difference.empty() ? Ok()
+                                         : deps_.records.SavePlanned(partition, std::nullopt));
+  }
   const MutexLock lock(mutex_);
-  const std::size_t count = kept_.size();
-  discarded_.merge(kept_);
-  return count;
+  const std::set<PartitionId> numbers = ListKeptNumbers();
+  discarded_.insert(numbers.begin(), numbers.end());
+  kept_.clear();
+  return numbers.size();
 }
 
 // None if they are not known now.

@@ -3,13 +3,15 @@
 // A replica that has moved away is set aside only for its LFS files. In each case a voter is offered those first.
 //
 // Data with changes of references that the group lacks may be the only copy of acknowledged pushes. It is kept and
-// reported, until an administrator discards it.
+// reported, until an administrator discards it. So is whatever a recovery has set aside as another history or repository,
+// without any comparison. Its folder becomes a bare repository.
 //
 // Poll() is for one thread at a time, and blocks on other nodes. The rest is safe from any thread.
 #pragma once
 
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "base/mutex.h"
@@ -47,14 +49,18 @@ class SetAsideReplicas {
   void Poll();
 
   std::vector<PartitionId> ListKept() const;
-  // Lets `node` delete what it keeps. Returns how many replicas these are. Blocks.
+  // Lets `node` delete what it keeps. Returns how many replicas these are. The node also forgets the differences
+  // between a recovery and its plan. Blocks.
   Result<std::size_t> Discard(NodeId node);
 
  private:
   bool MayDelete(PartitionId number);
+  Status Delete(PartitionId number);
+  void ReportUnchosen(PartitionId number, const std::string& name);
   bool HasHandedOver(PartitionId number, const std::vector<NodeId>& voters);
   bool HasNothingMore(PartitionId number, NodeId voter);
-  std::size_t DiscardHere();
+  std::set<PartitionId> ListKeptNumbers() const QUORATE_REQUIRES(mutex_);
+  Result<std::size_t> DiscardHere();
   std::vector<NodeId> FindVoters(PartitionId partition);
   bool Serves(NodeId node, PartitionId partition);
   NodeId self() const { return deps_.records.identity()->node; }
@@ -65,7 +71,8 @@ class SetAsideReplicas {
                          .records = deps_.records,
                          .registry = deps_.registry,
                          .links = deps_.links}};
-  std::optional<Groups> groups_;  // Asked for once in each Poll(), if at all.
+  std::optional<Groups> groups_;    // Asked for once in each Poll(), if at all.
+  std::set<PartitionId> reported_;  // By ReportUnchosen().
 
   mutable Mutex mutex_;  // Guards these numbers of data.
   std::set<PartitionId> kept_ QUORATE_GUARDED_BY(mutex_);

@@ -87,6 +87,8 @@ inline constexpr std::string_view kRecoverStore = "recover-store/1";     // Enco
 inline constexpr std::string_view kRecoverContinue = "recover-go-on/1";  // EncodeRecovery()
 inline constexpr std::string_view kRecoverDrop = "recover-drop/1";  // The id; empty: only hold.
 inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The id.
+// Afterwards. Answer: RecoveryReport.
+inline constexpr std::string_view kDescribeRecovery = "describe-recovery/1";
 
 // A piece of a pack, of its index, or of an LFS file. Answer: the bytes; none at the end.
 inline constexpr std::string_view kReadPack = "read-pack/1";

@@ -21,6 +21,7 @@
 #include "cluster/liveness/node_health.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/recovery/recovery_file.h"
+#include "cluster/recovery/recovery_report.h"
 #include "cluster/rpc/detour_call.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
@@ -64,6 +65,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
       {"describe-process/1", kDescribeProcess},
+      {"describe-recovery/1", kDescribeRecovery},
       {"describe-replica/1", kDescribeReplica},
       {"describe/1", kDescribe},
       {"detour/1", kDetour},
@@ -330,6 +332,15 @@ TEST(CallBytesTest, Surveys) {
   Pin(NodeSpace{.held = 2, .spare = 3}, "02 01 03");
   Pin(HealthReport{.wall = 2, .ahead = -2, .slow_log = true}, "02 fe ff*8 01 01 00");
   Pin(HealthReport{.wall = 2, .ahead = 3, .full_disk = true}, "02 03 00 01");
+}
+
+TEST(CallBytesTest, RecoveryReport) {
+  const RecoveryReport::SetAside aside{
+      .partition = PartitionId{2}, .repository = "a", .path = "/p", .unchosen = true};
+  const RecoveryReport::Difference difference{
+      .partition = PartitionId{4}, .repository = "b", .what = "c"};
+  Pin(RecoveryReport{.set_aside = {aside}, .unchecked = 3, .differences = {difference}},
+      "01 02 01 'a' 02 '/p' 01 03 01 04 01 'b' 01 'c'");
 }
 
 // The id of the recovered cluster is a digest of this text, so all survivors must write the same.

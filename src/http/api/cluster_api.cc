@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
+#include "cluster/recovery/recovery_file.h"
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -253,8 +254,38 @@ Result<Json> BeginRecovery(Request& request) {
   if (survivors.empty()) {
     return Error(Code::kInvalidArgument, "\"survivors\" must list node ids");
   }
-  const std::string id = QUORATE_TRY(request.node().admin().BeginRecovery(std::move(survivors)));
+  const std::vector<cluster::HistoryChoice> choices = QUORATE_TRY(cluster::ParseChoices(
+      QUORATE_TRY(json.Texts("histories")).value_or(std::vector<std::string>())));
+  const std::string id =
+      QUORATE_TRY(request.node().admin().BeginRecovery(std::move(survivors), choices));
   return Json{{"id", HexEncode(id)}};
+}
+
+Result<Json> ShowRecoveryResult(Request& request) {
+  Json nodes = Json::array();
+  for (const auto& [node, report] : request.node().admin().DescribeRecovery()) {
+    if (!report) {
+      nodes.push_back({{"id", node.value}, {"error", report.error().message()}});
+      continue;
+    }
+    Json set_aside = Json::array();
+    for (const cluster::RecoveryReport::SetAside& one : report->set_aside) {
+      set_aside.push_back({{"partition", one.partition.value},
+                           {"repository", one.repository},
+                           {"path", one.path},
+                           {"unchosen", one.unchosen}});
+    }
+    Json differences = Json::array();
+    for (const cluster::RecoveryReport::Difference& one : report->differences) {
+      differences.push_back(
+          {{"partition", one.partition.value}, {"repository", one.repository}, {"what", one.what}});
+    }
+    nodes.push_back({{"id", node.value},
+                     {"set_aside", std::move(set_aside)},
+                     {"unchecked", report->unchecked},
+                     {"differences", std::move(differences)}});
+  }
+  return Json{{"nodes", std::move(nodes)}};
 }
 
 Result<Json> ShowNode(Request& request) {

@@ -13,6 +13,7 @@ Result<Json> MoveReplica(Request& request);
 Result<Json> Finalize(Request& request);
 Result<Json> ShowRecovery(Request& request);
 Result<Json> BeginRecovery(Request& request);
+Result<Json> ShowRecoveryResult(Request& request);
 Result<Json> ShowNode(Request& request);
 Result<Json> RemoveNode(Request& request);
 Result<Json> KeepNode(Request& request);

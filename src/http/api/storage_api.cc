@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "http/common/json_request.h"
 #include "service/commands/archive_commands.h"
 #include "service/commands/fork.h"
@@ -86,6 +87,24 @@ Status AddRelatives(const Request& request, Json& json) {
   return Ok();
 }
 
+// The caller may not read other repositories, so those are only counted.
+void AddSetAside(const Request& request, Json& json) {
+  Json own = Json::array();
+  std::size_t others = 0;
+  for (const auto& [node, report] : request.node().admin().DescribeRecovery()) {
+    for (const auto& one : report ? report->set_aside : cluster::RecoveryReport().set_aside) {
+      if (one.partition == request.repository->partition() ||
+          one.repository == request.repository->name()) {
+        own.push_back({{"node", node.value}, {"path", one.path}, {"unchosen", one.unchosen}});
+      } else if (one.unchosen && one.partition != kMetaPartition) {
+        ++others;
+      }
+    }
+  }
+  json["set_aside"] = std::move(own);
+  json["other_set_aside"] = others;
+}
+
 Result<Json> Purge(const Request& request, const std::vector<std::string>& names,
                    const JobHandle& job) {
   const service::Services& services = request.services;
@@ -108,6 +127,7 @@ Result<Json> Purge(const Request& request, const std::vector<std::string>& names
         {"expires_unix", copies->expire_at ? Json(copies->expire_at->count()) : Json()}};
   }
   QUORATE_TRY(AddRelatives(request, json));
+  AddSetAside(request, json);
   return json;
 }
 

@@ -32,6 +32,63 @@ bool HasOtherVoters(const cluster::Survivors& survivors, PartitionId partition,
   return false;
 }
 
+// The catalog with the longer log continues, because the other may not know every survivor. Any history of a repository will do.
+cluster::RecoveryPlan ChooseHistories(cluster::Survivors& survivors, Prng& prng) {
+  std::vector<cluster::HistoryChoice> choices;
+  for (cluster::RecoveryPlan plan = survivors.Plan().value();; plan = survivors.Plan().value()) {
+    const auto fork = std::ranges::find_if(plan.forks, [&choices](const auto& one) {
+      return !one.chosen || (!one.repository.empty() &&
+                             std::ranges::count(choices, one.repository,
+                                                &cluster::HistoryChoice::repository) == 0);
+    });
+    if (fork == plan.forks.end()) {
+      return plan;
+    }
+    const auto length = [](const auto& history) {
+      return std::pair(history.last.term, history.last.lsn);
+    };
+    const cluster::RecoveryPlan::History& history =
+        fork->partition == kMetaPartition ? *std::ranges::max_element(fork->histories, {}, length)
+                                          : fork->histories[prng.Below(fork->histories.size())];
+    choices.push_back({.repository = fork->repository, .node = history.nodes.front()});
+    QUORATE_CHECK(survivors.Choose(choices).has_value());
+  }
+}
+
+// A group stays untouched only if a voter has the chosen log.
+bool OnlyALearnerHasLog(const cluster::Survivors& survivors,
+                        const cluster::RecoveryPlan::Group& group) {
+  return std::ranges::none_of(survivors.nodes(), [&group](const cluster::NodeSummary& node) {
+    return std::ranges::any_of(node.replicas, [&group](const cluster::ReplicaSummary& replica) {
+      return replica.partition == group.partition && replica.last.lsn == group.last.lsn &&
+             std::ranges::count(replica.voters, replica.replica) > 0;
+    });
+  });
+}
+
+// Empty once every node has compared the result of its recovery with the plan, and has discarded what was set aside.
+std::string FinishRecoveries(RunFolder& place) {
+  for (const auto& node : place.nodes()) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    if (life == nullptr) {
+      continue;
+    }
+    const cluster::RecoveryReport report =
+        life->node().admin().DescribeRecovery().at(life->node().id()).value();
+    for (const cluster::RecoveryReport::Difference& one : report.differences) {
+      place.Fail(fmt::format("after the recovery {} {}", one.repository, one.what));
+    }
+    if (report.unchecked > 0) {
+      return node->name() + " has not compared the result with the plan";
+    }
+    if (std::ranges::any_of(report.set_aside, &cluster::RecoveryReport::SetAside::unchosen)) {
+      static_cast<void>(life->node().admin().DiscardKept(life->node().id()));
+      return node->name() + " keeps what the recovery did not choose";
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 // Nodes are lost for good, while one of the others may be behind or damaged.
@@ -70,6 +127,7 @@ void SimulationRun::LoseMajority() {
   }
   Recover(intact);
   Calm();
+  Eventually([this] { return FinishRecoveries(place_); });
 }
 
 // `intact` has the voters of each group of which most have survived. False: the cluster needs no recovery.
@@ -102,10 +160,21 @@ bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& in
     if (survivors.nodes().size() < running.size()) {
       return "not all survivors answer";
     }
-    const cluster::RecoveryPlan plan = cluster::PlanRecovery(survivors.nodes()).value();
+    const cluster::RecoveryPlan plan = ChooseHistories(survivors, prng_);
+    for (const auto& repository : place_.repositories()) {
+      if (!repository->forgiven &&
+          std::ranges::count(plan.forks, repository->partition.load(),
+                             &cluster::RecoveryPlan::Fork::partition) > 0) {
+        place_.Fail(repository->name + " has one history, and the recovery asks for a choice");
+      }
+    }
+    for (const cluster::HistoryChoice& choice : survivors.choices()) {
+      Tell("a history is chosen: " + choice.ToString());
+    }
     Forgive(plan);
     for (const cluster::RecoveryPlan::Group& group : plan.groups) {
       if (!group.untouched && intact.contains(group.partition) &&
+          !OnlyALearnerHasLog(survivors, group) &&
           !HasOtherVoters(survivors, group.partition, intact.at(group.partition))) {
         place_.Fail(fmt::format("partition {} has a majority, and the recovery leaves it one voter",
                                 group.partition.value));
@@ -115,7 +184,7 @@ bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& in
     for (const auto& node : running) {
       ids.push_back(node->id());
     }
-    const Result<std::string> begun = life->node().admin().BeginRecovery(ids);
+    const Result<std::string> begun = life->node().admin().BeginRecovery(ids, survivors.choices());
     return begun ? "" : begun.error().ToString();
   });
   Tell(needed ? "the survivors recover" : "every group has a majority");
@@ -239,6 +308,7 @@ void SimulationRun::SplitHistory() {
   }
   Calm();
   CheckEnd();
+  Eventually([this] { return FinishRecoveries(place_); });
   Eventually([this] { return FindKept(place_); });
   place_.quiet = false;
 }

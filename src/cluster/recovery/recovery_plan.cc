@@ -1,0 +1,539 @@
+// PlanRecovery(): which replica of each group continues, and which data is set aside. Pure.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "cluster/common/unsafe_options.h"
+#include "cluster/recovery/recovery.h"
+
+namespace quorate::cluster {
+namespace {
+
+Error NoPlan(std::string why) {
+  return Error(Code::kInvalidArgument, std::move(why));
+}
+
+Status CheckFit(const std::vector<NodeSummary>& survivors,
+                const std::vector<HistoryChoice>& choices) {
+  if (survivors.empty()) {
+    return NoPlan("no survivor is given");
+  }
+  std::set<NodeId> seen;
+  for (const NodeSummary& survivor : survivors) {
+    if (survivor.cluster != survivors.front().cluster) {
+      return NoPlan(fmt::format("nodes {} and {} belong to different clusters",
+                                survivors.front().node.value, survivor.node.value));
+    }
+    if (!seen.insert(survivor.node).second) {
+      return NoPlan(fmt::format("node {} is given twice", survivor.node.value));
+    }
+  }
+  for (const HistoryChoice& choice : choices) {
+    if (!seen.contains(choice.node)) {
+      return NoPlan(fmt::format("the history of node {} is chosen, but it is no survivor",
+                                choice.node.value));
+    }
+  }
+  return Ok();
+}
+
+// A survivor, with its catalog by partition.
+struct PlannedNode {
+  const NodeSummary* summary;
+  std::map<PartitionId, const ListedRepository*> listed{};
+
+  std::string NameOf(PartitionId partition) const {
+    const auto found = listed.find(partition);
+    return found == listed.end() ? std::string() : found->second->name;
+  }
+  bool Lists(const ListedRepository& repository) const {
+    const auto found = listed.find(repository.partition);
+    return found != listed.end() && found->second->identity == repository.identity;
+  }
+};
+
+struct Candidate {
+  const PlannedNode* home;
+  NodeId node;
+  ReplicaSummary replica;
+  bool read_replica = false;
+
+  std::pair<Term, Lsn> length() const { return {replica.last.term, replica.last.lsn}; }
+  // Higher is better.
+  auto rank() const {
+    return std::tuple(length(), !replica.set_aside, !read_replica, replica.applied);
+  }
+};
+// In the order of nodes.
+using Candidates = std::vector<const Candidate*>;
+
+template <class Predicate>
+Candidates Select(const Candidates& candidates, const Predicate& wanted) {
+  Candidates selected;
+  std::ranges::copy_if(candidates, std::back_inserter(selected),
+                       [&wanted](const Candidate* one) { return wanted(*one); });
+  return selected;
+}
+
+// One history never gives a partition to two repositories.
+bool ReuseAPartition(const PlannedNode& one, const PlannedNode& other) {
+  return std::ranges::any_of(one.listed, [&other](const auto& listed) {
+    return other.listed.contains(listed.first) && !other.Lists(*listed.second);
+  });
+}
+
+Containment HasCommitsOf(const Candidate& holder, const Candidate& other) {
+  return Contains(holder.replica.history, other.replica.history, other.replica.history.committed);
+}
+
+// Whether nothing of `other` is lost if `holder` continues. A leader of a later term may have dropped entries that were not
+// committed. Any other entry that `holder` lacks may have been acknowledged.
+bool Covers(const Candidate& holder, const Candidate& other) {
+  const Containment has =
+      holder.replica.last.term > other.replica.last.term
+          ? HasCommitsOf(holder, other)
+          : Contains(holder.replica.history, other.replica.history, other.replica.last.lsn);
+  if (has == Containment::kUnknown && holder.replica.partition == kMetaPartition) {
+    return !ReuseAPartition(*holder.home, *other.home);
+  }
+  return has != Containment::kNo;
+}
+
+// The replicas with which the histories end. Raft leaves one: the longest log.
+Candidates FindEnds(Candidates candidates) {
+  std::ranges::stable_sort(candidates, std::greater(), &Candidate::length);
+  Candidates ends;
+  for (const Candidate* one : candidates) {
+    if (std::ranges::none_of(ends, [one](const Candidate* end) { return Covers(*end, *one); })) {
+      // A longer log may have only elections where this one has transactions.
+      std::erase_if(ends, [one](const Candidate* end) { return Covers(*one, *end); });
+      ends.push_back(one);
+    }
+  }
+  return ends;
+}
+
+// The replicas of each history. Those that end before the histories part belong to none.
+std::vector<Candidates> Split(const Candidates& candidates) {
+  const Candidates ends = FindEnds(candidates);
+  std::vector<Candidates> histories;
+  histories.reserve(ends.size());
+  for (const Candidate* end : ends) {
+    histories.push_back(Select(candidates, [&](const Candidate& one) {
+      const auto covers = [&one](const Candidate* holder) { return Covers(*holder, one); };
+      const bool is_end = std::ranges::count(ends, &one) > 0;
+      return is_end ? &one == end : covers(end) && std::ranges::count_if(ends, covers) == 1;
+    }));
+  }
+  std::ranges::sort(histories, {}, [](const Candidates& one) { return one.front()->node; });
+  return histories;
+}
+
+// An unfenced replica with the most changes, and the longest log. Of equal ones that of a full node, then that which has
+// applied most, and then that on the first node.
+const Candidate& FindBest(const Candidates& history) {
+  const Candidates unfenced = Select(history, [](const auto& one) { return !one.replica.fenced; });
+  const Candidates& pool = unfenced.empty() ? history : unfenced;
+  const Candidate& end = *FindEnds(pool).front();
+  const Candidates whole = Select(pool, [&end](const auto& one) { return Covers(one, end); });
+  return **std::ranges::max_element(whole, {}, &Candidate::rank);
+}
+
+// Raft rules that out, unless voters have returned from old copies of their disks.
+bool MayElectWithout(const Candidate& chosen, const Candidates& voters, std::size_t majority) {
+  return std::ranges::any_of(voters, [&](const Candidate* rival) {
+    const auto votes = [rival](const Candidate& one) { return one.length() <= rival->length(); };
+    return HasCommitsOf(*rival, chosen) == Containment::kNo &&
+           Select(voters, votes).size() >= majority;
+  });
+}
+
+RecoveryPlan::History DescribeHistory(const Candidates& history,
+                                      const std::vector<Candidates>& all) {
+  const Candidate& best = FindBest(history);
+  RecoveryPlan::History described{.last = best.replica.last,
+                                  .changed_unix_micros = best.replica.history.changed_unix_micros,
+                                  .changed_by = best.replica.history.changed_by};
+  for (const Candidate* one : history) {
+    described.nodes.push_back(one->node);
+  }
+  if (best.replica.partition != kMetaPartition) {
+    return described;
+  }
+  std::vector<const PlannedNode*> catalogs;
+  catalogs.reserve(all.size());
+  for (const Candidates& other : all) {
+    catalogs.push_back(FindBest(other).home);
+  }
+  for (const ListedRepository& repository : best.home->summary->repositories) {
+    if (!std::ranges::all_of(catalogs, [&](const auto* one) { return one->Lists(repository); })) {
+      described.repositories.push_back(repository.name);
+    }
+  }
+  return described;
+}
+
+// A choice for the repository precedes those for everything.
+std::optional<std::size_t> FindChosen(const RecoveryPlan::Fork& fork,
+                                      std::vector<HistoryChoice> choices) {
+  std::ranges::stable_partition(choices, [](const auto& one) { return !one.repository.empty(); });
+  for (const HistoryChoice& choice : choices) {
+    const bool applies = choice.repository.empty() || choice.repository == fork.repository;
+    for (std::size_t index = 0; applies && index < fork.histories.size(); ++index) {
+      if (std::ranges::count(fork.histories[index].nodes, choice.node) > 0) {
+        return index;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+class RecoveryPlanner {
+ public:
+  // `survivors` are in the order of nodes. Both outlive it.
+  RecoveryPlanner(const std::vector<NodeSummary>& survivors,
+                  const std::vector<HistoryChoice>& choices)
+      : choices_(choices),
+        detailed_(std::ranges::all_of(survivors, &NodeSummary::detailed)),
+        compared_(std::ranges::all_of(survivors, &NodeSummary::compared)) {
+    for (const NodeSummary& survivor : survivors) {
+      PlannedNode& node = nodes_.emplace_back(PlannedNode{.summary = &survivor});
+      for (const auto* list : {&survivor.repositories, &survivor.unfinished}) {
+        for (const ListedRepository& repository : *list) {
+          node.listed.emplace(repository.partition, &repository);
+        }
+      }
+      plan_.next_partition = std::max(plan_.next_partition, survivor.next_partition);
+      if (!survivor.replicas.empty()) {
+        plan_.next_partition =
+            std::max(plan_.next_partition, survivor.replicas.back().partition.Next());
+      }
+    }
+  }
+
+  Result<RecoveryPlan> Run() && {
+    AddGroup({.partition = kMetaPartition, .name = {}});
+    const auto directory = std::ranges::find(nodes_, plan_.groups.front().from,
+                                             [](const auto& one) { return one.summary->node; });
+    if (directory == nodes_.end()) {
+      return NoPlan("no survivor has a readable directory of repositories");
+    }
+    const bool knows_catalog = plan_.FindOpenFork() == nullptr;
+    QUORATE_TRY(knows_catalog ? ListNodes(*directory->summary) : Ok());
+    for (const ListedRepository& repository : directory->summary->repositories) {
+      AddGroup(repository);
+    }
+    AddUnlisted(*directory);
+    QUORATE_TRY(knows_catalog ? CheckChoices() : Ok());
+    return std::move(plan_);
+  }
+
+ private:
+  // Without what some survivor's release does not know.
+  std::vector<Candidate> ListReplicas(PartitionId partition) const {
+    std::vector<Candidate> replicas;
+    for (const PlannedNode& node : nodes_) {
+      const NodeSummary& survivor = *node.summary;
+      const auto found =
+          std::ranges::lower_bound(survivor.replicas, partition, {}, &ReplicaSummary::partition);
+      if (found == survivor.replicas.end() || found->partition != partition) {
+        continue;
+      }
+      const auto own = std::ranges::find(survivor.nodes, survivor.node, &ListedNode::node);
+      replicas.push_back({.home = &node,
+                          .node = survivor.node,
+                          .replica = *found,
+                          .read_replica = own != survivor.nodes.end() && own->read_replica});
+      ReplicaSummary& replica = replicas.back().replica;
+      if (!detailed_) {
+        replica.applied = {};
+        replica.fenced = replica.set_aside = false;
+      }
+      if (!compared_) {
+        replica.history = {};
+      }
+    }
+    return replicas;
+  }
+
+  // Whether its partition holds another repository than the chosen catalog has there.
+  bool IsForeign(const Candidate& one, const ListedRepository& repository) const {
+    if (!compared_ || repository.partition == kMetaPartition) {
+      return false;
+    }
+    return one.replica.identity == 0 ? of_other_catalogs_.contains(one.node)
+                                     : one.replica.identity != repository.identity;
+  }
+
+  void SetAside(const Candidate& one) {
+    const PartitionId partition = one.replica.partition;
+    const std::string name = one.home->NameOf(partition);
+    std::vector<RecoveryPlan::SetAside>& all = plan_.set_aside;
+    auto same = all.rbegin();
+    while (same != all.rend() && same->partition == partition && same->repository != name) {
+      ++same;
+    }
+    if (same != all.rend() && same->partition == partition) {
+      same->nodes.push_back(one.node);
+    } else {
+      all.push_back({.partition = partition, .repository = name, .nodes = {one.node}});
+    }
+  }
+
+  // Returns the replicas of which one continues, and removes those of other histories from `usable`.
+  Candidates ChooseHistory(const ListedRepository& repository, Candidates& usable) {
+    const std::vector<Candidates> histories = Split(usable);
+    if (histories.size() == 1) {
+      return usable;
+    }
+    RecoveryPlan::Fork fork{.partition = repository.partition, .repository = repository.name};
+    for (const Candidates& history : histories) {
+      fork.histories.push_back(DescribeHistory(history, histories));
+    }
+    fork.chosen = FindChosen(fork, choices_);
+    const Candidates& chosen = histories[fork.chosen.value_or(0)];
+    const Candidate& end = *FindEnds(chosen).front();
+    const Candidates others = Select(usable, [&](const Candidate& one) {
+      return std::ranges::count(chosen, &one) == 0 && !Covers(end, one);
+    });
+    for (const Candidate* one : others) {
+      SetAside(*one);
+      std::erase(usable, one);
+      if (repository.partition == kMetaPartition) {
+        of_other_catalogs_.insert(one->node);
+      }
+    }
+    plan_.forks.push_back(std::move(fork));
+    return chosen;
+  }
+
+  void AddGroup(const ListedRepository& repository) {
+    const std::size_t aside_before = plan_.set_aside.size();
+    const std::vector<Candidate> replicas = ListReplicas(repository.partition);
+    Candidates usable;
+    bool damaged = false;
+    for (const Candidate& one : replicas) {
+      if (IsForeign(one, repository)) {
+        SetAside(one);
+      } else if (one.replica.damage.empty()) {
+        usable.push_back(&one);
+      } else {
+        damaged = true;
+      }
+    }
+    RecoveryPlan::Group& group = plan_.groups.emplace_back(RecoveryPlan::Group{
+        .partition = repository.partition, .repository = repository.name, .from = {}, .last = {}});
+    if (usable.empty()) {
+      return;
+    }
+    const Candidate& chosen = FindBest(ChooseHistory(repository, usable));
+    for (const Candidate* one : usable) {
+      // The group compares a former replica of a repository with its own again before it is deleted, but no catalog.
+      const Containment has = HasCommitsOf(chosen, *one);
+      if (has == Containment::kNo ||
+          (has == Containment::kUnknown && repository.partition == kMetaPartition)) {
+        SetAside(*one);
+      }
+    }
+    Judge(chosen, usable, damaged, plan_.set_aside.size() > aside_before, group);
+    const ReplicaHistory& history = chosen.replica.history;
+    group.identity = repository.identity;
+    group.newest = history.NewestUpTo(group.untouched ? history.committed : group.last.lsn);
+  }
+
+  // Whether the group has a majority that will continue with the chosen log.
+  void Judge(const Candidate& chosen, const Candidates& usable, bool damaged, bool sets_aside,
+             RecoveryPlan::Group& group) const {
+    const Candidate& longest = **std::ranges::max_element(usable, {}, &Candidate::length);
+    const std::vector<ReplicaId>& members = longest.replica.voters;
+    const std::size_t majority = members.size() / 2 + 1;
+    const Candidates voters = Select(usable, [&members](const Candidate& one) {
+      return !one.replica.set_aside && std::ranges::count(members, one.replica.replica) > 0;
+    });
+    const Candidates intact = Select(voters, [](const auto& one) { return !one.replica.fenced; });
+    const bool serves = detailed_ && intact.size() >= majority;
+    const bool is_doubtful = sets_aside || MayElectWithout(chosen, voters, majority);
+    const bool voter_has_log =
+        !compared_ || std::ranges::any_of(intact, [&chosen](const Candidate* one) {
+          return one->length() == chosen.length() && Covers(*one, chosen);
+        });
+    group.from = chosen.node;
+    group.last = chosen.replica.last;
+    group.untouched = serves && voter_has_log && !is_doubtful &&
+                      group.partition != kMetaPartition &&
+                      !QUORATE_INJECTED(injected_bugs, recover_intact_groups);
+    // Two catalogs prove that voters have forgotten something, perhaps of every repository.
+    group.complete =
+        !is_doubtful && of_other_catalogs_.empty() &&
+        (group.untouched || (voters.size() >= majority && chosen.length() == longest.length()));
+    group.impaired =
+        detailed_ && !serves && !members.empty() && (damaged || intact.size() < voters.size());
+  }
+
+  // The members of the new cluster. The chosen catalog must know each of them.
+  Status ListNodes(const NodeSummary& directory) {
+    std::set<NodeId> surviving;
+    for (const PlannedNode& node : nodes_) {
+      const NodeSummary& survivor = *node.summary;
+      const auto listed = std::ranges::find(directory.nodes, survivor.node, &ListedNode::node);
+      const bool known =
+          listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
+      if (!known && nodes_.size() > 1) {
+        return NoPlan(fmt::format("node {} is no longer a member of the cluster. Omit it",
+                                  survivor.node.value));
+      }
+      surviving.insert(survivor.node);
+      plan_.survivors.push_back(known ? *listed
+                                      : ListedNode{.node = survivor.node,
+                                                   .incarnation = survivor.incarnation,
+                                                   .address = {}});
+    }
+    for (const ListedNode& listed : directory.nodes) {
+      if (!surviving.contains(listed.node)) {
+        plan_.abandoned.push_back(listed.node);
+      }
+    }
+    return Ok();
+  }
+
+  // The replicas that no name leads to. The group of an unfinished fork or deletion continues, so that this can end. So does
+  // any group in the plan of an earlier release, which does not know what the end of the catalog's log creates.
+  void AddUnlisted(const PlannedNode& directory) {
+    std::set<PartitionId> planned;
+    for (const RecoveryPlan::Group& group : plan_.groups) {
+      planned.insert(group.partition);
+    }
+    for (const PlannedNode& node : nodes_) {
+      for (const ReplicaSummary& replica : node.summary->replicas) {
+        if (!planned.insert(replica.partition).second) {
+          continue;
+        }
+        if (const auto unfinished = directory.listed.find(replica.partition);
+            unfinished != directory.listed.end()) {
+          AddGroup({.partition = replica.partition,
+                    .name = {},
+                    .identity = unfinished->second->identity});
+        } else if (!compared_) {
+          AddGroup({.partition = replica.partition, .name = {}});
+        } else {
+          for (const Candidate& one : ListReplicas(replica.partition)) {
+            SetAside(one);
+          }
+        }
+      }
+    }
+  }
+
+  // A mistyped name must not leave its repository to another choice.
+  Status CheckChoices() const {
+    for (const HistoryChoice& choice : choices_) {
+      if (choice.repository.empty()) {
+        continue;
+      }
+      const auto fork =
+          std::ranges::find(plan_.forks, choice.repository, &RecoveryPlan::Fork::repository);
+      if (fork == plan_.forks.end()) {
+        return NoPlan(fmt::format("no repository {} has two histories", choice.repository));
+      }
+      if (!fork->chosen || FindChosen(*fork, {choice}) != fork->chosen) {
+        return NoPlan(fmt::format("node {} has none of the histories of {}, or another is chosen",
+                                  choice.node.value, choice.repository));
+      }
+    }
+    return Ok();
+  }
+
+  const std::vector<HistoryChoice>& choices_;
+  const bool detailed_;
+  const bool compared_;
+  std::vector<PlannedNode> nodes_;
+  std::set<NodeId> of_other_catalogs_;
+  RecoveryPlan plan_;
+};
+
+// The plan of an earlier release cannot follow a choice. But the others may already prove that one is needed.
+void AddForksOfCompared(std::vector<NodeSummary> survivors, RecoveryPlan& plan) {
+  for (const NodeSummary& survivor : survivors) {
+    if (!survivor.compared) {
+      plan.uncompared.push_back(survivor.node);
+    }
+  }
+  std::erase_if(survivors, [](const NodeSummary& survivor) { return !survivor.compared; });
+  const std::vector<HistoryChoice> none;
+  if (Result<RecoveryPlan> of_some = RecoveryPlanner(survivors, none).Run()) {
+    plan.forks = std::move(of_some->forks);
+  }
+}
+
+}  // namespace
+
+Result<HistoryChoice> HistoryChoice::Parse(std::string_view text) {
+  const std::size_t equals = text.rfind('=');
+  const bool is_named = equals != std::string_view::npos;
+  const std::string_view digits = is_named ? text.substr(equals + 1) : text;
+  HistoryChoice choice{.repository = std::string(text.substr(0, is_named ? equals : 0))};
+  const char* const end = digits.data() + digits.size();
+  const auto parsed = std::from_chars(digits.data(), end, choice.node.value);
+  if (parsed.ec != std::errc() || parsed.ptr != end || equals == 0) {
+    return NoPlan(fmt::format("'{}' names no history: expected NODE or REPOSITORY=NODE", text));
+  }
+  return choice;
+}
+
+std::string HistoryChoice::ToString() const {
+  return fmt::format("{}{}{}", repository, repository.empty() ? "" : "=", node.value);
+}
+
+const RecoveryPlan::Fork* RecoveryPlan::FindOpenFork() const {
+  const auto open = std::ranges::find_if(forks, [](const Fork& fork) { return !fork.chosen; });
+  return open == forks.end() ? nullptr : &*open;
+}
+
+Status RecoveryPlan::CheckDecided() const {
+  const Fork* const open = FindOpenFork();
+  if (open == nullptr) {
+    return Ok();
+  }
+  const std::string what = "the survivors have different histories of " +
+                           NameOfPartition(open->partition, open->repository);
+  return NoPlan(uncompared.empty()
+                    ? what + ". Choose the one that continues with --history NODE"
+                    : fmt::format("{}, and the release of node {} cannot choose one. Upgrade it, "
+                                  "make all summaries again, and choose with --history NODE",
+                                  what, uncompared.front().value));
+}
+
+std::string NameOfPartition(PartitionId partition, const std::string& repository) {
+  if (partition == kMetaPartition) {
+    return "(directory of repositories)";
+  }
+  return repository.empty()
+             ? fmt::format("(partition {}, created or deleted last)", partition.value)
+             : repository;
+}
+
+Result<RecoveryPlan> PlanRecovery(const std::vector<NodeSummary>& given,
+                                  const std::vector<HistoryChoice>& choices) {
+  std::vector<NodeSummary> survivors = given;
+  std::ranges::sort(survivors, {}, &NodeSummary::node);
+  QUORATE_TRY(CheckFit(survivors, choices));
+  const auto earlier = std::ranges::find(survivors, false, &NodeSummary::compared);
+  if (earlier != survivors.end() && !choices.empty()) {
+    return NoPlan(fmt::format(
+        "the release of node {} cannot choose a history. Upgrade it, and make all summaries again",
+        earlier->node.value));
+  }
+  RecoveryPlan plan = QUORATE_TRY(RecoveryPlanner(survivors, choices).Run());
+  if (earlier != survivors.end()) {
+    AddForksOfCompared(survivors, plan);
+  }
+  return plan;
+}
+
+}  // namespace quorate::cluster

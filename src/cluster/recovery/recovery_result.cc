@@ -1,0 +1,213 @@
+#include "cluster/recovery/recovery_result.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "base/fault_point.h"
+#include "cluster/recovery/recovery.h"
+#include "cluster/repositories/open_now.h"
+#include "cluster/rpc/wait_until_current.h"
+#include "txn/blocking.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kPlannedGroupTimeout(2);
+constexpr std::chrono::seconds kCheckRoundMax(5);
+constexpr std::size_t kWarningsOfAKind = 20;
+
+// This node is the only voter of the catalog, so nothing conflicts.
+Status RaiseNextPartition(txn::TransactionManager& meta, PartitionId at_least) {
+  QUORATE_TRY(txn::AwaitSnapshot(meta));
+  txn::TransactionOptions options;
+  options.actor = "quorate";
+  txn::Transaction transaction = QUORATE_TRY(meta.Begin(std::move(options)));
+  QUORATE_TRY(StageNextPartition(transaction, at_least));
+  QUORATE_TRY(txn::AwaitCommit(meta, std::move(transaction)));
+  return Ok();
+}
+
+// The plan has not named folders without records, nor what an earlier release has summarized.
+Status SetStraysAside(const txn::Snapshot& meta, const DataDirectory& data,
+                      const log::LogStore& logs, LocalRecords& records) {
+  std::set<PartitionId> named = {kMetaPartition};
+  for (const auto& [name, record] : QUORATE_TRY(ReadCatalog(meta))) {
+    named.insert(record.partition);
+  }
+  std::vector<PartitionId> numbers = QUORATE_TRY(logs.Partitions());
+  const std::vector<PartitionId> folders = QUORATE_TRY(data.PartitionDirectories());
+  numbers.insert(numbers.end(), folders.begin(), folders.end());
+  const std::vector<PartitionId> aside = records.SetAside();
+  // Other numbers are unfinished copies.
+  std::erase_if(numbers, [&](PartitionId number) {
+    const PartitionId partition = LocalRecords::PartitionOf(number);
+    return named.contains(partition) ||
+           (records.StoredAs(partition) != number && !std::ranges::binary_search(aside, number));
+  });
+  for (const PartitionId number : numbers) {
+    QUORATE_TRY(records.FindUnchosen(number) ? Ok() : records.SaveUnchosen(number));
+  }
+  return Ok();
+}
+
+Result<std::string> FindMissingChange(txn::TransactionManager& group, const PlannedGroup& planned) {
+  QUORATE_TRY(internal::WaitUntilCurrent(group, kPlannedGroupTimeout));
+  const txn::Snapshot state = QUORATE_TRY(group.LocalSnapshot());
+  const Containment has =
+      QUORATE_TRY(HasApplied(state, {.lsn = planned.lsn, .hash = planned.hash}));
+  return has == Containment::kNo ? fmt::format("lacks the change of entry {}", planned.lsn.value)
+                                 : std::string();
+}
+
+std::string JoinSome(std::vector<std::string> items) {
+  if (const std::size_t count = items.size(); count > kWarningsOfAKind) {
+    items.resize(kWarningsOfAKind);
+    items.push_back(fmt::format("and {} more", count - kWarningsOfAKind));
+  }
+  return fmt::format("{}", fmt::join(items, "; "));
+}
+
+}  // namespace
+
+Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
+                            const log::LogStore& logs, LocalRecords& records) {
+  // Without the other record, an earlier release has made the first start.
+  if (const auto next = QUORATE_TRY(records.ReadFirstStart()); next && records.recovery()) {
+    // That also applies the end of the log. Any other survivor has just copied the catalog.
+    QUORATE_TRY(*next == PartitionId{} ? Ok() : RaiseNextPartition(meta, *next));
+    QUORATE_FAULT("cluster.recover_before_strays");
+    QUORATE_TRY(SetStraysAside(QUORATE_TRY(meta.LocalSnapshot()), data, logs, records));
+    QUORATE_TRY(records.ForgetFirstStart());
+  }
+  for (const auto& [number, name] : records.Unchosen()) {
+    data.MoveUnchosen(number);
+  }
+  return Ok();
+}
+
+// Groups without a leader must not keep the others waiting, so each round begins where the last one has ended.
+Status RecoveryCheck::Poll() {
+  const std::map<PartitionId, PlannedGroup> planned = deps_.records.planned();
+  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kCheckRoundMax;
+  for (auto at = planned.upper_bound(std::exchange(last_, {})); at != planned.end(); ++at) {
+    auto [partition, group] = std::pair<PartitionId, PlannedGroup>(*at);
+    if (!group.difference.empty()) {
+      continue;
+    }
+    Result<std::string> found = FindDifference(partition, group);
+    if (!found && found.error().code() == Code::kCorruption) {
+      found = "cannot be read: " + found.error().message();
+    }
+    if (found && found->empty()) {
+      QUORATE_TRY(deps_.records.SavePlanned(partition, std::nullopt));
+    } else if (found) {
+      group.difference = *found;
+      deps_.env.logger.Fail(
+          "the result of the recovery differs from its plan",
+          {{"repository",
+            NameOfPartition(partition, deps_.catalog.FindName(partition).value_or(""))},
+           {"partition", partition.value},
+           {"reason", group.difference}});
+      QUORATE_TRY(deps_.records.SavePlanned(partition, group));
+    }
+    if (deps_.env.clock.Monotonic() > end) {
+      last_ = partition;
+      break;
+    }
+  }
+  return Ok();
+}
+
+Result<std::string> RecoveryCheck::FindDifference(PartitionId partition,
+                                                  const PlannedGroup& planned) {
+  if (partition == kMetaPartition) {
+    return FindMissingChange(deps_.meta, planned);
+  }
+  // The catalog is checked too. If it has its planned changes, only a later deletion can have removed the name.
+  auto named = deps_.catalog.FindNamed(partition);
+  if (!named) {
+    QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kPlannedGroupTimeout));
+    named = deps_.catalog.FindNamed(partition);
+  }
+  if (!named) {
+    return std::string();
+  }
+  if (planned.identity != 0 &&
+      planned.identity != DigestOfIdentity(named->second.identity, named->first)) {
+    return std::string("has the partition of another repository");
+  }
+  // A replica leaves only after its group has copied it.
+  if (!deps_.repositories.HasReplica(partition)) {
+    return std::string();
+  }
+  deps_.repositories.WakeAndCampaign(partition);
+  const std::shared_ptr<Repository> repository =
+      QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));
+  return FindMissingChange(repository->transactions(), planned);
+}
+
+RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& data,
+                              const Catalog& catalog) {
+  const auto present_name = [&catalog](PartitionId partition) {
+    return NameOfPartition(partition, catalog.FindName(partition).value_or(""));
+  };
+  RecoveryReport report;
+  for (const PartitionId number : records.SetAside()) {
+    const PartitionId partition = LocalRecords::PartitionOf(number);
+    if (records.StoredAs(partition) == number) {
+      continue;  // It has moved away, and hands its LFS files over.
+    }
+    const std::optional<std::string> unchosen = records.FindUnchosen(number);
+    const std::string folder = unchosen ? data.unchosen(number) : data.partition(number);
+    report.set_aside.push_back(
+        {.partition = partition,
+         .repository = unchosen ? NameOfPartition(partition, *unchosen) : present_name(partition),
+         .path = partition == kMetaPartition ? std::string() : folder,
+         .unchosen = unchosen.has_value()});
+  }
+  for (const auto& [partition, group] : records.planned()) {
+    if (group.difference.empty()) {
+      ++report.unchecked;
+    } else {
+      report.differences.push_back({.partition = partition,
+                                    .repository = present_name(partition),
+                                    .what = group.difference});
+    }
+  }
+  return report;
+}
+
+void WarnOfRecovery(const RecoveryReport& report, NodeId node, std::vector<std::string>& warnings) {
+  std::vector<std::string> differences;
+  differences.reserve(report.differences.size());
+  for (const RecoveryReport::Difference& one : report.differences) {
+    differences.push_back(one.repository + " " + one.what);
+  }
+  if (!differences.empty()) {
+    warnings.push_back(fmt::format(
+        "finds that the result of the recovery differs from its plan: {}. Keep all data "
+        "directories, and restore or push what is missing. Then run `quorate cluster discard {}`",
+        JoinSome(std::move(differences)), node.value));
+  }
+  std::vector<std::string> unchosen;
+  for (const RecoveryReport::SetAside& one : report.set_aside) {
+    if (one.unchosen) {
+      unchosen.push_back(one.repository + (one.path.empty() ? "" : " in " + one.path));
+    }
+  }
+  if (!unchosen.empty()) {
+    warnings.push_back(
+        fmt::format("has set aside what a recovery did not choose: {}. `git clone` reads each "
+                    "folder. They stay until `quorate cluster discard {}` deletes them",
+                    JoinSome(std::move(unchosen)), node.value));
+  }
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,60 @@
+// What follows Recover() on a node that runs again: the last steps of the plan, the comparison of the result with the
+// plan, and the report of both.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/recovery/recovery_report.h"
+#include "cluster/repositories/repositories.h"
+#include "txn/transaction_manager.h"
+
+namespace quorate::cluster {
+
+// The first start after a recovery keeps the catalog from assigning an id that any survivor has used, and sets aside all
+// data that no name leads to. After a crash the next start repeats that. Each start moves the folders of what is set aside.
+// Blocks.
+// REQUIRES: the node serves nothing yet, and has removed no data.
+Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
+                            const log::LogStore& logs, LocalRecords& records);
+
+// Reads each group whose chosen replica was on this node as a client would, and looks for the repository and the newest
+// transaction that the plan has promised. A difference is logged, and reported until a person discards it.
+//
+// For one thread at a time. Poll() blocks on other nodes, for some seconds at most.
+class RecoveryCheck {
+ public:
+  // All outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    LocalRecords& records;
+    txn::TransactionManager& meta;
+    const Catalog& catalog;
+    Repositories& repositories;
+  };
+
+  explicit RecoveryCheck(const Deps& deps) : deps_(deps) {}
+
+  Status Poll();
+
+ private:
+  // Empty if there is none. An error: it cannot tell now.
+  Result<std::string> FindDifference(PartitionId partition, const PlannedGroup& planned);
+
+  const Deps deps_;
+  PartitionId last_{};  // The next Poll() continues after it.
+};
+
+// Neither blocks.
+RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& data,
+                              const Catalog& catalog);
+// For the status: ProcessDescription::warnings.
+void WarnOfRecovery(const RecoveryReport& report, NodeId node, std::vector<std::string>& warnings);
+
+}  // namespace quorate::cluster

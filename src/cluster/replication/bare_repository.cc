@@ -1,0 +1,68 @@
+#include "cluster/replication/bare_repository.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "cluster/partition/partition.h"
+#include "objects/object_store.h"
+#include "txn/snapshot.h"
+#include "txn/stored_replica.h"
+
+namespace quorate::cluster {
+namespace {
+
+Status WritePackedRefs(const txn::Snapshot& state, const std::string& path,
+                       env::FileSystem& files) {
+  constexpr std::size_t kPackedRefsPiece = 1 << 20;
+  const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(files.NewFile(path));
+  std::string lines;
+  Status written = Ok();
+  QUORATE_TRY(state.ForEachRef(kFirstRepository, "", [&](const txn::Ref& ref) {
+    if (ref.value.symref.empty()) {
+      lines += fmt::format("{} {}\n", ref.value.id.ToHex(), ref.name);
+    }
+    if (lines.size() >= kPackedRefsPiece) {
+      written = file->Append(lines);
+      lines.clear();
+    }
+    return written.has_value();
+  }));
+  QUORATE_TRY(written);
+  QUORATE_TRY(file->Append(lines));
+  return file->Close();
+}
+
+std::string ConfigOfBare(git::ObjectFormat format) {
+  return fmt::format(
+      "[core]\n\trepositoryformatversion = 1\n\tbare = true\n[extensions]\n\tobjectformat = {}\n",
+      git::FormatName(format));
+}
+
+}  // namespace
+
+Status MakeBareRepository(PartitionId number, const std::string& root, const NodeStores& stores,
+                          const NodeEnv& env) {
+  if (const Result<std::uint64_t> size = env.files.FileSize(root + "/HEAD"); size && *size > 0) {
+    return Ok();
+  }
+  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, *stores.store));
+  const auto info = QUORATE_TRY(state.FindRepository(kFirstRepository));
+  if (!info) {
+    return Ok();
+  }
+  const std::unique_ptr<objects::ObjectStore> objects = QUORATE_TRY(
+      objects::ObjectStore::Open(root, info->format, env.files, env.children, env.random, {}));
+  QUORATE_TRY(txn::InstallLoggedObjects(state, *stores.logs, *objects));
+  QUORATE_TRY(objects->Flush());
+  QUORATE_TRY(env.files.CreateDirectories(root + "/objects"));
+  QUORATE_TRY(env.files.CreateDirectories(root + "/refs"));
+  QUORATE_TRY(WritePackedRefs(state, root + "/packed-refs", env.files));
+  QUORATE_TRY(env.files.WriteFile(root + "/config", ConfigOfBare(info->format)));
+  QUORATE_TRY(env.files.SyncFileSystem(root));
+  const txn::RefValue& head = info->head;
+  return env.files.WriteFile(
+      root + "/HEAD", (head.symref.empty() ? head.id.ToHex() : "ref: " + head.symref) + "\n");
+}
+
+}  // namespace quorate::cluster

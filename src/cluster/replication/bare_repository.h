@@ -1,0 +1,18 @@
+// Makes the folder of a replica that will never run again a bare repository, so that a person can read it with Git.
+#pragma once
+
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+
+namespace quorate::cluster {
+
+// Adds the objects that only the log has, and the references that the replica has applied, to the folder `root` of the data
+// under `number`. HEAD comes last, so a call after a crash repeats everything, and one after the end does nothing. So does
+// a call for data without a repository. Blocks.
+Status MakeBareRepository(PartitionId number, const std::string& root, const NodeStores& stores,
+                          const NodeEnv& env);
+
+}  // namespace quorate::cluster

@@ -62,6 +62,7 @@ quorate_module(cluster COLD
     liveness/node_addresses.h
     liveness/node_capacity.h
     liveness/node_health.h
+    liveness/objections.h
     liveness/peer_table.h
     liveness/stale_reads.h
     liveness/rollback_detector.h
@@ -201,6 +202,7 @@ quorate_module(cluster COLD
     liveness/node_addresses.cc
     liveness/node_capacity.cc
     liveness/node_health.cc
+    liveness/objections.cc
     liveness/peer_table.cc
     liveness/stale_reads.cc
     liveness/rollback_detector.cc

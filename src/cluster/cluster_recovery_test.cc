@@ -157,5 +157,42 @@ TEST_F(SnapshotTest, WhatARecoveryDoesNotChooseStaysUntilItIsDiscarded) {
   EXPECT_FALSE(std::filesystem::exists(folder));
 }
 
+TEST_F(SnapshotTest, AReturningReadReplicaStopsAndTheVotersGoOn) {
+  const auto gave_up = std::make_shared<std::atomic<int>>(0);
+  const auto stopped = std::make_shared<std::atomic<bool>>(false);
+  configure_ = [gave_up, stopped](NodeOptions& options) {
+    options.read_replica = options.peer_address == AddressOf(3);
+    options.on_old_copy = [gave_up] { ++*gave_up; };
+    options.on_fatal = [stopped](const Error&) { *stopped = true; };
+  };
+  Replicate("a");
+  ASSERT_EQ(Read(Start(3), "a", "k"), "1");
+  CloseAll();
+  for (std::size_t index = 0; index < 4; ++index) {
+    TakeSnapshot(index);
+  }
+  for (std::size_t index = 0; index < 4; ++index) {
+    Start(index);
+  }
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+  ASSERT_EQ(Read(*nodes_[3], "a", "k"), "2");
+  for (std::size_t index = 0; index < 3; ++index) {
+    nodes_[index]->Close();
+    GoBack(index);
+  }
+
+  for (std::size_t index = 0; index < 3; ++index) {
+    Start(index);
+  }
+  ASSERT_TRUE(Eventually([&] { return stopped->load(); }));
+  nodes_[3]->Close();
+  const Status opened = Prepare(3).Open();
+
+  ASSERT_FALSE(opened);
+  EXPECT_THAT(opened.error().message(), testing::HasSubstr("`quorate cluster remove-node 4`"));
+  EXPECT_TRUE(Write(*nodes_[0], "a", "k", "3"));
+  EXPECT_EQ(*gave_up, 0);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -48,6 +48,9 @@ OtherNodes::~OtherNodes() {
 }
 
 Status OtherNodes::Open() {
+  if (QUORATE_TRY(base_.records.IsOverruled())) {
+    return ExplainOverruled(base_.records.identity()->node);
+  }
   peer::Identity self{.cluster = {},
                       .node = {},
                       .peer_address = base_.options.peer_address,
@@ -77,6 +80,17 @@ Status OtherNodes::Open() {
                                .rollback = rollback_,
                                .identity = identity_,
                                .links = *links_});
+  objections_.emplace(Objections::Deps{.options = base_.options,
+                                       .env = base_.env,
+                                       .stores = *base_.stores,
+                                       .records = base_.records,
+                                       .rollback = rollback_,
+                                       .events = base_.events,
+                                       .links = *links_});
+  // A member that rejoins may wait long, and `cluster init` is no remedy.
+  if (base_.options.init != nullptr && base_.records.identity()) {
+    base_.options.init->Close(std::size_t{0});
+  }
   meta_copier_.emplace(MetaCopier::Deps{.options = base_.options,
                                         .env = base_.env,
                                         .stores = *base_.stores,
@@ -250,6 +264,7 @@ void OtherNodes::Serve(ClusterServices::Local local) {
                                          .rollback = rollback_,
                                          .pace = *pace_,
                                          .disk_stalls = disk_stalls_};
+  serves_ = true;
   services_.emplace(base_, network, std::move(local)).Start();
 }
 
@@ -269,6 +284,11 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     std::move(respond)(RefuseJoinWhileWaiting(from));
   } else if (method == internal::kWritten) {
     std::move(respond)(rollback_.Answer(from.node, request));
+  } else if (method == internal::kOverrule && joined_) {
+    rpc_.tasks().Post(env_.storage,
+                      [this, request = std::move(request), respond = std::move(respond)]() mutable {
+                        std::move(respond)(objections_->Answer(request));
+                      });
   } else {
     rpc_.OnCall(from.node, method, std::move(request), std::move(respond));
   }
@@ -317,17 +337,20 @@ void OtherNodes::ReportWrites() {
     }
     links_->Call(peer.node, peer::Channel::kControl, std::string(internal::kWritten), *report,
                  kReportTimeout, [this, node = peer.node](const Result<std::string>& answer) {
-                   const RollbackDetector::Verdict verdict = rollback_.Answered(node, answer);
-                   if (verdict == RollbackDetector::Verdict::kNothingNew) {
-                     return;
-                   }
-                   rpc_.tasks().Post(env_.storage, [this, node, verdict] {
-                     if (verdict == RollbackDetector::Verdict::kForgotten) {
-                       joiner_->StartOver(node);
-                     }
-                     rollback_.NoteAccepted();
-                   });
+                   Heed(node, rollback_.Answered(node, answer));
                  });
+  }
+}
+
+void OtherNodes::Heed(NodeId node, RollbackDetector::Verdict verdict) {
+  if (verdict == RollbackDetector::Verdict::kAccepted) {
+    rpc_.tasks().Post(env_.storage, [this] { rollback_.NoteAccepted(); });
+  } else if (verdict == RollbackDetector::Verdict::kForgotten) {
+    rpc_.tasks().Post(env_.remote, [this, node, serves = serves_.load()] {
+      if (objections_->Stands(node, serves) && rollback_.GiveWay()) {
+        joiner_->StartOver(node);
+      }
+    });
   }
 }
 

@@ -18,6 +18,7 @@
 #include "cluster/disk/disk_probes.h"
 #include "cluster/liveness/detour_links.h"
 #include "cluster/liveness/node_addresses.h"
+#include "cluster/liveness/objections.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/meta_copier.h"
 
@@ -91,6 +92,7 @@ class OtherNodes {
   void OnChange(NodeId node, bool alive, bool refused);
   void NoteReach(NodeId node, bool alive, bool refused);
   void ReportWrites();
+  void Heed(NodeId node, RollbackDetector::Verdict verdict);
   Error RefuseJoinWhileWaiting(const peer::Identity& from) const;
 
   const ClusterServices::Base base_;
@@ -117,12 +119,14 @@ class OtherNodes {
   std::unique_ptr<peer::Links> links_;
   DetourLinks* detours_ = nullptr;  // A layer of links_.
   std::optional<Joiner> joiner_;
+  std::optional<Objections> objections_;
   std::optional<MetaCopier> meta_copier_;
   std::optional<NodeAddresses> addresses_;
   std::atomic<bool> joined_{false};  // All these exist.
   // That of a node that has never had an identity, until it has one. Otherwise 0.
   std::atomic<std::uint64_t> waiting_incarnation_{0};
 
+  std::atomic<bool> serves_{false};  // From Serve() on.
   std::optional<ClusterServices>
       services_;  // Set by Serve(). Other threads ask rpc_.is_open() first.
 };

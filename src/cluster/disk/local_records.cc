@@ -27,6 +27,7 @@ enum class Kind : char {
   kIdentity = 'I',
   kRejoining = 'J',
   kNumber = 'N',
+  kOverruled = 'O',
   kInventory = 'P',
   kRecovery = 'R',
   kSize = 'S',
@@ -639,6 +640,17 @@ Result<std::optional<PartitionId>> LocalRecords::ReadFirstStart() const {
 Status LocalRecords::ForgetFirstStart() {
   kv::WriteBatch batch;
   batch.Delete(Family::kState, Key(Kind::kFirstStart));
+  return store_.Write(std::move(batch), {.sync = true});
+}
+
+Result<bool> LocalRecords::IsOverruled() const {
+  return identity_ && QUORATE_TRY(store_.Get(Family::kState, Key(Kind::kOverruled))) ==
+                          EncodeIdentity(*identity_);
+}
+
+Status LocalRecords::SaveOverruled() {
+  kv::WriteBatch batch;
+  batch.Put(Family::kState, Key(Kind::kOverruled), EncodeIdentity(identity_.value()));
   return store_.Write(std::move(batch), {.sync = true});
 }
 

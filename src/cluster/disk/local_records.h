@@ -135,6 +135,10 @@ class LocalRecords {
   Result<std::optional<PartitionId>> ReadFirstStart() const;
   Status ForgetFirstStart();  // Durable when it returns.
 
+  // The voters have overruled this node (liveness/objections.h). A recovery ends that.
+  Result<bool> IsOverruled() const;
+  Status SaveOverruled();  // Durable when it returns.
+
   // Only if this node was recovered, and has not finished that since.
   const std::optional<RecoveryRest>& recovery() const { return recovery_; }
   // Durable when it returns. Before other threads use this object.

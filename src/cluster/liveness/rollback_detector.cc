@@ -30,7 +30,8 @@ std::optional<std::string> RollbackDetector::NextReport(NodeId node) {
   const MutexLock lock(mutex_);
   Listener& listener = listeners_[node];
   const std::uint64_t synced = durable();
-  if (listener.asked || (listener.accepted && synced <= listener.told)) {
+  if (listener.asked || listener.is_weighing || (listener.accepted && synced <= listener.told) ||
+      (listener.weighed_with && listener.weighed_with == ListAccepting().size())) {
     return std::nullopt;
   }
   listener.asked = true;
@@ -48,21 +49,53 @@ RollbackDetector::Verdict RollbackDetector::Answered(NodeId node,
     return Verdict::kNothingNew;  // The next report repeats it.
   }
   if (*answer == kForgottenAnswer) {
-    return forgotten_.exchange(true) ? Verdict::kNothingNew : Verdict::kForgotten;
+    listener.accepted = false;
+    listener.is_weighing = true;
+    if (!listener.disputed) {
+      objecting_.insert(node);
+    }
+    return forgotten_ ? Verdict::kNothingNew : Verdict::kForgotten;
   }
+  listener.disputed = false;
+  listener.weighed_with.reset();
   listener.told = listener.telling;
   return std::exchange(listener.accepted, true) ? Verdict::kNothingNew : Verdict::kAccepted;
+}
+
+std::vector<NodeId> RollbackDetector::ListAccepting() const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, listener] : listeners_) {
+    if (listener.accepted) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
+
+std::vector<NodeId> RollbackDetector::Dispute(NodeId node) {
+  const MutexLock lock(mutex_);
+  objecting_.erase(node);
+  listeners_[node].disputed = true;
+  return ListAccepting();
+}
+
+void RollbackDetector::Weighed(NodeId node, std::optional<std::size_t> accepting) {
+  const MutexLock lock(mutex_);
+  listeners_[node].is_weighing = false;
+  listeners_[node].weighed_with = accepting;
 }
 
 void RollbackDetector::Reconnected(NodeId node) {
   const MutexLock lock(mutex_);
   listeners_[node].told = 0;
+  listeners_[node].weighed_with.reset();
 }
 
 bool RollbackDetector::IsAcceptedBy(NodeId node) const {
   const MutexLock lock(mutex_);
   const auto listener = listeners_.find(node);
-  return !forgotten_ && listener != listeners_.end() && listener->second.accepted;
+  return !forgotten_ && objecting_.empty() && listener != listeners_.end() &&
+         listener->second.accepted;
 }
 
 void RollbackDetector::NoteAccepted() {

@@ -7,7 +7,7 @@
 // exchanges no message of a group with a node that has not accepted it, so it promises nothing and gives no
 // vote before it knows.
 //
-// Such a node starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority
+// Objections decides whether the word of the other node counts. Then this one starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority
 // of the others. Only then is its data set aside, and copied again from them, and the former node removed.
 //
 // Until a process is accepted by any node, its restarts count as beginning where it began. Otherwise it
@@ -21,6 +21,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -51,6 +52,14 @@ class RollbackDetector {
   std::optional<std::string> NextReport(NodeId node);
   enum class Verdict : std::uint8_t { kNothingNew, kAccepted, kForgotten };
   Verdict Answered(NodeId node, const Result<std::string>& answer);
+  // After kForgotten, this process exchanges no messages with any node until one of these two is called.
+  // The objection of `node` does not count yet, so only `node` gets no messages. Returns the nodes that accept this process.
+  std::vector<NodeId> Dispute(NodeId node);
+  // It counts. False if another one has already.
+  bool GiveWay() { return !forgotten_.exchange(true); }
+  // After Dispute(). `node` gets the next report when the number of accepting nodes is not `accepting` any more, or after a
+  // new connection.
+  void Weighed(NodeId node, std::optional<std::size_t> accepting);
   // There is a new connection to `node`, which may have lost what it heard.
   void Reconnected(NodeId node);
   // `node` has accepted this process, so messages may be sent to it.
@@ -59,7 +68,7 @@ class RollbackDetector {
   void NoteAccepted();
   // The next OtherNodes::Open() joins the cluster again through one of the addresses. Blocks for a sync.
   Status NoteRejoins(std::vector<std::string> addresses);
-  // After kForgotten: NoteRejoins(). The caller ends the process. Blocks for a sync.
+  // After GiveWay(): NoteRejoins(). The caller ends the process. Blocks for a sync.
   Status StartOver(std::vector<std::string> addresses);
 
   // What a message to an accepted node says of this one: up to where its data is durable. 0: nothing yet.
@@ -80,7 +89,12 @@ class RollbackDetector {
     bool asked = false;  // Its answer is to come.
     std::uint64_t told = 0;
     std::uint64_t telling = 0;
+    bool disputed = false;
+    bool is_weighing = false;  // From kForgotten to Weighed().
+    std::optional<std::size_t> weighed_with{};
   };
+
+  std::vector<NodeId> ListAccepting() const QUORATE_REQUIRES(mutex_);
 
   const kv::WriteNumbers& writes_;
   LocalRecords& records_;
@@ -91,10 +105,11 @@ class RollbackDetector {
   Mutex begin_mutex_;  // Held while the record of where this process begins is written.
 
   std::atomic<bool> noted_{false};      // NoteAccepted() is done.
-  std::atomic<bool> forgotten_{false};  // Another node has said so.
+  std::atomic<bool> forgotten_{false};  // GiveWay() was called.
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<NodeId, Listener> listeners_ QUORATE_GUARDED_BY(mutex_);
+  std::set<NodeId> objecting_ QUORATE_GUARDED_BY(mutex_);  // Not disputed yet.
   LocalRecords::Heard heard_ QUORATE_GUARDED_BY(mutex_);
   std::map<NodeId, std::uint64_t> runs_
       QUORATE_GUARDED_BY(mutex_);                         // Of the nodes that were accepted here.

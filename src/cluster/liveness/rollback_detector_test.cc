@@ -146,6 +146,27 @@ TEST_F(RollbackDetectorTest, AnOldCopyCannotWriteItsWayPast) {
   }
 }
 
+TEST_F(RollbackDetectorTest, AnObjectionStopsAllMessagesUntilItIsDisputed) {
+  constexpr NodeId kVoter{3};
+  Process learner(b_);
+  const Disk copy = a_;
+  Run(learner);
+  a_ = copy;
+  Process old(a_);
+  RollbackDetector& check = old.check();
+  ASSERT_EQ(check.Answered(kVoter, std::string()), Verdict::kAccepted);
+  ASSERT_EQ(old.Tell(learner), Verdict::kForgotten);
+  EXPECT_FALSE(check.IsAcceptedBy(kVoter));
+
+  EXPECT_EQ(check.Dispute(kB), std::vector{kVoter});
+  check.Weighed(kB, 1);
+  EXPECT_EQ(old.Tell(learner), std::nullopt);
+  ASSERT_EQ(check.Answered(NodeId{4}, std::string()), Verdict::kAccepted);
+  EXPECT_EQ(old.Tell(learner), Verdict::kForgotten) << "more nodes accept it now";
+  EXPECT_TRUE(check.IsAcceptedBy(kVoter));
+  EXPECT_FALSE(check.IsAcceptedBy(kB));
+}
+
 TEST_F(RollbackDetectorTest, TellsAgainAfterALostConnection) {
   Process other(b_);
   Process process(a_);

@@ -86,6 +86,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"move-replica/1", kMoveReplica},
       {"offer-lfs-files/1", kOfferLfsFiles},
       {"open-checkpoint/2", kOpenCheckpoint},
+      {"overrule/1", kOverrule},
       {"pack-objects/1", kPackObjects},
       {"describe-usage/1", kDescribeUsage},
       {"probe-process/1", kProbeProcess},

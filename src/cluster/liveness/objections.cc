@@ -1,0 +1,129 @@
+#include "cluster/liveness/objections.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "cluster/common/replica_ids.h"
+#include "cluster/meta/node_table.h"
+#include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
+#include "cluster/rpc/rpc_server.h"
+#include "cluster/rpc/wait_for_call.h"
+#include "consensus/conf_state.h"
+
+namespace quorate::cluster {
+namespace {
+
+constexpr std::chrono::seconds kOverruleTimeout(5);
+
+constexpr std::string_view kVotesAnswer = "votes";
+constexpr std::string_view kLearnsAnswer = "learns";
+
+// Also those of a change that is under way.
+Result<std::vector<ReplicaId>> DecodeAllVoters(const log::Member& member) {
+  const auto members = QUORATE_TRY(consensus::ConfState::Decode(member.conf_state));
+  std::set<ReplicaId> voters(members.voters.begin(), members.voters.end());
+  voters.insert(members.voters_outgoing.begin(), members.voters_outgoing.end());
+  return std::vector(voters.begin(), voters.end());
+}
+
+}  // namespace
+
+Error ExplainOverruled(NodeId node) {
+  return Error(
+      Code::kCorruption,
+      fmt::format(
+          "the voters have gone back to older data, and refuse node {0}, which may have changes "
+          "that they lack. To use its data, stop all nodes and run `quorate recover summary`, "
+          "`plan` and `apply` with this one. To give its data up, run `quorate cluster remove-node "
+          "{0}` on a voter, and let it join with an empty data directory",
+          node.value));
+}
+
+bool Objections::Stands(NodeId objector, bool serves) {
+  const Result<std::vector<NodeId>> voters = ReadCatalogVoters();
+  if (!voters || std::ranges::count(*voters, objector) > 0 ||
+      (!serves && *voters == std::vector{self()})) {
+    return true;
+  }
+  // This node's data is old, so only the other one knows whether it has a vote by now.
+  std::vector<NodeId> accepting = deps_.rollback.Dispute(objector);
+  const std::size_t others = accepting.size();
+  accepting.push_back(self());
+  const Result<std::string> answer =
+      internal::WaitForCall(deps_.links, objector, peer::Channel::kCalls, internal::kOverrule,
+                            EncodeFields(accepting), kOverruleTimeout);
+  const bool is_earlier = internal::IsUnknownCall(answer);
+  if (is_earlier ? !IsReadReplica(objector) : answer && *answer == kVotesAnswer) {
+    return true;
+  }
+  // A node that is overruled ends before it answers.
+  NoteRefused(objector);
+  deps_.rollback.Weighed(objector, answer || is_earlier ? std::optional(others) : std::nullopt);
+  return false;
+}
+
+void Objections::NoteRefused(NodeId objector) {
+  const MutexLock lock(mutex_);
+  if (refused_.insert(objector).second) {
+    deps_.env.logger.Warn("learner refused: it knows of newer data than this node has",
+                          {{"node", objector.value}});
+    deps_.events.Add(fmt::format(
+        "refused node {}, which knows of newer data than this one has. Its log says what to do",
+        objector.value));
+  }
+}
+
+Result<std::string> Objections::Answer(const std::string& request) {
+  const auto accepting = DecodeFields<std::vector<NodeId>>(request);
+  if (!accepting) {
+    return MalformedCall(internal::kOverrule);
+  }
+  if (QUORATE_TRY(HasVote())) {
+    return std::string(kVotesAnswer);
+  }
+  const std::vector<NodeId> voters = QUORATE_TRY(ReadCatalogVoters());
+  std::vector<NodeId> silent = voters;
+  std::erase_if(silent, [&](NodeId node) { return std::ranges::count(*accepting, node) > 0; });
+  // A voter that runs will object too, or accept the caller. Then that asks again.
+  if (2 * silent.size() >= voters.size() ||
+      std::ranges::any_of(silent, [this](NodeId node) { return deps_.links.Reaches(node); })) {
+    return std::string(kLearnsAnswer);
+  }
+  // The voters write their way past what this node has heard, so it would not object at a later start.
+  QUORATE_TRY(deps_.records.SaveOverruled());
+  deps_.options.on_fatal(ExplainOverruled(self()));
+  return std::string(kLearnsAnswer);
+}
+
+Result<std::vector<NodeId>> Objections::ReadCatalogVoters() const {
+  const log::Member member =
+      QUORATE_TRY(deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)));
+  return NodesOf(QUORATE_TRY(DecodeAllVoters(member)));
+}
+
+Result<bool> Objections::HasVote() const {
+  for (const PartitionId number : QUORATE_TRY(deps_.stores.logs->Partitions())) {
+    if (deps_.records.StoredAs(LocalRecords::PartitionOf(number)) != number) {
+      continue;
+    }
+    const log::Member member = QUORATE_TRY(deps_.stores.logs->FindMember(number));
+    const std::vector<ReplicaId> voters = QUORATE_TRY(DecodeAllVoters(member));
+    if (std::ranges::count(voters, member.identity.replica) > 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// From the store, because the catalog may not be open yet.
+bool Objections::IsReadReplica(NodeId node) const {
+  const Result<txn::Snapshot> meta =
+      txn::Snapshot::Take(deps_.records.StoredAs(kMetaPartition), *deps_.stores.store);
+  const auto nodes = meta ? ReadNodes(*meta) : meta.error();
+  return nodes && nodes->contains(node) && nodes->at(node).is_read_replica();
+}
+
+}  // namespace quorate::cluster

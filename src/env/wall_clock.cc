@@ -16,16 +16,18 @@ std::string DescribeDifference(microseconds difference) {
   return DescribeTimeSpan(std::chrono::round<std::chrono::seconds>(std::chrono::abs(difference)));
 }
 
-// Records that were written while the clock was behind look older than they are. The clock was behind if it goes back,
-// and later leaps past the time that it had shown before.
+// The clock was behind if it goes back, and later leaps over most of that step.
 void NoteLeap(microseconds from, microseconds to, WallClock::Memory& memory) {
-  const bool was_set_back = memory.peak > microseconds(0);
+  WallClock::Span& step = memory.set_back;
   if (to < from) {
-    memory.slow_from = was_set_back ? std::min(memory.slow_from, to) : to;
-    memory.peak = std::max(memory.peak, from);
-  } else if (was_set_back && to >= memory.peak) {
-    memory.false_from = memory.slow_from;
-    memory.corrected = to;
+    step = {.first = to, .last = from};
+  } else if (step != WallClock::Span() && 2 * (to - from) >= step.last - step.first) {
+    WallClock::Span& behind = memory.behind;
+    // After a crash, the last reading is some minutes older than the last record.
+    behind = {
+        .first = behind == WallClock::Span() ? step.first : std::min(behind.first, step.first),
+        .last = std::max<microseconds>(behind.last, from + WallClock::kJumpMax)};
+    step = {};
   }
 }
 
@@ -72,9 +74,6 @@ microseconds WallClock::Read() const {
     state_.jumped_at.reset();
     state_.trusted_offset = offset;
   }
-  if (now >= state_.memory.peak) {
-    state_.memory.peak = state_.memory.slow_from = microseconds(0);
-  }
   state_.offset = offset;
   state_.memory.last = now;
   return now;
@@ -119,9 +118,7 @@ Result<microseconds> WallClock::Cutoff(microseconds age) const {
   if (const std::optional<std::string> doubt = FindDoubt()) {
     return Error(Code::kUnavailable, "this node removes nothing by age, because " + *doubt);
   }
-  const Memory& memory = state_.memory;
-  const bool too_soon = now - age < memory.corrected && !IsFarAhead(memory.corrected, now);
-  return too_soon ? std::min(now - age, memory.false_from) : now - age;
+  return now - age;
 }
 
 std::optional<std::string> WallClock::Doubt() const {

@@ -35,15 +35,21 @@ class WallClock {
   // After a start, the other nodes get so long to answer before this one relies on itself.
   static constexpr std::chrono::minutes kCompareWithin{1};
 
+  // Readings of the clock, from the first to the last. Both 0: none.
+  struct Span {
+    std::chrono::microseconds first{};
+    std::chrono::microseconds last{};
+
+    bool Contains(std::chrono::microseconds time) const {
+      return last.count() != 0 && first <= time && time <= last;
+    }
+    friend bool operator==(const Span&, const Span&) = default;
+  };
   // What a node stores for its next start.
   struct Memory {
     std::chrono::microseconds last{};  // The last reading, even a doubted one.
-    // The clock went back from `peak` to `slow_from`, and has not passed `peak` since. 0: it did not.
-    std::chrono::microseconds peak{};
-    std::chrono::microseconds slow_from{};
-    // The clock was behind, and has leapt forward to `corrected`. Times from `false_from` on may look too old.
-    std::chrono::microseconds false_from{};
-    std::chrono::microseconds corrected{};
+    Span set_back{};  // The last step back, from its `last` to its `first`, until a leap undoes it.
+    Span behind{};    // FindTimesBehind()
 
     friend bool operator==(const Memory&, const Memory&) = default;
   };
@@ -60,6 +66,8 @@ class WallClock {
 
   // For removals by age: what has an earlier time is older than `age`. kUnavailable: the clock is in doubt.
   Result<std::chrono::microseconds> Cutoff(std::chrono::microseconds age) const;
+  // Has all readings between a step back and the leap that undid it. A record with such a time may be younger than it looks.
+  Span FindTimesBehind() const { return Remember().behind; }
   // Why the clock is in doubt, as a sentence about the node, such as "its clock has jumped 2h ahead".
   std::optional<std::string> Doubt() const;
   // The same for operators: it leaves out the wait for the other nodes after each start.

@@ -96,18 +96,26 @@ TEST_F(WallClockTest, ANodeThatReachesNoOtherJudgesLikeASoleOne) {
   EXPECT_FALSE(Removes());
 }
 
-TEST_F(WallClockTest, WhatWasWrittenWhileTheClockWasBehindGetsItsFullTime) {
-  for (const bool restarts : {false, true}) {
-    restarts ? Restart(-days(100)) : Jump(-days(100));
-    const microseconds written = clock_.Now();
-    restarts ? Restart(days(100)) : Jump(days(100));
-    EXPECT_EQ(clock_.Now(), env_.WallUnix());
-    env_.Advance(days(9));
-    Restart(minutes(1));
-    EXPECT_LE(clock_.Cutoff(days(10)).value(), written);
-    env_.Advance(days(2));
-    EXPECT_EQ(clock_.Cutoff(days(10)).value(), env_.WallUnix() - days(10));
-  }
+TEST_F(WallClockTest, RemembersTheTimesOfAClockThatWasBehind) {
+  Jump(days(5));
+  EXPECT_FALSE(Removes());
+  Jump(-days(5));
+  EXPECT_TRUE(Removes());
+  Restart(days(5));
+  EXPECT_EQ(clock_.FindTimesBehind(), WallClock::Span()) << "it only returned from the future";
+
+  Jump(-days(100));
+  const microseconds running = clock_.Now();
+  Jump(days(100));
+  EXPECT_TRUE(clock_.FindTimesBehind().Contains(running));
+
+  Restart(-days(200));
+  const microseconds started = clock_.Now();
+  Restart(hours(8));
+  Restart(days(200));
+  EXPECT_TRUE(clock_.FindTimesBehind().Contains(running));
+  EXPECT_TRUE(clock_.FindTimesBehind().Contains(started));
+  EXPECT_FALSE(clock_.FindTimesBehind().Contains(clock_.Now() - days(99)));
 }
 
 TEST_F(WallClockTest, NoScheduleWaitsForTheFuture) {

@@ -20,9 +20,20 @@ std::string KeyOf(const std::string& name) {
   return "webhook/" + name;
 }
 
+// A creation in the future had a clock that was ahead, unless the change is in the future too. No change would follow it,
+// so those of the last hour count as later ones.
+bool Precedes(const txn::RefEvent& event, std::int64_t created_unix_micros,
+              std::chrono::microseconds now) {
+  const std::chrono::microseconds time(event.time_unix_micros);
+  const std::chrono::microseconds created(created_unix_micros);
+  const bool is_misdated =
+      env::WallClock::IsFarAhead(created, now) && !env::WallClock::IsFarAhead(time, now);
+  return time < (is_misdated ? now - std::chrono::hours(1) : created);
+}
+
 // The last change before the webhook was created. What came since is not much.
 Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId repository,
-                             std::int64_t created_unix_micros) {
+                             std::int64_t created_unix_micros, std::chrono::microseconds now) {
   const auto after_hooks = QUORATE_TRY(snapshot.FindKey(cluster::kAfterHooksKey));
   if (after_hooks && after_hooks->size() == 8 &&
       static_cast<std::int64_t>(ReadBigEndian64(*after_hooks)) >= created_unix_micros) {
@@ -31,7 +42,7 @@ Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId reposit
   for (std::size_t count = 100;; count *= 10) {
     const auto events = QUORATE_TRY(snapshot.History(repository, "", count));
     for (const txn::RefEvent& event : events) {
-      if (event.time_unix_micros < created_unix_micros) {
+      if (Precedes(event, created_unix_micros, now)) {
         return event.lsn;
       }
     }
@@ -97,13 +108,8 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                                     .reason = record.last_refusal()},
                         .failed_unix = record.failed_unix()};
   }
-  // No change would follow a creation in the future. Some earlier changes may be sent instead.
-  std::chrono::microseconds created(webhook.created_unix_micros);
-  if (env::WallClock::IsFarAhead(created, now)) {
-    created = now - std::chrono::hours(1);
-  }
-  return WebhookState{.delivered =
-                          QUORATE_TRY(LastChangeBefore(snapshot, repository, created.count()))};
+  return WebhookState{.delivered = QUORATE_TRY(LastChangeBefore(snapshot, repository,
+                                                                webhook.created_unix_micros, now))};
 }
 
 Status WriteState(cluster::Repository& repository, const std::string& name,

@@ -136,6 +136,16 @@ TEST_F(WebhooksTest, AWebhookFromTheFutureGetsThePresentPushes) {
   EXPECT_THAT(Await(1, "/ref"), ElementsAre("refs/tags/a"));
 }
 
+TEST_F(WebhooksTest, AClockThatIsBehindRepeatsNoEarlierPush) {
+  Push({"refs/tags/a"}, "text");
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  const Lsn pushed = State().delivered;
+  ASSERT_NE(pushed, Lsn{});
+  world_.clock.ahead = -std::chrono::days(1);
+  EXPECT_EQ(State().delivered, pushed);
+}
+
 TEST_F(WebhooksTest, ThePositionWithinAPushOutlastsARestart) {
   FailWithinAPush();
   EXPECT_EQ(State().moves_delivered, 2U);

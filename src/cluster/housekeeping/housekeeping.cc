@@ -236,8 +236,11 @@ Status Housekeeping::TryPrune(Partition& partition) const {
   if (const Result<microseconds> since = deps_.env.wall.Cutoff(deps_.grace);
       since && IsPruneDue(partition)) {
     const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(partition.transactions()));
-    record = QUORATE_TRY(MakePruneRecord(snapshot, *since, now));
-    // The archiver may not have looked at a repository that has just been opened.
+    record = QUORATE_TRY(MakePruneRecord(
+        snapshot, {.since = *since, .now = now, .behind = deps_.env.wall.FindTimesBehind()}));
+  }
+  // The archiver may not have looked at a repository that has just been opened.
+  if (record && deps_.archive.ArchivedUpTo(partition.id()) == Lsn{}) {
     static_cast<void>(deps_.archive.CatchUp(deps_.catalog.FindName(partition.id()).value_or("")));
   }
   const PruneReport report = QUORATE_TRY(partition.PruneObjects(

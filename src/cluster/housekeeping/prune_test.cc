@@ -115,7 +115,8 @@ class PruneTest : public ::testing::Test {
     if (FindPruneDue(snapshot, days(10), now).value().value_or(microseconds::max()) > now) {
       return false;
     }
-    const PruneRecord record = MakePruneRecord(snapshot, now - days(10), now).value();
+    const PruneRecord record =
+        MakePruneRecord(snapshot, {.since = now - days(10), .now = now}).value();
     EXPECT_TRUE(world_.node->Prune(repository, {.grace = days(10)}));
     EXPECT_TRUE(WritePruneRecord(repository.transactions(), record));
     return true;
@@ -206,6 +207,33 @@ TEST_F(PruneTest, AChangeUnderAClockThatWasBehindIsNotOld) {
   EXPECT_EQ(world_.node->Prune(*repository, {.grace = days(10)}).value().objects, 0U);
   EXPECT_EQ(FindDayOfRemoval(*repository, before, 1, 30), 10);
   EXPECT_EQ(FindDayOfRemoval(*repository, wrong, 11, 30), 20);
+}
+
+TEST_F(PruneTest, APruningUnderAClockThatWasBehindMakesNothingOld) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  const git::SmallPush push = Abandon(*repository, 0);
+  EXPECT_TRUE(PruneIfDue(*repository, -20)) << "the change seems to be from the future";
+  world_.PassTo(days(1));
+  EXPECT_EQ(world_.node->Prune(*repository, {.grace = days(10)}).value().objects, 0U);
+  EXPECT_EQ(FindDayOfRemoval(*repository, push, 1, 30), 10);
+}
+
+TEST_F(PruneTest, TheNodeKnowsWhichTimesItsClockShowedWhileItWasBehind) {
+  const std::shared_ptr<Repository> repository = OpenAndCreate();
+  const git::SmallPush old = Abandon(*repository, 0);
+  world_.PassTo(days(100));
+  world_.clock.ahead = days(50);
+  Pack pack = Receive(*repository, left_).value();
+  EXPECT_FALSE(world_.wall.Cutoff(days(10)));
+  ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit, std::move(pack))),
+            kCommitted);
+  ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, std::nullopt)), kCommitted);
+  world_.clock.ahead = days(100);
+
+  ASSERT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}));
+
+  EXPECT_TRUE(repository->objects().Contains(left_.blob).value());
+  EXPECT_FALSE(repository->objects().Contains(old.blob).value());
 }
 
 TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {

@@ -46,11 +46,11 @@ Result<DueTime> FindEndOfGrace(const txn::Snapshot& snapshot, const PruneRecord&
     return DueTime();
   }
   microseconds time = QUORATE_TRY(FindTimeOfChange(snapshot, *next));
-  if (*next <= record.seen) {
-    time = std::min(time, record.seen_at);
-  }
   if (env::WallClock::IsFarAhead(time, now)) {
-    return DueTime(now);  // A pruning records that it exists, which starts its time.
+    if (*next > record.seen) {
+      return DueTime(now);  // A pruning records that it exists, which starts its time.
+    }
+    time = record.seen_at;
   }
   if (*next <= QUORATE_TRY(FindReadByConsumers(snapshot))) {
     return DueTime(time + grace);
@@ -71,24 +71,24 @@ Result<DueTime> FindPruneDue(const txn::Snapshot& snapshot, microseconds grace, 
   return due ? DueTime(std::max<microseconds>(*due, record.time + kPruneEvery)) : due;
 }
 
-Result<PruneRecord> MakePruneRecord(const txn::Snapshot& snapshot, microseconds since,
-                                    microseconds now) {
+Result<PruneRecord> MakePruneRecord(const txn::Snapshot& snapshot, const AgeLimit& limit) {
+  const microseconds now = limit.now;
   PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, now));
   record.time = now;
-  record.done = std::min(QUORATE_TRY(FindLastOld(snapshot, since, now)),
+  record.done = std::min(QUORATE_TRY(FindLastOld(snapshot, limit)),
                          QUORATE_TRY(FindReadByConsumers(snapshot)));
   // An observation dates its entries only when it is old itself, so a younger one must not replace it.
-  if (record.seen_at < since || record.seen == Lsn{}) {
+  if (record.seen_at < limit.since || record.seen == Lsn{}) {
     record.seen = snapshot.lsn();
     record.seen_at = now;
   }
-  const OldLfsFiles old = QUORATE_TRY(OldLfsFiles::Find(snapshot, since, now));
+  const OldLfsFiles old = QUORATE_TRY(OldLfsFiles::Find(snapshot, limit));
   DueTime oldest_kept;
   QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
     const microseconds added(file.added_unix_micros);
     if (!old.Contains(file)) {
-      oldest_kept = std::min(oldest_kept.value_or(now),
-                             env::WallClock::IsFarAhead(added, now) ? record.seen_at : added);
+      oldest_kept =
+          std::min(oldest_kept.value_or(now), limit.Distrusts(added) ? record.seen_at : added);
     }
     return Ok();
   }));

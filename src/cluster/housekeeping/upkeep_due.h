@@ -21,9 +21,8 @@ using DueTime = std::optional<std::chrono::microseconds>;
 // At most once a day, `grace` after the oldest change that the last pruning had to respect. The same on every replica.
 Result<DueTime> FindPruneDue(const txn::Snapshot& snapshot, std::chrono::microseconds grace,
                              std::chrono::microseconds now);
-// The record for a pruning of this snapshot or a later one that keeps nothing from before `since`.
-Result<PruneRecord> MakePruneRecord(const txn::Snapshot& snapshot, std::chrono::microseconds since,
-                                    std::chrono::microseconds now);
+// The record for a pruning of this snapshot or a later one that keeps nothing from before the limit.
+Result<PruneRecord> MakePruneRecord(const txn::Snapshot& snapshot, const AgeLimit& limit);
 
 // For the replica whose objects are in `root`. An open one is repacked earlier (housekeeping.h).
 Result<DueTime> FindRepackDue(const txn::Snapshot& snapshot, env::FileSystem& files,

@@ -18,18 +18,20 @@ using Memory = env::WallClock::Memory;
 constexpr std::chrono::minutes kSaveClockEvery(10);
 static_assert(kSaveClockEvery < env::WallClock::kJumpMax);
 
-constexpr std::array kMemoryFields = {&Memory::last, &Memory::peak, &Memory::slow_from,
-                                      &Memory::false_from, &Memory::corrected};
+std::array<microseconds*, 5> ListFields(Memory& memory) {
+  return {&memory.last, &memory.set_back.first, &memory.set_back.last, &memory.behind.first,
+          &memory.behind.last};
+}
 
 std::optional<Memory> DecodeClockMemory(const std::string& text) {
   std::istringstream words(text);
   Memory memory;
-  for (const auto field : kMemoryFields) {
+  for (microseconds* const field : ListFields(memory)) {
     std::int64_t micros = 0;
     if (!(words >> micros) || micros < 0) {
       return std::nullopt;
     }
-    memory.*field = microseconds(micros);
+    *field = microseconds(micros);
   }
   return memory;
 }
@@ -70,10 +72,10 @@ Status ClockWatch::Poll(const std::vector<microseconds>& ahead_of_others) {
 
 // Synced, because a power cut is a likely cause of a wrong clock.
 Status ClockWatch::Save() {
-  const Memory memory = env_.wall.Remember();
+  Memory memory = env_.wall.Remember();
   std::string text;
-  for (const auto field : kMemoryFields) {
-    text += fmt::format("{}{}", text.empty() ? "" : " ", (memory.*field).count());
+  for (microseconds* const field : ListFields(memory)) {
+    text += fmt::format("{}{}", text.empty() ? "" : " ", field->count());
   }
   QUORATE_TRY(env_.files.WriteFile(path_, text + "\n"));
   QUORATE_TRY(env_.files.Sync(path_));

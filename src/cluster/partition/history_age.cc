@@ -20,10 +20,9 @@ using std::chrono::microseconds;
 
 constexpr const char* kPruneRecordKey = "prune/last";
 
-// The entries up to the result existed before `since`, whatever their own times say.
-Result<Lsn> FindSeenBefore(const txn::Snapshot& snapshot, microseconds since, microseconds now) {
-  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, now));
-  return record.seen_at < since ? record.seen : Lsn{};
+// Whether the record shows that its entries are old, whatever their own times say.
+bool ProvesAge(const PruneRecord& record, const AgeLimit& limit) {
+  return record.seen_at < limit.since && !limit.Distrusts(record.seen_at);
 }
 
 }  // namespace
@@ -59,38 +58,47 @@ Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord
 
 // The walk runs from the newest event to the oldest. An event that looks old is only a candidate, until no earlier one
 // has contradicted it.
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, microseconds since, microseconds now) {
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const AgeLimit& limit) {
+  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, limit.now));
+  Lsn seen = ProvesAge(record, limit) ? record.seen : Lsn{};
   std::optional<microseconds> candidate;
   Lsn last_old;
   Lsn before_newer = snapshot.lsn();  // The entry before the events that were visited.
   QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
     const microseconds time(event.time_unix_micros);
-    if (time < since && (!candidate || env::WallClock::IsFarAhead(time, *candidate))) {
-      candidate = time;
-      last_old = before_newer;
-    } else if (time >= since && !env::WallClock::IsFarAhead(time, now)) {
-      candidate.reset();
+    if (!env::WallClock::IsFarAhead(time, limit.now)) {
+      if (time >= limit.since || (candidate && env::WallClock::IsFarAhead(time, *candidate))) {
+        candidate.reset();
+      }
+      if (!candidate && time < limit.since && !limit.Distrusts(time)) {
+        candidate = time;
+        last_old = before_newer;
+      }
+      // The clock that wrote the record may have been behind.
+      if (event.lsn <= seen && env::WallClock::IsFarAhead(time, record.seen_at)) {
+        seen = {};
+      }
     }
     before_newer = Lsn{event.lsn.value - 1};
     return true;
   }));
-  return std::max(candidate ? last_old : before_newer,
-                  QUORATE_TRY(FindSeenBefore(snapshot, since, now)));
+  return std::max(candidate ? last_old : before_newer, seen);
 }
 
-Result<OldLfsFiles> OldLfsFiles::Find(const txn::Snapshot& snapshot, microseconds since,
-                                      microseconds now) {
+Result<OldLfsFiles> OldLfsFiles::Find(const txn::Snapshot& snapshot, const AgeLimit& limit) {
   OldLfsFiles old;
-  old.since_ = since.count();
+  old.since_ = limit.since.count();
+  old.behind_ = limit.behind;
   std::set<Sha256Digest> ids;
   QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
-    if (env::WallClock::IsFarAhead(microseconds(file.added_unix_micros), now)) {
+    if (limit.Distrusts(microseconds(file.added_unix_micros))) {
       ids.insert(file.id);
       old.others_.emplace(file.id, file.added_unix_micros);
     }
     return Ok();
   }));
-  QUORATE_TRY(SpareLfsFilesAfter(snapshot, QUORATE_TRY(FindSeenBefore(snapshot, since, now)), ids));
+  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, limit.now));
+  QUORATE_TRY(SpareLfsFilesAfter(snapshot, ProvesAge(record, limit) ? record.seen : Lsn{}, ids));
   std::erase_if(old.others_, [&ids](const auto& file) { return !ids.contains(file.first); });
   return old;
 }
@@ -112,7 +120,8 @@ OldLfsFiles OldLfsFiles::All() {
 
 bool OldLfsFiles::Contains(const txn::LfsFile& file) const {
   const auto found = others_.find(file.id);
-  return file.added_unix_micros < since_ ||
+  return (file.added_unix_micros < since_ &&
+          !behind_.Contains(microseconds(file.added_unix_micros))) ||
          (found != others_.end() && found->second == file.added_unix_micros);
 }
 

@@ -1,7 +1,7 @@
 // Which changes of a repository are older than a given time, although clocks may have been wrong.
 //
 // The order of the log is certain, and the times of its entries are not. An entry is misdated if its time is far in the
-// future, or far before that of an earlier entry. It counts as old only once a later entry or a PruneRecord shows that it is.
+// future, far before that of an earlier entry, or one that this node's clock showed while it was behind. It counts as old only once a later entry or a PruneRecord shows that it is.
 //
 // All functions block. All times count from 1970.
 #pragma once
@@ -14,11 +14,22 @@
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "env/wall_clock.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
+
+struct AgeLimit {
+  std::chrono::microseconds since{};  // What happened before is old.
+  std::chrono::microseconds now{};
+  env::WallClock::Span behind{};  // env::WallClock::FindTimesBehind()
+
+  bool Distrusts(std::chrono::microseconds time) const {
+    return env::WallClock::IsFarAhead(time, now) || behind.Contains(time);
+  }
+};
 
 // What the last automatic pruning has found: the key `prune/last` of the partition. Every replica can tell from it when
 // the next one is due. All zero: there was none.
@@ -37,15 +48,13 @@ Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, std::chrono::
 // Fails like a commit.
 Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord& record);
 
-// The entries up to the result changed their references before `since`. Reads the whole history.
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, std::chrono::microseconds since,
-                        std::chrono::microseconds now);
+// The entries up to the result changed their references before the limit. Reads the whole history.
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const AgeLimit& limit);
 
 // Tells the LFS files of one snapshot that were added before a time.
 class OldLfsFiles {
  public:
-  static Result<OldLfsFiles> Find(const txn::Snapshot& snapshot, std::chrono::microseconds since,
-                                  std::chrono::microseconds now);
+  static Result<OldLfsFiles> Find(const txn::Snapshot& snapshot, const AgeLimit& limit);
   // Those of the snapshot, whatever their age.
   static Result<OldLfsFiles> Present(const txn::Snapshot& snapshot);
   // Later ones too.
@@ -56,6 +65,7 @@ class OldLfsFiles {
 
  private:
   std::int64_t since_ = 0;
+  env::WallClock::Span behind_;
   std::map<Sha256Digest, std::int64_t> others_;  // That are old in spite of these times.
 };
 

@@ -13,9 +13,7 @@
 namespace quorate::cluster {
 
 Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retention) {
-  return retention.counts_age()
-             ? FindLastOld(snapshot, std::chrono::microseconds(retention.since), retention.now)
-             : snapshot.lsn();
+  return retention.counts_age() ? FindLastOld(snapshot, retention.limit()) : snapshot.lsn();
 }
 
 Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot) {

@@ -9,6 +9,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/archive_link.h"
+#include "cluster/partition/history_age.h"
 #include "git/object/object_id.h"
 #include "objects/connectivity.h"
 #include "txn/snapshot.h"
@@ -23,11 +24,15 @@ struct Retention {
 
   bool purges() const { return since == kPurge; }
   bool counts_age() const { return since < kIgnoresAge; }
+  AgeLimit limit() const {
+    return {.since = std::chrono::microseconds(since), .now = now, .behind = behind};
+  }
 
   std::int64_t since = kIgnoresAge;         // Those since this time, in microseconds,
   Lsn archived = ArchiveLink::kEverything;  // and those after this entry.
-  // If it counts the age: the reading of the clock, and the age from which `since` was computed.
+  // If it counts the age: the rest of the AgeLimit, and the age from which `since` was computed.
   std::chrono::microseconds now{};
+  env::WallClock::Span behind{};
   std::chrono::microseconds grace{};
 };
 

@@ -1,7 +1,6 @@
 #include "cluster/partition/lfs_prune.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -105,8 +104,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
   OldLfsFiles old;
   {
     const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
-    const std::chrono::microseconds since(retention.since);
-    old = QUORATE_TRY(retention.counts_age() ? OldLfsFiles::Find(snapshot, since, retention.now)
+    old = QUORATE_TRY(retention.counts_age() ? OldLfsFiles::Find(snapshot, retention.limit())
                                              : OldLfsFiles::Present(snapshot));
     QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
       if (old.Contains(file)) {

@@ -85,6 +85,7 @@ Retention RetentionOf(const PruneOptions& options, const env::WallClock& clock,
   return {.since = since ? since->count() : 0,
           .archived = options.archived,
           .now = clock.Now(),
+          .behind = clock.FindTimesBehind(),
           .grace = options.grace};
 }
 

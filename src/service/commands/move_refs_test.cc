@@ -103,7 +103,8 @@ TEST_F(MoveRefsTest, AHeldObjectLastsForOneGrace) {
   EXPECT_TRUE(Values("").empty());
   const auto now = world_.clock.WallUnix();
   ASSERT_TRUE(cluster::WritePruneRecord(
-      repository_->transactions(), cluster::MakePruneRecord(Now(), now - days(10), now).value()));
+      repository_->transactions(),
+      cluster::MakePruneRecord(Now(), {.since = now - days(10), .now = now}).value()));
   EXPECT_GT(cluster::FindPruneDue(Now(), days(10), now).value(), now + days(2));
 }
 

@@ -73,13 +73,22 @@ class TimelineDater {
       if (IsFuture(dip.end)) {
         continue;
       }
-      if (shown_[dip.end] >= top) {
+      if (shown_[dip.end] + kClockSlack >= top) {
         dip.leap = shown_[dip.end] - last;
         break;
       }
       dip.running += RunningTime(std::exchange(last, shown_[dip.end]), shown_[dip.end]);
     }
     return dip;
+  }
+
+  // A leap that falls short of the former time may still be a correction, if that time was wrong too.
+  std::size_t FindLeapAfter(std::size_t at) const {
+    std::size_t end = at + 1;
+    while (end < shown_.size() && shown_[end] - shown_[end - 1] <= 2 * kHeartbeatMicros) {
+      ++end;
+    }
+    return end;
   }
 
   // Whether the clock has leapt forward by as much as it had gone back. A heartbeat is no leap.
@@ -114,7 +123,7 @@ class TimelineDater {
             : EndsWithCorrection(dip, top, top - shown_[at]) &&
                   (!ahead_fits || shown_[dip.end] - top - dip.running + kClockSlack < unexplained);
     if (is_behind) {
-      return dip.end;
+      return dip.end == shown_.size() ? FindLeapAfter(at) : dip.end;
     }
     right_.resize(kept);
     right_.push_back(at);

@@ -81,6 +81,7 @@ TEST(ManifestTimesTest, TheTrueTimeMayPassTheWrongOne) {
 }
 
 TEST(ManifestTimesTest, AClockMayBeWrongSeveralTimes) {
+  EXPECT_THAT(FindWrong(NamesAt({0, 20, 5 - kYear, 6, 7})), ElementsAre(2));
   EXPECT_THAT(FindWrong(NamesAt({0, kYear + 1, kYear + 9, 10, kYear + 11, 12})),
               ElementsAre(1, 2, 4));
   EXPECT_THAT(FindWrong(NamesAt({0, 1 - kYear, 10, 11 - kYear, 12})), ElementsAre(1, 3));

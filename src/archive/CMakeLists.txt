@@ -36,6 +36,7 @@ quorate_module(archive COLD
     storage/folder.h
     storage/storage.h
     write/archiver.h
+    write/clock_steps.h
     write/contest.h
     write/expiry.h
     write/expiry_job.h
@@ -82,6 +83,7 @@ quorate_module(archive COLD
     storage/folder.cc
     write/archiver.cc
     write/archiver_work.cc
+    write/clock_steps.cc
     write/contest.cc
     write/expiry.cc
     write/expiry_job.cc
@@ -113,6 +115,7 @@ quorate_module(archive COLD
     storage/cipher_test.cc
     storage/folder_test.cc
     write/archiver_test.cc
+    write/clock_steps_test.cc
     write/expiry_test.cc
     write/repository_writer_test.cc
     write/tenure_test.cc

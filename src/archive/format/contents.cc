@@ -43,7 +43,8 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
       changes = Difference(server.records, records);
     }
     const auto matters = [](const auto& change) {
-      return !change.first.starts_with(kPositionKeys) && !change.first.starts_with(kAwaitedKeys);
+      return !change.first.starts_with(kPositionKeys) && !change.first.starts_with(kAwaitedKeys) &&
+             !change.first.starts_with(kClockFaultKeys);
     };
     if (!file || std::ranges::any_of(changes, matters)) {
       return Error(Code::kInvalidArgument,
@@ -243,8 +244,12 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   });
   QUORATE_TRY(CheckIsKept(files, server, until));
   QUORATE_TRY(CheckIsPlaced(files, server));
-  const auto dating = std::make_shared<const Dating>(QUORATE_TRY(Dating::Read(
-      files, known, server, {.unix_micros = until.unix_micros, .now = now, .archive = id})));
+  const bool is_newest = server.last.path() == names.back().path();
+  const ServerRecords newest =
+      is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;
+  const auto dating = std::make_shared<const Dating>(
+      QUORATE_TRY(Dating::Read(files, known, server, is_newest ? server.records : newest,
+                               {.unix_micros = until.unix_micros, .now = now, .archive = id})));
   if (server.next && server.next->all) {
     QUORATE_TRY(TakeRightsAfterGap(files, *server.next, contents));
     if (contents.rights_unix_micros != 0) {
@@ -254,9 +259,6 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   contents.repositories =
       QUORATE_TRY(ReadRoster(files, known, server, until,
                              known.size() < names.size() ? Unlisted::kSkip : unlisted, dating));
-  const bool is_newest = server.last.path() == names.back().path();
-  const ServerRecords newest =
-      is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;
   for (ArchivedRepository& archived : contents.repositories) {
     const auto recorded = server.records.find(PositionKeyOf(archived.partition));
     archived.position = recorded == server.records.end()

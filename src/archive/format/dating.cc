@@ -1,5 +1,7 @@
 #include "archive/format/dating.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -29,7 +31,27 @@ std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segmen
                                                                                       : time;
 }
 
+// A key and its value.
+std::optional<ClockFault> ParseFault(std::string_view key, std::string_view value) {
+  const std::vector<std::string_view> words = WordsOf(value);
+  const auto from = ParseNumber<std::int64_t>(key.substr(kClockFaultKeys.size()));
+  const auto to = words.size() >= 2 ? ParseNumber<std::int64_t>(words[0]) : std::nullopt;
+  const auto shown = to ? ParseNumber<std::int64_t>(words[1]) : std::nullopt;
+  if (!from || !to || !shown || *to < *from) {
+    return std::nullopt;
+  }
+  const TimeSpan lasted{.earliest = ClampTime(*from), .latest = ClampTime(*to)};
+  return ClockFault{.lasted = lasted,
+                    .shown = {.earliest = ClampTime(*shown),
+                              .latest = ClampTime(*shown) + lasted.latest - lasted.earliest}};
+}
+
 }  // namespace
+
+std::pair<std::string, std::string> RecordOf(const ClockFault& fault) {
+  return {fmt::format("{}{:020}", kClockFaultKeys, fault.lasted.earliest),
+          fmt::format("{} {}", fault.lasted.latest, fault.shown.earliest)};
+}
 
 // TransactionManager::NewTransactionId() makes a UUID of version 7.
 std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change) {
@@ -42,11 +64,18 @@ std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change) {
 }
 
 Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
-                            const ServerState& state, const Moment& moment) {
+                            const ServerState& state, const ServerRecords& newest,
+                            const Moment& moment) {
   ManifestTimes times = DateManifests(names, moment.now);
   Dating dating;
   dating.moment_ = moment;
   dating.faults_ = std::move(times.faults);
+  for (auto record = newest.lower_bound(std::string(kClockFaultKeys));
+       record != newest.end() && record->first.starts_with(kClockFaultKeys); ++record) {
+    if (const std::optional<ClockFault> fault = ParseFault(record->first, record->second)) {
+      dating.faults_.push_back(*fault);
+    }
+  }
   dating.listed_ = state.time;
   if (moment.unix_micros == kLatest) {
     return dating;

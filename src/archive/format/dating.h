@@ -1,7 +1,7 @@
 // Dating tells whether a change precedes one moment, also if a clock was wrong. docs/formats/archive.md#wrong-clocks.
 //
 // The time of a change counts unless a witness contradicts it. The witnesses are the positions in the manifests around the
-// moment, the time of the change's segment, its neighbours, and the faults of the clock that the manifests show.
+// moment, the time of the change's segment, its neighbours, and the faults of the clock that the manifests show or record.
 // Times are in microseconds since 1970. Safe from any thread.
 #pragma once
 
@@ -10,6 +10,8 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -21,6 +23,10 @@
 
 namespace quorate::archive {
 
+// Keys of the meta partition, in the order of their times. A node records each fault of its own clock that it has seen end.
+inline constexpr std::string_view kClockFaultKeys = "clock-fault/";
+std::pair<std::string, std::string> RecordOf(const ClockFault& fault);
+
 // When the node that received a change made its id. Nothing: a client has chosen an id without a time.
 std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change);
 
@@ -31,10 +37,11 @@ class Dating {
     std::int64_t now = kLatest;  // By the reader's clock.
     std::string archive{};       // Its id.
   };
-  // `state` is what `names` have at the moment. Reads the manifests of the minutes after it. Blocks, and fails like
+  // `state` is what `names` have at the moment, and `newest` what they have at their end. Reads the manifests of the minutes after it. Blocks, and fails like
   // ArchiveFiles.
   static Result<Dating> Read(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
-                             const ServerState& state, const Moment& moment);
+                             const ServerState& state, const ServerRecords& newest,
+                             const Moment& moment);
 
   // When `segment.changes[index]` was committed. `previous` is the time of an earlier change, or 0.
   TimeSpan Place(PartitionId partition, const Segment& segment, std::size_t index,

@@ -89,6 +89,26 @@ TEST_P(WrongClockTest, ARunningServerRecordsEachStep) {
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
+TEST_P(WrongClockTest, TheRecordOfAnotherNodePlacesItsChanges) {
+  const git::ObjectId first = Push(*repository_, "first");
+  ArchiveAll();
+  const Until before = Moment();
+  SetClock(days(GetParam()));
+  const git::ObjectId second = Push(*repository_, "second", {first});
+  SetClock({});
+  const Until after = Moment();
+  const std::int64_t shown =
+      before.unix_micros + std::chrono::microseconds(days(GetParam())).count();
+  ASSERT_TRUE(CommitKeys(
+      world_.node->meta(),
+      {RecordOf({.lasted = {before.unix_micros, after.unix_micros}, .shown = {shown, 0}})}, {}));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  ArchiveAll();
+
+  ExpectMain(before, first);
+  ExpectMain(after, second);
+}
+
 // Release 0.2.0 gave all later pushes the time of the one with the wrong clock.
 TEST_F(DatingTest, InheritedTimesDoNotCount) {
   const git::ObjectId first = Push(*repository_, "first");

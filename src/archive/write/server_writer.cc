@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "archive/format/awaited.h"
+#include "archive/format/dating.h"
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::chrono::minutes kPositionsEvery(1);
 constexpr std::chrono::seconds kLastFileAfter(1);
+constexpr std::size_t kClockFaultsMax = 100;
 constexpr std::size_t kFilesBetweenAllMax = 1000;
 // Beyond these, changes are gathered into one file.
 constexpr std::size_t kPendingFilesMax = 10'000;
@@ -42,6 +44,12 @@ KeyValues FindOrphans(const ServerRecords& records) {
       orphans[key] = std::nullopt;
     }
   }
+  std::size_t faults = 0;
+  for (auto record = records.rbegin(); record != records.rend(); ++record) {
+    if (record->first.starts_with(kClockFaultKeys) && ++faults > kClockFaultsMax) {
+      orphans[record->first] = std::nullopt;
+    }
+  }
   return orphans;
 }
 
@@ -50,15 +58,16 @@ KeyValues FindOrphans(const ServerRecords& records) {
 // The file before a step repeats the keys with the last reading. The one after it must have a later entry, because files of
 // one entry are ordered by their times.
 void ServerWriter::ReadClock() {
-  const Reading now{.monotonic = deps_.clock.Monotonic(), .wall = deps_.node.wall_clock().Now()};
-  const Reading before = std::exchange(reading_, now);
-  const auto step = (now.wall - before.wall) - (now.monotonic - before.monotonic);
-  if (std::chrono::abs(step) <= env::WallClock::kAheadMax || !leads_ || !noted_as_manifest_ ||
-      stepped_.exchange(true)) {
+  const std::int64_t before = steps_.reading();
+  if (!steps_.Note(deps_.clock.Monotonic(), deps_.node.wall_clock().Now())) {
     return;
   }
-  if (before.wall.count() > noted_unix_micros_) {
-    Queue({.unix_micros = before.wall.count(), .lsn = noted_lsn_}, {}, false);
+  if (leads_ && noted_as_manifest_ && !stepped_.exchange(true) && before > noted_unix_micros_) {
+    Queue({.unix_micros = before, .lsn = noted_lsn_}, {}, false);
+  }
+  const MutexLock lock(mutex_);
+  for (const ClockFault& fault : steps_.TakeFaults()) {
+    to_commit_.insert(RecordOf(fault));
   }
 }
 
@@ -126,7 +135,7 @@ bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
     const SegmentName is = change.second ? SegmentOfStoredPosition(*change.second) : was;
     return is.timeline != was.timeline ||
            (is.written != was.written &&
-            std::abs(MicrosOfSeconds(is.written) - reading_.wall.count()) > 2 * kClockSlack);
+            std::abs(MicrosOfSeconds(is.written) - steps_.reading()) > 2 * kClockSlack);
   });
 }
 
@@ -149,7 +158,7 @@ void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, Rec
   noted_ = std::move(records);
   noted_term_ = snapshot.position().term;
   noted_lsn_ = snapshot.lsn();
-  noted_unix_micros_ = reading_.wall.count();
+  noted_unix_micros_ = steps_.reading();
   leads_ = true;
   Queue({.unix_micros = noted_unix_micros_, .lsn = noted_lsn_, .all = all}, std::move(changes),
         begins_term);

@@ -16,6 +16,7 @@
 #include <string>
 
 #include "archive/format/server_records.h"
+#include "archive/write/clock_steps.h"
 #include "archive/write/positions.h"
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
@@ -51,7 +52,7 @@ class ServerWriter {
     return (deferred_ || stepped_) && deps_.node.meta().status().leading;
   }
   // Keys that the caller should commit: the positions of repositories that no longer exist, as removals, and after a step of
-  // the clock kRewriteManifestKey.
+  // the clock kRewriteManifestKey and the record of its fault.
   KeyValues TakeKeys();
 
  private:
@@ -61,10 +62,6 @@ class ServerWriter {
     Term term;
     bool begins_term = false;
     std::chrono::nanoseconds noted_at{0};
-  };
-  struct Reading {
-    std::chrono::nanoseconds monotonic{0};
-    std::chrono::microseconds wall{0};
   };
 
   void ReadClock();
@@ -80,9 +77,9 @@ class ServerWriter {
   Term noted_term_;
   Lsn noted_lsn_;
   std::int64_t noted_unix_micros_ = 0;
-  bool noted_last_ = false;                   // A planned stop has its file.
-  Reading reading_;                           // The last one.
-  bool leads_ = false;                        // At that reading, with a file of its own term.
+  bool noted_last_ = false;  // A planned stop has its file.
+  ClockSteps steps_;
+  bool leads_ = false;  // At the last reading of the clock, with a file of its own term.
   std::atomic<bool> stepped_{false};          // No file has been noted since the clock was set.
   std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
   bool noted_as_manifest_ = false;

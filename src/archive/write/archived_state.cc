@@ -16,6 +16,8 @@
 namespace quorate::archive {
 namespace {
 
+constexpr std::int64_t kClockSlackSeconds = kClockSlack / 1'000'000;
+
 // Nothing: the segment is damaged.
 Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partition,
                                    const SegmentName& name) {
@@ -228,22 +230,31 @@ bool ArchivedState::IsLong() const {
   return chain_length_ > SegmentChain::kLengthMax;
 }
 
-bool ArchivedState::NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now,
-                              bool doubts_clock) const {
-  if (keep.count() == 0 || !tip_ || based_.empty()) {
+std::int64_t ArchivedState::BasedBefore(std::int64_t now) const {
+  const auto ahead = based_.upper_bound(now + kClockSlackSeconds);
+  return ahead == based_.begin() ? 0 : *std::prev(ahead);
+}
+
+bool ArchivedState::HasAged(std::chrono::seconds keep, std::int64_t now) const {
+  if (!tip_ || !changed_) {
     return false;
   }
-  // A time in the future says nothing, so the age of the base stands in for it.
-  const std::int64_t future = now + kClockSlack / 1'000'000;
-  const auto ahead = based_.upper_bound(future);
-  const std::int64_t based = ahead == based_.begin() ? 0 : *std::prev(ahead);
-  const bool is_base_old = based + keep.count() <= now;
-  const bool has_purged = last_purge > future
-                              ? last_purge >= *based_.rbegin() && (!has_base_ || is_base_old)
-                              : last_purge != 0 && last_purge >= based;
-  const bool has_aged = changed_ && (*changed_ > future ? based != 0 && is_base_old
-                                                        : *changed_ + keep.count() <= now);
-  return has_purged || (has_aged && !doubts_clock);
+  if (*changed_ <= now + kClockSlackSeconds) {
+    return *changed_ + keep.count() <= now;
+  }
+  const std::int64_t based = BasedBefore(now);
+  return based != 0 && based + keep.count() <= now;
+}
+
+bool ArchivedState::HasPurged(std::chrono::seconds keep, std::int64_t last_purge,
+                              std::int64_t now) const {
+  if (!tip_ || based_.empty() || last_purge == 0) {
+    return false;
+  }
+  if (last_purge <= now + kClockSlackSeconds) {
+    return last_purge >= BasedBefore(now);
+  }
+  return last_purge >= *based_.rbegin() && (!has_base_ || BasedBefore(now) + keep.count() <= now);
 }
 
 }  // namespace quorate::archive

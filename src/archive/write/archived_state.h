@@ -86,11 +86,14 @@ class ArchivedState {
 
   bool IsLong() const;
   // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
-  // Times are in seconds since 1970. While the clock is in doubt, only a purge counts.
-  bool NeedsBase(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now,
-                 bool doubts_clock) const;
+  // Times are in seconds since 1970. For one in the future, the age of the base stands in.
+  bool HasAged(std::chrono::seconds keep, std::int64_t now) const;
+  bool HasPurged(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
 
  private:
+  // The latest of `based_` that is not in the future; 0: there is none.
+  std::int64_t BasedBefore(std::int64_t now) const;
+
   std::uint32_t timeline_ = 1;
   std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
   std::optional<Tip> tip_;

@@ -147,7 +147,7 @@ class Archiver {
                      cluster::StoredRepository stored, Entry& work);
   Status NoteArchived(const cluster::StoredRepository& stored, Entry& work);
   Result<bool> NeedsBase(const cluster::StoredRepository& stored,
-                         const ArchivedState& archived_state) const;
+                         const ArchivedState& archived_state);
   Status BeginHousekeeping(const std::shared_ptr<cluster::Repository>& repository,
                            const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
                            Entry& work);
@@ -192,6 +192,7 @@ class Archiver {
       false};  // The archive has had another history, and some replicas have yet to be compared.
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
+  std::atomic<bool> base_awaits_clock_{false};  // The end of the doubt brings a sweep.
   std::atomic<bool> expires_{false};
   std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};

@@ -311,11 +311,22 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
 }
 
 Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
-                                 const ArchivedState& archived_state) const {
-  return keep_.count() > 0 && HasManifests() &&
-         archived_state.NeedsBase(
-             keep_, QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs())),
-             WallSeconds(), deps_.node.wall_clock().Doubt().has_value());
+                                 const ArchivedState& archived_state) {
+  if (keep_.count() == 0 || !HasManifests()) {
+    return false;
+  }
+  const std::int64_t purged =
+      QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs()));
+  const std::int64_t now = WallSeconds();
+  if (archived_state.HasPurged(keep_, purged, now)) {
+    return true;
+  }
+  const bool has_aged = archived_state.HasAged(keep_, now);
+  if (has_aged && deps_.node.wall_clock().Doubt()) {
+    base_awaits_clock_ = true;
+    return false;
+  }
+  return has_aged;
 }
 
 // Beside the workers, because it may take long. The snapshot ends where the last segment does.

@@ -361,13 +361,32 @@ TEST_F(ExpiryTest, APurgeThatIsDatedAheadBringsOneBase) {
   const auto needs_base = [&] {
     const std::int64_t now = Now() / 1'000'000;
     return ArchivedState::Read(files_, repository->partition(), std::nullopt)
-        ->NeedsBase(kKeep, now + std::chrono::seconds(days(365)).count(), now, false);
+        ->HasPurged(kKeep, now + std::chrono::seconds(days(365)).count(), now);
   };
   EXPECT_TRUE(needs_base());
   ASSERT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
                           world_.clock.WallUnix() + days(365), {}));
   ArchiveOn(0, 1);
   EXPECT_FALSE(needs_base());
+}
+
+TEST_F(ExpiryTest, ABaseFollowsTheEndOfADoubt) {
+  const Handle repository = world_.Create("a").value();
+  const git::ObjectId first = Push(*repository, "first");
+  ArchiveAll();
+  const git::ObjectId second = Push(*repository, "second", {first});
+  ArchiveAll();
+  world_.clock.ahead = days(31);
+  ASSERT_TRUE(world_.wall.Doubt());
+  Push(*repository, "third", {second});
+  archiver_.emplace(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), kKeep,
+                    DepsOf(world_, pool_));
+  archiver_->Start();
+  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
+  EXPECT_THAT(FilesOf(repository->partition(), ".base"), IsEmpty());
+
+  world_.wall.Start(std::nullopt, false);
+  EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") == 1; }));
 }
 
 class ExpiryJobTest : public ExpiryTest {

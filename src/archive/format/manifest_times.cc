@@ -10,6 +10,7 @@ namespace quorate::archive {
 namespace {
 
 constexpr std::int64_t kHeartbeatMicros = std::chrono::microseconds(kHeartbeat).count();
+constexpr std::int64_t kWrongAfterStartMax = 12 * kHeartbeatMicros;
 
 // Sorts the files of one timeline into those with right and with wrong times.
 class TimelineDater {
@@ -117,11 +118,18 @@ class TimelineDater {
         kept == 0 ? 0 : shown_[at] - shown_[right_[kept - 1]] - running;
     const bool ahead_fits = kept > 0 && unexplained >= -kClockSlack;
     const Dip dip = FindDip(at, top);
-    const bool is_behind =
-        dip.end == shown_.size()
-            ? !ahead_fits && top - shown_[at] > 2 * kHeartbeatMicros
-            : EndsWithCorrection(dip, top, top - shown_[at]) &&
-                  (!ahead_fits || shown_[dip.end] - top - dip.running + kClockSlack < unexplained);
+    const std::int64_t descent = top - shown_[at];
+    bool is_behind = !ahead_fits && descent > 2 * kHeartbeatMicros;
+    if (dip.end < shown_.size()) {
+      const std::int64_t otherwise = shown_[dip.end] - top - dip.running;
+      // After a start with a clock that is ahead, the next stop looks like a leap. The wrong guess would restore old data,
+      // so that leap must match the descent.
+      const bool is_start =
+          (ahead_fits || kept == 0) && top - shown_[right_[kept]] <= kWrongAfterStartMax;
+      is_behind = EndsWithCorrection(dip, top, descent) &&
+                  (!ahead_fits || otherwise + kClockSlack < unexplained) &&
+                  (!is_start || otherwise <= std::max(kClockSlack, descent / 4));
+    }
     if (is_behind) {
       return dip.end == shown_.size() ? FindLeapAfter(at) : dip.end;
     }

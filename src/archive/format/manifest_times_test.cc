@@ -72,6 +72,13 @@ TEST(ManifestTimesTest, AClockThatIsBehindCondemnsNoEarlierFile) {
   EXPECT_THAT(FindWrong(NamesAt(times)), ElementsAre(100));
 }
 
+TEST(ManifestTimesTest, AStopIsNoCorrection) {
+  EXPECT_THAT(FindWrong(NamesAt({0, 67 * kHour, 62 * kHour, 63 * kHour, 83 * kHour})),
+              ElementsAre(1));
+  EXPECT_THAT(FindWrong(NamesAt({24 * kHour, 10, 20, 62 * kHour})), ElementsAre(0));
+  EXPECT_THAT(FindWrong(NamesAt({0, 10, -kYear, 12 * kHour})), ElementsAre(2));
+}
+
 TEST(ManifestTimesTest, TheTrueTimeMayPassTheWrongOne) {
   std::vector<std::int64_t> times = {0, 10 * kHour};
   for (std::int64_t hour = 0; hour < 20; ++hour) {

@@ -244,6 +244,11 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   });
   QUORATE_TRY(CheckIsKept(files, server, until));
   QUORATE_TRY(CheckIsPlaced(files, server));
+  if (now != until.now_unix_micros && server.PrecedesLeap()) {
+    return Error(Code::kInvalidArgument,
+                 "that moment is later than this machine's clock, and the archive has still later "
+                 "files, so a clock is wrong. Check this one, or name an earlier moment or none");
+  }
   const bool is_newest = server.last.path() == names.back().path();
   const ServerRecords newest =
       is_newest ? ServerRecords() : QUORATE_TRY(LoadServerState(files, names, kLatest)).records;

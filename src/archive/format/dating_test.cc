@@ -156,6 +156,8 @@ TEST_F(DatingTest, AnArchiveThatEndsWithAWrongClockHasNoLaterMoment) {
   moment.now_unix_micros += std::chrono::microseconds(days(1)).count();
 
   EXPECT_THAT(ReadContents(files_, moment).error().message(), HasSubstr("wrong clock"));
+  std::swap(moment.unix_micros, moment.now_unix_micros);
+  EXPECT_THAT(ReadContents(files_, moment).error().message(), HasSubstr("a clock is wrong"));
   EXPECT_EQ(ReadContents(files_, {}).value().repositories.size(), 2U);
 }
 

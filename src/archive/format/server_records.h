@@ -101,6 +101,11 @@ struct ServerState {
   std::vector<Error> damage{};
   std::int64_t complete_until =
       0;  // With damage: the time of the last file before it; 0 if there is none.
+
+  // Whether the server was stopped before `next`, or its clock was set ahead.
+  bool PrecedesLeap() const {
+    return next && std::chrono::microseconds(next->unix_micros - last.unix_micros) > 2 * kHeartbeat;
+  }
 };
 // Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.
 // `now_unix_micros` is that of DateManifests().

@@ -51,10 +51,8 @@ Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
 // While this node's clock is ahead, no witness exposes the manifests that it has dated, and a leap looks like a stop.
 Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState& server) {
   const std::optional<std::string> doubt = node.wall_clock().Doubt();
-  const std::chrono::microseconds gap(
-      server.next ? server.next->unix_micros - server.last.unix_micros : 0);
-  if (!doubt || gap <= 2 * archive::kHeartbeat ||
-      env::WallClock::IsFarAhead(std::chrono::microseconds(server.last.unix_micros) + gap,
+  if (!doubt || !server.next || !server.PrecedesLeap() ||
+      env::WallClock::IsFarAhead(std::chrono::microseconds(server.next->unix_micros),
                                  node.wall_clock().Now())) {
     return Ok();
   }

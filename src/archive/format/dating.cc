@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "archive/write/positions.h"
@@ -76,6 +77,7 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerF
       dating.faults_.push_back(*fault);
     }
   }
+  dating.ended_ = times.files.back().earliest;
   dating.listed_ = state.time;
   if (moment.unix_micros == kLatest) {
     return dating;
@@ -153,6 +155,10 @@ std::optional<TimeSpan> Dating::FindInFaults(std::int64_t time, const TimeSpan& 
 
 bool Dating::IsShownByFault(std::int64_t time) const {
   return FindInFaults(time, {.latest = kLatest}).has_value();
+}
+
+bool Dating::IsAfterManifests(std::int64_t time) const {
+  return std::chrono::microseconds(ClampTime(time) - ended_) > 2 * kHeartbeat;
 }
 
 TimeSpan Dating::Correct(std::int64_t time) const {

@@ -48,6 +48,8 @@ class Dating {
                  std::int64_t previous) const;
   // The true time at which a wrong clock showed `time`, or else `time`.
   TimeSpan Correct(std::int64_t time) const;
+  // Whether a time is so far after the newest manifest that a running server would have written another one.
+  bool IsAfterManifests(std::int64_t time) const;
   // Whether the manifest that has the state precedes the moment.
   bool has_manifest() const { return listed_.latest <= moment_.unix_micros; }
 
@@ -68,6 +70,7 @@ class Dating {
   Moment moment_;
   std::vector<ClockFault> faults_;
   std::int64_t begun_ = 0;    // The first manifest of the archive, unless it has expired.
+  std::int64_t ended_ = 0;    // Its last one.
   TimeSpan listed_;           // The manifest that has the state.
   std::int64_t watched_ = 0;  // The last manifest that was read.
   std::map<PartitionId, std::vector<Sighting>> sightings_;

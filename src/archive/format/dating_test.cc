@@ -130,6 +130,15 @@ TEST_F(DatingTest, InheritedTimesDoNotCount) {
   EXPECT_LE(Restore().at("a").unix_micros, Now()) << "the new repository inherits nothing";
 }
 
+TEST_F(DatingTest, AMachineWhoseClockIsBehindKeepsTheTimes) {
+  SetClock(days(365));
+  const std::int64_t before = Now();
+  Push(*repository_, "first");
+  ArchiveAll();
+
+  EXPECT_GE(Restore().at("a").unix_micros, before);
+}
+
 TEST_F(DatingTest, AChangeWithoutAWitnessFailsTheRestore) {
   const git::ObjectId first = Push(*repository_, "first");
   ArchiveAll();

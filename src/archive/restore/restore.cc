@@ -402,17 +402,22 @@ class Restorer {
                      ", or an entry with --lsn");
   }
 
-  // Webhooks and pruning of the new repository would wait for a time far in the future.
+  // Webhooks and pruning of the new repository would wait for a time far in the future. This node's clock may be the wrong
+  // one, so the manifests must agree.
   std::int64_t TimeToKeep(const txn::CommittedChange& change) const {
+    const std::int64_t time = change.time_unix_micros;
     const std::int64_t now = node_.wall_clock().Now().count();
-    if (change.time_unix_micros <= now + kClockSlack) {
-      return change.time_unix_micros;
+    if (time <= now + kClockSlack || archived_.dating == nullptr ||
+        !archived_.dating->IsAfterManifests(time)) {
+      return time;
     }
     const std::int64_t begun = TimeOfId(change).value_or(kLatest);
-    const std::int64_t corrected = archived_.dating == nullptr
-                                       ? kLatest
-                                       : archived_.dating->Correct(change.time_unix_micros).latest;
-    return std::min(now, begun <= now ? begun : corrected);
+    for (const std::int64_t other : {begun, archived_.dating->Correct(time).latest}) {
+      if (other <= now || !archived_.dating->IsAfterManifests(other)) {
+        return other;
+      }
+    }
+    return now;
   }
 
   Status Commit(const SegmentName& name, Prepared& prepared) {

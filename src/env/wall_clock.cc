@@ -16,17 +16,20 @@ std::string DescribeDifference(microseconds difference) {
   return DescribeTimeSpan(std::chrono::round<std::chrono::seconds>(std::chrono::abs(difference)));
 }
 
-// The clock was behind if it goes back, and later leaps over most of that step.
+// The clock was behind if it goes back, and leaps over most of that step before it has caught up by itself.
 void NoteLeap(microseconds from, microseconds to, WallClock::Memory& memory) {
   WallClock::Span& step = memory.set_back;
   if (to < from) {
     step = {.first = to, .last = from};
-  } else if (step != WallClock::Span() && 2 * (to - from) >= step.last - step.first) {
-    WallClock::Span& behind = memory.behind;
+  } else if (from < step.last && 2 * (to - from) >= step.last - step.first) {
     // After a crash, the last reading is some minutes older than the last record.
-    behind = {
-        .first = behind == WallClock::Span() ? step.first : std::min(behind.first, step.first),
-        .last = std::max<microseconds>(behind.last, from + WallClock::kJumpMax)};
+    const WallClock::Span shown{.first = step.first, .last = from + WallClock::kJumpMax};
+    // A clock without a battery shows the same times after each start.
+    WallClock::Span& behind = memory.behind;
+    const bool repeats = behind.Contains(shown.first) || shown.Contains(behind.first);
+    behind = repeats ? WallClock::Span{.first = std::min(behind.first, shown.first),
+                                       .last = std::max(behind.last, shown.last)}
+                     : shown;
     step = {};
   }
 }

@@ -113,9 +113,17 @@ TEST_F(WallClockTest, RemembersTheTimesOfAClockThatWasBehind) {
   const microseconds started = clock_.Now();
   Restart(hours(8));
   Restart(days(200));
-  EXPECT_TRUE(clock_.FindTimesBehind().Contains(running));
   EXPECT_TRUE(clock_.FindTimesBehind().Contains(started));
   EXPECT_FALSE(clock_.FindTimesBehind().Contains(clock_.Now() - days(99)));
+}
+
+TEST_F(WallClockTest, AStopLongAfterACorrectionIsNoSignOfAClockThatWasBehind) {
+  Restart(hours(2));
+  Jump(-hours(2));
+  EXPECT_FALSE(Removes());
+  env_.Advance(days(5));
+  Restart(days(2));
+  EXPECT_EQ(clock_.FindTimesBehind(), WallClock::Span());
 }
 
 TEST_F(WallClockTest, NoScheduleWaitsForTheFuture) {

@@ -24,8 +24,14 @@ class TimelineDater {
     FindRight();
     std::size_t next = 0;
     std::optional<std::int64_t> before;
-    for (const std::size_t right : right_) {
-      AddWrong(next, right, before, shown_[right], times);
+    // The next right time may be a little ahead itself, so any later one is a bound too.
+    std::vector<std::int64_t> bounds(right_.size() + 1, kLatest);
+    for (std::size_t i = right_.size(); i-- > 0;) {
+      bounds[i] = std::min(bounds[i + 1], shown_[right_[i]]);
+    }
+    for (std::size_t i = 0; i < right_.size(); ++i) {
+      const std::size_t right = right_[i];
+      AddWrong(next, right, before, bounds[i], times);
       times.files.push_back({.earliest = shown_[right], .latest = shown_[right]});
       before = shown_[right];
       next = right + 1;

@@ -72,6 +72,11 @@ TEST(ManifestTimesTest, AClockThatIsBehindCondemnsNoEarlierFile) {
   EXPECT_THAT(FindWrong(NamesAt(times)), ElementsAre(100));
 }
 
+TEST(ManifestTimesTest, EachLaterFileEndsAFault) {
+  EXPECT_EQ(DateManifests(NamesAt({0, kYear, 22, 7}), kLatest).faults.at(0).lasted,
+            (TimeSpan{At(0), At(7)}));
+}
+
 TEST(ManifestTimesTest, AStopIsNoCorrection) {
   EXPECT_THAT(FindWrong(NamesAt({0, 67 * kHour, 62 * kHour, 63 * kHour, 83 * kHour})),
               ElementsAre(1));

@@ -58,6 +58,7 @@ quorate_module(txn
   INJECTED_BUGS internal/injected_bugs.cc
   TESTS
     entry_time_test.cc
+    stored_replica_test.cc
     entry_packs_test.cc
     internal/apply/applied_position_test.cc
     internal/apply/applier_test.cc

@@ -30,4 +30,31 @@ Status InstallLoggedObjects(const Snapshot& state, const log::LogStore& logs,
       {.applied = state.position(), .durable = QUORATE_TRY(state.ObjectsDurable())}, logs, packs);
 }
 
+Status InstallUnappliedObjects(
+    const Snapshot& state, const log::LogStore& logs, objects::PackInstaller& packs,
+    const std::function<void(Lsn lsn, const std::string& name, const RefValue& value)>& visit) {
+  const auto install = [&](const consensus::Entry& entry) -> Status {
+    if (entry.lsn <= state.lsn() || entry.type != consensus::EntryType::kNormal ||
+        entry.data.empty()) {
+      return Ok();
+    }
+    const internal::LogRecord record = QUORATE_TRY(internal::DecodeRecord(entry.data));
+    for (const internal::Change& change : record.changes) {
+      if (const auto* const add = std::get_if<internal::PackAdd>(&change)) {
+        QUORATE_TRY(packs.Install(entry.lsn, add->pack, nullptr));
+      }
+    }
+    for (const internal::Change& change : record.changes) {
+      if (const auto* const ref = std::get_if<internal::RefChange>(&change);
+          ref != nullptr && ref->after) {
+        visit(entry.lsn, ref->name, *ref->after);
+      }
+    }
+    return Ok();
+  };
+  QUORATE_TRY(
+      logs.Load(state.partition(), {.applied = state.position(), .durable = state.lsn()}, install));
+  return Ok();
+}
+
 }  // namespace quorate::txn

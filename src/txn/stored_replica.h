@@ -33,4 +33,10 @@ Result<LoggedTransaction> ReadLoggedTransaction(Lsn lsn, std::string_view data);
 Status InstallLoggedObjects(const Snapshot& state, const log::LogStore& logs,
                             objects::PackInstaller& packs);
 
+// Goes on with the entries that `state` has not applied, which may have been acknowledged. `visit` gets each new value of a
+// reference once its objects are installed.
+Status InstallUnappliedObjects(
+    const Snapshot& state, const log::LogStore& logs, objects::PackInstaller& packs,
+    const std::function<void(Lsn lsn, const std::string& name, const RefValue& value)>& visit);
+
 }  // namespace quorate::txn

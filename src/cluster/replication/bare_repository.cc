@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <memory>
+#include <utility>
 
 #include "cluster/partition/partition.h"
 #include "objects/object_store.h"
@@ -12,11 +13,11 @@
 namespace quorate::cluster {
 namespace {
 
-Status WritePackedRefs(const txn::Snapshot& state, const std::string& path,
+// `lines` are further ones for the file.
+Status WritePackedRefs(const txn::Snapshot& state, std::string lines, const std::string& path,
                        env::FileSystem& files) {
   constexpr std::size_t kPackedRefsPiece = 1 << 20;
   const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(files.NewFile(path));
-  std::string lines;
   Status written = Ok();
   QUORATE_TRY(state.ForEachRef(kFirstRepository, "", [&](const txn::Ref& ref) {
     if (ref.value.symref.empty()) {
@@ -54,10 +55,20 @@ Status MakeBareRepository(PartitionId number, const std::string& root, const Nod
   const std::unique_ptr<objects::ObjectStore> objects = QUORATE_TRY(
       objects::ObjectStore::Open(root, info->format, env.files, env.children, env.random, {}));
   QUORATE_TRY(txn::InstallLoggedObjects(state, *stores.logs, *objects));
+  std::string unapplied;
+  const auto add = [&unapplied](Lsn lsn, const std::string& name, const txn::RefValue& value) {
+    if (value.symref.empty()) {
+      unapplied += fmt::format("{} refs/unapplied/{}/{}\n", value.id.ToHex(), lsn.value, name);
+    }
+  };
+  if (const Status read = txn::InstallUnappliedObjects(state, *stores.logs, *objects, add); !read) {
+    env.logger.Warn("replica set aside: its folder lacks the end of its log",
+                    {{"path", root}, {"reason", read.error().ToString()}});
+  }
   QUORATE_TRY(objects->Flush());
   QUORATE_TRY(env.files.CreateDirectories(root + "/objects"));
   QUORATE_TRY(env.files.CreateDirectories(root + "/refs"));
-  QUORATE_TRY(WritePackedRefs(state, root + "/packed-refs", env.files));
+  QUORATE_TRY(WritePackedRefs(state, std::move(unapplied), root + "/packed-refs", env.files));
   QUORATE_TRY(env.files.WriteFile(root + "/config", ConfigOfBare(info->format)));
   QUORATE_TRY(env.files.SyncFileSystem(root));
   const txn::RefValue& head = info->head;

@@ -230,6 +230,10 @@ class RecoveryPlanner {
       AddGroup(repository);
     }
     AddUnlisted(*directory);
+    // Voters that have forgotten something of one group may have forgotten something of all.
+    for (RecoveryPlan::Group& group : plan_.groups) {
+      group.complete = group.complete && !voters_went_back_;
+    }
     QUORATE_TRY(knows_catalog ? CheckChoices() : Ok());
     return std::move(plan_);
   }
@@ -310,6 +314,7 @@ class RecoveryPlanner {
       }
     }
     plan_.forks.push_back(std::move(fork));
+    voters_went_back_ = true;
     return chosen;
   }
 
@@ -333,23 +338,25 @@ class RecoveryPlanner {
       return;
     }
     const Candidate& chosen = FindBest(ChooseHistory(repository, usable));
+    bool is_uncertain = false;
     for (const Candidate* one : usable) {
-      // The group compares a former replica of a repository with its own again before it is deleted, but no catalog.
+      // A group that is rebuilt compares each former replica with its own before it is deleted. The catalog does not.
       const Containment has = HasCommitsOf(chosen, *one);
+      is_uncertain = is_uncertain || has == Containment::kUnknown;
       if (has == Containment::kNo ||
           (has == Containment::kUnknown && repository.partition == kMetaPartition)) {
         SetAside(*one);
       }
     }
-    Judge(chosen, usable, damaged, plan_.set_aside.size() > aside_before, group);
+    Judge(chosen, usable, damaged, is_uncertain || plan_.set_aside.size() > aside_before, group);
     const ReplicaHistory& history = chosen.replica.history;
     group.identity = repository.identity;
     group.newest = history.NewestUpTo(group.untouched ? history.committed : group.last.lsn);
   }
 
   // Whether the group has a majority that will continue with the chosen log.
-  void Judge(const Candidate& chosen, const Candidates& usable, bool damaged, bool sets_aside,
-             RecoveryPlan::Group& group) const {
+  void Judge(const Candidate& chosen, const Candidates& usable, bool damaged, bool may_lack_changes,
+             RecoveryPlan::Group& group) {
     const Candidate& longest = **std::ranges::max_element(usable, {}, &Candidate::length);
     const std::vector<ReplicaId>& members = longest.replica.voters;
     const std::size_t majority = members.size() / 2 + 1;
@@ -358,7 +365,9 @@ class RecoveryPlanner {
     });
     const Candidates intact = Select(voters, [](const auto& one) { return !one.replica.fenced; });
     const bool serves = detailed_ && intact.size() >= majority;
-    const bool is_doubtful = sets_aside || MayElectWithout(chosen, voters, majority);
+    const bool went_back = MayElectWithout(chosen, voters, majority);
+    voters_went_back_ = voters_went_back_ || went_back;
+    const bool is_doubtful = may_lack_changes || went_back;
     const bool voter_has_log =
         !compared_ || std::ranges::any_of(intact, [&chosen](const Candidate* one) {
           return one->length() == chosen.length() && Covers(*one, chosen);
@@ -368,9 +377,8 @@ class RecoveryPlanner {
     group.untouched = serves && voter_has_log && !is_doubtful &&
                       group.partition != kMetaPartition &&
                       !QUORATE_INJECTED(injected_bugs, recover_intact_groups);
-    // Two catalogs prove that voters have forgotten something, perhaps of every repository.
     group.complete =
-        !is_doubtful && of_other_catalogs_.empty() &&
+        !is_doubtful &&
         (group.untouched || (voters.size() >= majority && chosen.length() == longest.length()));
     group.impaired =
         detailed_ && !serves && !members.empty() && (damaged || intact.size() < voters.size());
@@ -385,8 +393,13 @@ class RecoveryPlanner {
       const bool known =
           listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
       if (!known && nodes_.size() > 1) {
-        return NoPlan(fmt::format("node {} is no longer a member of the cluster. Omit it",
-                                  survivor.node.value));
+        return NoPlan(
+            fmt::format(plan_.forks.empty()
+                            ? fmt::runtime("node {0} is no longer a member of the cluster. Omit it")
+                            : fmt::runtime("the chosen history does not know node {0}. Choose "
+                                           "--history {0}, or omit the node and keep its data "
+                                           "directory: it may have the only copy of its history"),
+                        survivor.node.value));
       }
       surviving.insert(survivor.node);
       plan_.survivors.push_back(known ? *listed
@@ -454,6 +467,7 @@ class RecoveryPlanner {
   const bool compared_;
   std::vector<PlannedNode> nodes_;
   std::set<NodeId> of_other_catalogs_;
+  bool voters_went_back_ = false;
   RecoveryPlan plan_;
 };
 

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <cctype>
+#include <span>
 
 namespace quorate::cluster {
 namespace {
@@ -208,6 +209,29 @@ TEST(RecoveryTest, AMajorityFromSnapshotsDoesNotKeepItsGroup) {
       EXPECT_FALSE(plan.groups[1].complete) << "they may have forgotten more";
     }
   }
+}
+
+TEST(RecoveryTest, VotersThatWentBackInOneGroupPromiseNothingForAnother) {
+  const RecoveryPlan plan =
+      PlanRecovery({With(Compared(1, 3, "a"), 9, "other"), With(Compared(2, 3, "a"), 9, "other"),
+                    Compared(4, 3, "ab")})
+          .value();
+  ASSERT_EQ(plan.groups.back().repository, "other");
+  EXPECT_FALSE(plan.groups.back().complete);
+}
+
+TEST(RecoveryTest, AReplicaThatIsTooFarBehindToCompareIsNotLeftToItsGroup) {
+  std::vector<NodeSummary> survivors = {Compared(1, 3, "abcdef"), Compared(2, 3, "abcdef"),
+                                        Compared(4, 3, "ax")};
+  for (NodeSummary& voter : std::span(survivors).first(2)) {
+    ReplicaHistory& history = voter.replicas[1].history;
+    history.marks.erase(history.marks.begin() + 1);
+    history.complete_from = Lsn{8};
+  }
+  const RecoveryPlan plan = PlanRecovery(survivors).value();
+  EXPECT_TRUE(plan.forks.empty());
+  EXPECT_FALSE(plan.groups[1].untouched) << "its leader would replace it without a comparison";
+  EXPECT_FALSE(plan.groups[1].complete);
 }
 
 TEST(RecoveryTest, OnlyALearnerHasTheChosenLog) {

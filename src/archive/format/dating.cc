@@ -161,9 +161,11 @@ bool Dating::IsAfterManifests(std::int64_t time) const {
   return std::chrono::microseconds(ClampTime(time) - ended_) > 2 * kHeartbeat;
 }
 
+// A right clock may have shown the same time, unless the archive ends before it.
 TimeSpan Dating::Correct(std::int64_t time) const {
-  return FindInFaults(ClampTime(time), {.latest = kLatest})
-      .value_or(TimeSpan{.earliest = time, .latest = time});
+  const std::optional<TimeSpan> in_fault = FindInFaults(ClampTime(time), {.latest = kLatest});
+  return in_fault && IsAfterManifests(time) ? *in_fault
+                                            : Hull({.earliest = time, .latest = time}, in_fault);
 }
 
 // The earliest time of a later change of the segment that nothing speaks against.

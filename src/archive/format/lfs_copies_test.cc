@@ -327,6 +327,29 @@ TEST_F(LfsArchiveTest, AWrongClockNeitherUndoesNorRepeatsAPurge) {
   EXPECT_THAT(RestoredKeys(), IsEmpty());
 }
 
+TEST_F(LfsArchiveTest, ARightClockMayShowWhatAWrongOneHasShown) {
+  using std::chrono::hours;
+  using std::chrono::minutes;
+  Upload(*repository_, {"uploaded again"});
+  for (const minutes ahead : {minutes(0), minutes(hours(4) + minutes(5)), minutes(10)}) {
+    world_.clock.ahead = ahead;
+    ArchiveAll();
+  }
+  world_.clock.ahead = hours(1);
+  Upload(*repository_, {"secret"});
+  Purge("uploaded again");
+  ArchiveAll();
+  const Until before{.unix_micros = Now()};
+  world_.clock.ahead = hours(4) + minutes(5);
+  Purge("secret");
+  Upload(*repository_, {"uploaded again"});
+  ArchiveAll();
+
+  ExpectRestorable(KeysOf(*repository_));
+  EXPECT_TRUE(Restore(before)["a"].end);
+  EXPECT_THAT(RestoredKeys(), IsEmpty());
+}
+
 TEST_F(LfsArchiveTest, ARestoreWarnsOfAFileThatWasRemovedBeforeItWasArchived) {
   Upload(*repository_, {"gone"});
   const std::int64_t before = Now();

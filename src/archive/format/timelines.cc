@@ -106,7 +106,7 @@ class TimelineChooser {
     const bool is_listed = dating->has_manifest() && archived_.position &&
                            archived_.position->segment.timeline >= segment.timeline;
     return !is_listed && segment.since != 0 &&
-           dating->Correct(segment.since).earliest > until_.unix_micros;
+           dating->Correct(segment.since).latest > until_.unix_micros;
   }
 
   // Validates a timeline that cannot be read by the names of its files. It may have counted from before its first file. A later

@@ -90,7 +90,8 @@ bool LfsRestore::IsPurged(const txn::LfsFile& file) const {
   }
   const std::shared_ptr<const Dating>& dating = deps_.archived.dating;
   const std::int64_t added = file.added_unix_micros;
-  return (dating == nullptr ? added : dating->Correct(added).earliest) <= purge->second;
+  const bool is_wrong = dating != nullptr && dating->IsAfterManifests(added);
+  return (is_wrong ? dating->Correct(added).earliest : added) <= purge->second;
 }
 
 // Nearly every file has its first copy, so the folder is listed only if that fails.

@@ -10,12 +10,12 @@
 #include <set>
 #include <utility>
 
+#include "env/wall_clock.h"
 #include "git/object/object_check.h"
 #include "git/testing/pack_builder.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
-#include "env/wall_clock.h"
 
 namespace quorate::sim {
 namespace {

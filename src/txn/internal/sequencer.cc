@@ -10,10 +10,10 @@
 #include "base/digest.h"
 #include "base/fault_point.h"
 #include "base/injected_bug.h"
+#include "env/wall_clock.h"
 #include "txn/entry_packs.h"
 #include "txn/internal/formats/entry_codec.h"
 #include "txn/internal/verification/window_keys.h"
-#include "env/wall_clock.h"
 
 namespace quorate::txn::internal {
 namespace {

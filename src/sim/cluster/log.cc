@@ -61,6 +61,16 @@ bool RunLog::IsDamaged(const std::string& node) const {
   return damaged_.contains(node);
 }
 
+void RunLog::ExpectReplacement(const std::string& node) {
+  const std::lock_guard lock(mutex_);
+  replacing_.insert(node);
+}
+
+bool RunLog::MayReplace(const std::string& node) const {
+  const std::lock_guard lock(mutex_);
+  return replacing_.contains(node);
+}
+
 void RunLog::Forget(const std::string& node) {
   const std::lock_guard lock(mutex_);
   std::erase_if(changing_, [&node](const auto& one) { return one.first == node; });
@@ -82,7 +92,8 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   log_.Write(node_, line);
   // The exception is the reason of Node::ReplaceReplica(), which the simulation run calls.
   if (event == "replica fenced" && !log_.IsDamaged(node_) &&
-      line.find("objects are missing or damaged") == std::string::npos) {
+      !(line.find("objects are missing or damaged") != std::string::npos &&
+        log_.MayReplace(node_))) {
     log_.NoteSurprise(node_ + ": " + line);
   }
   // No crash and no race may look like a lost file or like a wrong plan.

@@ -40,6 +40,9 @@ class RunLog {
   // The simulation run has damaged the node's disk, so its replicas may be fenced.
   void ExpectDamage(const std::string& node);
   bool IsDamaged(const std::string& node) const;
+  // The simulation run has the node give up a replica, as after a check that found damage.
+  void ExpectReplacement(const std::string& node);
+  bool MayReplace(const std::string& node) const;
   // The node has lost its disk.
   void Forget(const std::string& node);
   // How many copies of replicas have begun.
@@ -54,6 +57,7 @@ class RunLog {
   std::set<std::pair<std::string, std::uint64_t>> changing_;
   std::optional<std::string> surprise_;
   std::set<std::string> damaged_;
+  std::set<std::string> replacing_;
 };
 
 // The log of one node.

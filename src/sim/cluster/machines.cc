@@ -171,6 +171,7 @@ void SimulationRun::DamageReplica() {
   }
   if (const auto open = life->world().Find(repository->name)) {
     Tell(fmt::format("{} finds damage in {}", node->name(), repository->name));
+    log_.ExpectReplacement(node->name());
     life->node().ReplaceReplica(**open);
   }
 }

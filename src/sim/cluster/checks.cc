@@ -189,6 +189,23 @@ std::string FindRemains(RunFolder& place, const SimulatedRepository& repository)
   return {};
 }
 
+std::string FindUndecided(RunFolder& place, const SimulatedRepository& repository) {
+  std::map<bool, std::string> nodes;  // By whether they find it.
+  for (const auto& node : place.all_nodes()) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    const auto found = life->world().Find(repository.name);
+    const bool exists = found || cluster::NoLocalReplicaOf(found.error()) != nullptr;
+    if (!exists && found.error().code() != Code::kNotFound) {
+      return fmt::format("{} is neither there nor gone, and {} says: {}", repository.name,
+                         node->name(), found.error().ToString());
+    }
+    nodes.emplace(exists, node->name());
+  }
+  return nodes.size() > 1 ? fmt::format("{} finds {}, and {} does not", nodes[true],
+                                        repository.name, nodes[false])
+                          : std::string();
+}
+
 std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::Nodes& connected,
                          const SimulatedNode* harmed, SimulatedRepository& repository) {
   RunFolder::Nodes running = connected;

@@ -22,6 +22,8 @@ std::string FindNoReader(RunFolder& place, SimulatedRepository& repository);
 std::string FindKept(RunFolder& place);
 // No node finds a deleted repository.
 std::string FindRemains(RunFolder& place, const SimulatedRepository& repository);
+// A creation, a fork or a deletion had no answer. All nodes find the repository, or none does.
+std::string FindUndecided(RunFolder& place, const SimulatedRepository& repository);
 
 // If the nodes that run of `connected` have a majority of the repository's group and of the catalog, each must
 // serve it. `harmed` does not count for a majority.

@@ -379,6 +379,8 @@ void SimulationRun::CheckEnd() {
       Eventually([&] { return FindDifference(place_, *repository); });
     } else if (repository->state == State::kGone) {
       Eventually([&] { return FindRemains(place_, *repository); });
+    } else if (!repository->is_lost) {
+      Eventually([&] { return FindUndecided(place_, *repository); });
     }
   }
 }

@@ -48,6 +48,13 @@ RegisterCheck::Complaint RegisterCheck::OnRefused(const std::string& value) {
              : std::nullopt;
 }
 
+void RegisterCheck::Forget() {
+  const std::lock_guard lock(mutex_);
+  floor_ = 0;
+  values_.clear();
+  refused_.clear();
+}
+
 // REQUIRES: mutex_. The value is committed.
 RegisterCheck::Complaint RegisterCheck::Settle(const std::string& value) {
   const std::uint64_t place = PlaceOf(value);

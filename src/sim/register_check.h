@@ -35,6 +35,10 @@ class RegisterCheck {
   // Nothing was done.
   Complaint OnRefused(const std::string& value);
 
+  // After a loss that the fault model allows: the chain begins again at the next value that is read.
+  // REQUIRES: no read or write is under way.
+  void Forget();
+
  private:
   Complaint Settle(const std::string& value);
 

@@ -30,6 +30,17 @@ TEST(RegisterCheckTest, NoticesALostWrite) {
   EXPECT_TRUE(check.OnAcknowledged(check.Next({})));
 }
 
+TEST(RegisterCheckTest, NoticesALossAfterOneThatWasAllowed) {
+  RegisterCheck check;
+  const std::string first = check.Next({});
+  EXPECT_FALSE(check.OnAcknowledged(first));
+  EXPECT_FALSE(check.OnAcknowledged(check.Next(first)));
+  check.Forget();
+  EXPECT_FALSE(check.OnRead(check.floor(), first));
+  EXPECT_FALSE(check.OnAcknowledged(check.Next(first)));
+  EXPECT_TRUE(check.OnRead(check.floor(), first));
+}
+
 TEST(RegisterCheckTest, NoticesARefusedWriteThatWasMade) {
   RegisterCheck check;
   const std::string value = check.Next({});

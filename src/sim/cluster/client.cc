@@ -53,7 +53,7 @@ void SimulatedClient::Validate(const NodeLife& life, const std::string& where,
 
 void SimulatedClient::ValidateRegister(const NodeLife& life, const std::string& where,
                                        const RegisterCheck::Complaint& found) {
-  if (!repository_->forgiven) {
+  if (!repository_->unchecked) {
     Validate(life, where, found);
   }
 }

@@ -137,7 +137,7 @@ Result<std::optional<git::LfsPointer>> SimulatedClient::ChooseLfsFile(
       files[files.size() - 1 - prng_.Below(std::min(kRecent, files.size()))];
   lock.unlock();
   // It may have lost all uploads, and a repository that never had a file takes any pointer.
-  if (repository.forgiven) {
+  if (repository.unchecked) {
     QUORATE_TRY(Upload(life, repository));
   }
   return std::optional(recent);

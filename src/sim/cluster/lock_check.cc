@@ -36,4 +36,9 @@ void LockCheck::OnRemoving(std::uint64_t id) {
   }
 }
 
+void LockCheck::Forget() {
+  const std::lock_guard lock(mutex_);
+  held_.reset();
+}
+
 }  // namespace quorate::sim

@@ -24,6 +24,8 @@ class LockCheck {
   Complaint OnAcknowledged(std::uint64_t id) { return OnRead(std::nullopt, id); }
   // Before the removal is sent, whatever becomes of it.
   void OnRemoving(std::uint64_t id);
+  // Like RegisterCheck::Forget().
+  void Forget();
 
  private:
   mutable std::mutex mutex_;  // Guards what follows.

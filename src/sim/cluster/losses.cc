@@ -215,7 +215,7 @@ void SimulationRun::Forgive(const cluster::RecoveryPlan& plan) {
     const auto group = std::ranges::find(plan.groups, repository->partition.load(),
                                          &cluster::RecoveryPlan::Group::partition);
     if (group == plan.groups.end() || !group->complete) {
-      repository->forgiven = true;
+      repository->Forgive();
     }
     // The creation itself is a change that only the lost nodes may have had.
     const bool unnamed = group == plan.groups.end() || group->repository.empty();
@@ -280,7 +280,7 @@ void SimulationRun::SplitHistory() {
   may_harm_ = false;
   place_.disks_meant = 0;
   for (const auto& repository : place_.repositories()) {
-    repository->forgiven = true;
+    repository->Forgive();
   }
   Start(unaware);
   Start(*old);

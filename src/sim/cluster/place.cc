@@ -5,6 +5,17 @@
 
 namespace quorate::sim {
 
+void SimulatedRepository::CheckAgain() {
+  for (RegisterCheck& key : keys) {
+    key.Forget();
+  }
+  branch.Forget();
+  lock.Forget();
+  const std::lock_guard guard(mutex);
+  uploaded.clear();
+  unchecked = false;
+}
+
 RunFolder::Nodes RunFolder::nodes() const {
   const std::lock_guard lock(mutex_);
   return nodes_;

@@ -30,6 +30,10 @@ struct SimulatedRepository {
 
   explicit SimulatedRepository(std::string its_name) : name(std::move(its_name)) {}
 
+  void Forgive() { forgiven = unchecked = true; }
+  // Later writes must not be lost. REQUIRES: no client uses it.
+  void CheckAgain();
+
   const std::string name;  // The first one. It leads to the repository after renames, too.
   std::atomic<State> state{State::kCreating};
   // Its group, once its creation has ended. Until then a reused name may lead to an earlier repository.
@@ -38,6 +42,8 @@ struct SimulatedRepository {
   bool is_fork = false;                 // It has the key kForkedKey from its beginning.
   std::atomic<bool> left_alone{false};  // Clients do not use it.
   std::atomic<bool> forgiven{false};    // It may have lost writes, as the fault model allows.
+  // From such a loss until the cluster is at rest, no answer is compared with earlier ones.
+  std::atomic<bool> unchecked{false};
   std::atomic<bool> is_lost{false};     // A recovery has announced that no replica is left.
   std::array<RegisterCheck, 2> keys{};
   RegisterCheck branch{};
@@ -76,6 +82,7 @@ class RunFolder {
 
   std::atomic<std::uint64_t> acknowledged{0};
   std::atomic<int> disks_meant{0};  // An acknowledged write is on so many at least.
+  std::atomic<int> acting{0};  // Clients within a request.
   std::atomic<bool> quiet{false};   // Clients send nothing.
   std::atomic<const SimulatedNode*> avoided{nullptr};  // Or nothing to this node.
 

@@ -164,7 +164,9 @@ void SimulationRun::Begin() {
     clients_.emplace_back([this, prng = Prng(prng_.Next())](const std::stop_token& stop) mutable {
       SimulatedClient client(place_, prng.Next());
       while (!stop.stop_requested()) {
+        ++place_.acting;
         client.Act();
+        --place_.acting;
         place_.Rest(milliseconds(prng.Below(static_cast<std::uint64_t>(rest_.load().count()))));
       }
     });
@@ -332,6 +334,19 @@ void SimulationRun::Calm() {
     return;
   }
   Tell("the cluster is at rest");
+  CheckAgain();
+}
+
+// A loss that was forgiven excuses no later one.
+void SimulationRun::CheckAgain() {
+  for (const auto& repository : place_.repositories()) {
+    if (repository->unchecked && repository->state == State::kThere) {
+      const bool was_quiet = place_.quiet.exchange(true);
+      Eventually([this] { return place_.acting > 0 ? "a client waits for its answer" : ""; });
+      repository->CheckAgain();
+      place_.quiet = was_quiet;
+    }
+  }
 }
 
 void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {

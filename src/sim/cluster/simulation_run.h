@@ -76,6 +76,7 @@ class SimulationRun {
   void Repair();
   void CutAllPower();
   void Calm();
+  void CheckAgain();
   void ExpectReaders();
   void Eventually(const std::function<std::string()>& find_trouble);
   void Eventually(const std::function<std::string()>& find_trouble,

@@ -7,7 +7,7 @@
 
 namespace quorate::sim {
 
-// Few deliveries fail, none twice, and none of a node whose clock is ahead: the pauses would outlast the simulation run.
+// Few deliveries fail, and none twice: the pauses would outlast the simulation run.
 Result<http_client::Response> SimulatedReceiver::Take(NodeLife& from,
                                                       const hooks::Delivery& delivery) {
   constexpr std::uint64_t kFailsOneIn = 11;
@@ -21,7 +21,6 @@ Result<http_client::Response> SimulatedReceiver::Take(NodeLife& from,
           .value_or(git::ObjectId());
   const std::lock_guard lock(mutex_);
   const bool fails = ++requests_ % kFailsOneIn == 0 && failed_.size() < kFailuresMax &&
-                     from.world().clock.ahead.load().count() <= 0 &&
                      failed_.insert(delivery.id).second;
   if (fails && requests_ % 2 == 0) {
     return http_client::Response{.status = 503};

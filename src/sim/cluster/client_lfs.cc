@@ -14,12 +14,10 @@
 #include <utility>
 #include <vector>
 
-#include "env/posix/clock.h"
 #include "objects/lfs_store.h"
 #include "sim/cluster/client.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
-#include "txn/commit_lfs_files.h"
 #include "txn/lfs_locks.h"
 #include "txn/lfs_records.h"
 
@@ -69,17 +67,7 @@ Result<std::set<std::string>> ListChangedLfsKeys(const txn::Snapshot& snapshot, 
 Status SimulatedClient::SendLfsFile(NodeLife& life, SimulatedRepository& repository,
                                     const std::string& bytes) {
   return Send(life, repository, service::Effect::kWritesOnce,
-              [&](const ServedRequest& at) -> Status {
-                cluster::Repository& open = *at.open;
-                QUORATE_TRY(at.life.node().CheckWritable(open));
-                const auto receiver = open.objects().lfs().NewReceiver(Sha256(bytes), bytes.size());
-                QUORATE_TRY(receiver->Write(bytes));
-                std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
-                files.push_back(QUORATE_TRY(receiver->Finish()));
-                QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files),
-                                                "story", env::PosixClock().WallUnix().count()));
-                return Ok();
-              });
+              [&](const ServedRequest& at) { return ServeUpload(at, bytes); });
 }
 
 // Uploads a file again right after another node has removed it. No push points to it.

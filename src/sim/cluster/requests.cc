@@ -2,12 +2,15 @@
 
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "cluster/common/replica_ids.h"
+#include "objects/lfs_store.h"
 #include "service/fetch/ref_answers.h"
 #include "service/forwarder.h"
 #include "service/read_repository.h"
 #include "service/testing/memory_client.h"
+#include "txn/commit_lfs_files.h"
 
 namespace quorate::sim {
 namespace {
@@ -160,6 +163,18 @@ Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request) {
   }
   return std::optional(
       *git::ObjectId::FromHex(git::ObjectFormat::kSha1, text.substr(end - kIdDigits, kIdDigits)));
+}
+
+Status ServeUpload(const ServedRequest& request, const std::string& lfs_bytes) {
+  cluster::Repository& open = *request.open;
+  QUORATE_TRY(request.life.node().CheckWritable(open));
+  const auto receiver = open.objects().lfs().NewReceiver(Sha256(lfs_bytes), lfs_bytes.size());
+  QUORATE_TRY(receiver->Write(lfs_bytes));
+  std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
+  files.push_back(QUORATE_TRY(receiver->Finish()));
+  QUORATE_TRY(txn::CommitLfsFiles(open.transactions(), open.id(), std::move(files), "story",
+                                  request.life.world().clock.WallUnix().count()));
+  return Ok();
 }
 
 Result<Lsn> ServePush(const ServedRequest& request, const git::ObjectId& from,

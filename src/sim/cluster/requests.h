@@ -42,6 +42,8 @@ Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& n
 // The first two requests of a fetch with protocol v2. Returns where kBranch is.
 Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request);
 
+Status ServeUpload(const ServedRequest& request, const std::string& lfs_bytes);
+
 // Moves kBranch, and returns the position of the entry. With a `pause` the push has a gate, like one of GitLab, and waits
 // so long between its checks and its commit.
 //   kInvalidArgument  the pack is refused

@@ -98,6 +98,22 @@ bool DeterministicScheduler::WaitAt(const void* place, Time deadline) {
   return self->woken;
 }
 
+void DeterministicScheduler::SleepUntil(Time deadline) {
+  const char place = 0;
+  ++sleepers_;
+  WaitAt(&place, deadline);
+  --sleepers_;
+}
+
+bool DeterministicScheduler::TryLeap(Time time) {
+  if (!ready_.empty() || sleepers_ > 0) {
+    return false;
+  }
+  now_ += time;
+  leapt_ += time;
+  return true;
+}
+
 void DeterministicScheduler::WakeOne(const void* place) {
   if (const auto there = waiting_.find(place); there != waiting_.end()) {
     Thread& chosen = *there->second[prng_.Below(there->second.size())];

@@ -45,8 +45,14 @@ class DeterministicScheduler {
   void MayPass();
   // Waits until somebody wakes this place. False: until `deadline`.
   bool WaitAt(const void* place, Time deadline);
+  void SleepUntil(Time deadline);
   void WakeOne(const void* place);
   void WakeAll(const void* place);
+
+  // Lets `time` pass in one step, on all clocks, so that every periodic task runs once instead of many times.
+  // False: another thread is ready or sleeps, so work is under way that would seem to take so long.
+  bool TryLeap(Time time);
+  Time leapt() const { return leapt_; }  // In all leaps so far.
 
   // A new thread, which does not run yet. Its first call is Enter(), its last one is Leave().
   Thread* Add();
@@ -66,6 +72,8 @@ class DeterministicScheduler {
   // Only the thread whose turn it is touches these.
   Prng prng_;
   Time now_ = std::chrono::hours(1);
+  Time leapt_{};
+  int sleepers_ = 0;
   std::uint64_t digest_ = 0;
   std::uint64_t last_number_ = 0;
   std::vector<Thread*> ready_;

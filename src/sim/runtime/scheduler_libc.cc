@@ -61,11 +61,6 @@ DeterministicScheduler::Time DeadlineOf(const timespec* time) {
   return deadline >= kWallStart ? deadline - kWallStart : deadline;
 }
 
-void Sleep(DeterministicScheduler& turns, DeterministicScheduler::Time deadline) {
-  const char place = 0;
-  turns.WaitAt(&place, deadline);
-}
-
 // --- Threads ---
 
 struct Beginning {
@@ -120,13 +115,15 @@ void* RunScheduled(void* given) {
 template <class Lock>
 int LockScheduled(DeterministicScheduler& turns, Lock* lock, int (*try_lock)(Lock*)) {
   turns.MayPass();
-  const DeterministicScheduler::Time deadline = turns.now() + kLockedMax;
+  const DeterministicScheduler::Time deadline = turns.now() - turns.leapt() + kLockedMax;
   while (true) {
     const int result = try_lock(lock);
     if (result != EBUSY) {
       return result;
     }
-    QUORATE_CHECK(turns.WaitAt(lock, deadline));  // Otherwise threads wait for each other.
+    // Otherwise threads wait for each other. Leaps do not count.
+    QUORATE_CHECK(turns.WaitAt(lock, deadline + turns.leapt()) ||
+                  turns.now() < deadline + turns.leapt());
   }
 }
 
@@ -366,7 +363,7 @@ int nanosleep(const timespec* span, timespec* left) {
   if (turns == nullptr) {
     return real(span, left);
   }
-  Sleep(*turns, turns->now() + ToTime(*span));
+  turns->SleepUntil(turns->now() + ToTime(*span));
   return 0;
 }
 int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* left) {
@@ -375,7 +372,7 @@ int clock_nanosleep(clockid_t clock, int flags, const timespec* time, timespec* 
   if (turns == nullptr) {
     return real(clock, flags, time, left);
   }
-  Sleep(*turns, flags == TIMER_ABSTIME ? DeadlineOf(time) : turns->now() + ToTime(*time));
+  turns->SleepUntil(flags == TIMER_ABSTIME ? DeadlineOf(time) : turns->now() + ToTime(*time));
   return 0;
 }
 int usleep(useconds_t span) {

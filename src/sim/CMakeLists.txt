@@ -80,7 +80,9 @@ else()
   set(threads runtime/scheduler_libc.cc)
   set(runs 200)
 endif()
-add_executable(cluster_seeds cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
+set(year cluster/year/checks.cc cluster/year/incidents.cc cluster/year/ledger.cc cluster/year/team.cc cluster/year/year.cc)
+set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
+add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/scheduler.cc ${threads})
@@ -103,6 +105,10 @@ if(NOT QUORATE_SANITIZE)
   set_tests_properties(cluster_sim.read_replicas PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
   add_test(NAME cluster_sim.read_replicas_seeds COMMAND cluster_seeds --read-replicas --seeds 25..300 --jobs 2)
   set_tests_properties(cluster_sim.read_replicas_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  add_test(NAME cluster_sim.year COMMAND cluster_seeds --year --seeds 1..3 --jobs 2)
+  set_tests_properties(cluster_sim.year PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
+  add_test(NAME cluster_sim.years COMMAND cluster_seeds --year --seeds 4..100 --jobs 2)
+  set_tests_properties(cluster_sim.years PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
   add_test(NAME cluster_sim.twice COMMAND cluster_seeds --seeds 16..25 --twice)
   set_tests_properties(cluster_sim.twice PROPERTIES LABELS slow TIMEOUT 1200)
 endif()

@@ -232,6 +232,21 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.often = "replace";
        injected_bugs.wake_only_among_usable = true;
      }},
+    {"short-grace", "objects are pruned after five days", 10,
+     [](ClusterRunOptions& options) {
+       options.year = true;
+       options.inject = [](NodeOptions& node) { node.prune_grace = std::chrono::days(5); };
+     }},
+    {"long-grace", "objects are pruned after twenty days", 10,
+     [](ClusterRunOptions& options) {
+       options.year = true;
+       options.inject = [](NodeOptions& node) { node.prune_grace = std::chrono::days(20); };
+     }},
+    {"rare-scrubbing", "packs are scrubbed every third week", 10,
+     [](ClusterRunOptions& options) {
+       options.year = true;
+       options.inject = [](NodeOptions& node) { node.scrub_interval = std::chrono::weeks(3); };
+     }},
     {"late-read-answer", "a read drops an answer that took longer than it waited", 40,
  [](ClusterRunOptions& options) {
  options.grey = true;

@@ -42,6 +42,10 @@ class SimulatedClient {
   Result<std::string> ReadLfs(NodeLife& life, SimulatedRepository& repository);
   // The same of a node without others. An error, too, if the bytes of a file are missing.
   static Result<std::string> ReadRestoredLfs(NodeLife& life, const std::string& name);
+  // A commit whose tree has `value`, and a pointer to `file`.
+  static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
+                                    const std::vector<git::ObjectId>& parents,
+                                    const std::optional<git::LfsPointer>& file);
 
  private:
   using Handle = std::shared_ptr<cluster::Repository>;
@@ -73,9 +77,6 @@ class SimulatedClient {
   Result<git::LfsPointer> Upload(NodeLife& life, SimulatedRepository& repository);
   Result<std::optional<git::LfsPointer>> ChooseLfsFile(NodeLife& life,
                                                        SimulatedRepository& repository);
-  static git::SmallPush MakeLfsPush(git::ObjectFormat format, const std::string& value,
-                                    const std::vector<git::ObjectId>& parents,
-                                    const std::optional<git::LfsPointer>& file);
   static Result<bool> LacksLfsFile(cluster::Repository& open, const git::Object& object);
   Status ToggleLock(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
   Result<std::optional<txn::LfsLock>> ReadLock(NodeLife& life, cluster::Repository& open,

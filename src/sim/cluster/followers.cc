@@ -1,21 +1,38 @@
 #include "sim/cluster/followers.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <chrono>
+#include <filesystem>
+#include <memory>
+#include <utility>
 
 namespace quorate::sim {
 
 SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
     : life_(life),
-      archiver_(targets.archive.OpenFor(life), std::chrono::seconds(0),
+      archiver_(targets.archive.OpenFor(life), targets.keep,
                 {.node = life.node(),
                  .pool = archive_pool_,
                  .timers = life.world().timers,
                  .clock = life.world().clock,
                  .random = life.world().random,
                  .logger = life.logger(),
-                 .metrics = life.world().metrics}),
+                 .metrics = life.world().metrics,
+                 .trial = NewTrial(targets, "expiry")}),
       scripts_({}, {.files = life.disk(), .children = life.world().children, .pool = hooks_pool_}) {
   archiver_.Start();
+  if (targets.keep.count() > 0) {
+    cluster::World& world = life.world();
+    rehearser_.emplace(
+        targets.archive.OpenFor(life), archive::Rehearser::Options{.has_expiry = true},
+        archive::Rehearser::Deps{
+            .node = life.node(),
+            .trial = NewTrial(targets, "rehearsal"),
+            .tasks = {archive_pool_, world.timers, world.clock, life.logger(), world.metrics},
+            .cancelled = cancelled_.get_token()});
+    rehearser_->Start();
+  }
   const auto send = [&life, &targets](const hooks::Delivery& delivery, auto&&...) {
     return targets.receiver.Take(life, delivery);
   };
@@ -31,6 +48,26 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
   webhooks_->Start();
 }
 
+// A server starts a child process for the scratch node. Here it runs in this one, beside the node's data.
+archive::Trial SimulatedFollowers::NewTrial(ClientTargets& targets, const std::string& purpose) {
+  return [&life = life_, &targets, folder = life_.world().options.data_directory + "-" + purpose](
+             const archive::TrialRequest& request) -> Result<archive::TrialReport> {
+    const absl::Cleanup remove = [&folder] { std::filesystem::remove_all(folder); };
+    env::PosixChildLauncher children;
+    cluster::World scratch(folder, cluster::LogMode::kLocal);
+    scratch.launcher = &children;
+    scratch.options.open_store = [&folder] {
+      std::filesystem::create_directory(folder + "/db");
+      auto store = std::make_unique<kv::MemoryStore>();
+      const kv::WriteNumbers* const writes = store.get();
+      return cluster::OpenedStore{.store = std::move(store), .writes = writes};
+    };
+    QUORATE_TRY(scratch.Open());
+    return archive::RunTrial(targets.archive.OpenFor(life), request, *scratch.node,
+                             [](std::size_t /*bytes*/) { return Ok(); });
+  };
+}
+
 void SimulatedFollowers::Stop() {
   constexpr std::chrono::milliseconds kLastRound(300);
   webhooks_.reset();
@@ -38,7 +75,11 @@ void SimulatedFollowers::Stop() {
   if (!life_.dead()) {
     archiver_.Finish(kLastRound);
   }
+  cancelled_.request_stop();
   archiver_.Stop();
+  if (rehearser_) {
+    rehearser_->Stop();
+  }
   archive_pool_.Stop();
 }
 

@@ -1,8 +1,11 @@
-// SimulatedFollowers: the archiver and the webhooks of one process, as a server has them beside its node.
+// SimulatedFollowers: the archiver, the rehearser and the webhooks of one process, as a server has them beside its node.
 #pragma once
 
+#include <chrono>
 #include <optional>
+#include <stop_token>
 
+#include "archive/restore/rehearser.h"
 #include "archive/write/archiver.h"
 #include "env/posix/thread_pool.h"
 #include "hooks/webhooks.h"
@@ -17,6 +20,8 @@ struct ClientTargets {
 
   SimulatedArchive archive;
   SimulatedReceiver receiver;
+  // The archive's retention time. 0: nothing expires, and there are no rehearsals.
+  std::chrono::seconds keep{};
 };
 
 class SimulatedFollowers {
@@ -29,10 +34,15 @@ class SimulatedFollowers {
   void Stop();
 
  private:
+  archive::Trial NewTrial(ClientTargets& targets, const std::string& purpose);
+
   NodeLife& life_;
-  env::ThreadPool archive_pool_{{.name = "archive", .threads = archive::Archiver::kThreads}};
+  env::ThreadPool archive_pool_{
+      {.name = "archive", .threads = archive::Archiver::kThreads + archive::Rehearser::kThreads}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = 3}};
   archive::Archiver archiver_;
+  std::stop_source cancelled_;
+  std::optional<archive::Rehearser> rehearser_;
   hooks::Scripts scripts_;
   std::optional<hooks::Webhooks> webhooks_;
 };

@@ -27,9 +27,10 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--grey] [--read-replicas] [--log] [--twice] [--kernel-threads]\n"
+    "                   [--grey] [--read-replicas] [--year] [--log] [--twice] [--kernel-threads]\n"
     "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
+    "       --year: a year passes with a server's periods, and every job must run by itself\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
     "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
@@ -48,6 +49,7 @@ struct Arguments {
   bool all_bugs = false;
   bool grey = false;
   bool read_replicas = false;
+  bool year = false;
   bool log = false;
   bool twice = false;
   bool kernel_threads = false;
@@ -81,6 +83,7 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
                                   {{"--log", &arguments.log},
                                    {"--grey", &arguments.grey},
                                    {"--read-replicas", &arguments.read_replicas},
+                                   {"--year", &arguments.year},
                                    {"--bugs", &arguments.all_bugs},
                                    {"--twice", &arguments.twice},
                                    {"--kernel-threads", &arguments.kernel_threads}},
@@ -90,7 +93,8 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
   const auto events = SimulationRun::EventsOf(arguments.grey, arguments.read_replicas);
   const bool known = arguments.often.empty() ||
                      std::ranges::count(events, arguments.often, &SimulationRun::Event::name) > 0;
-  return good && known ? std::optional(arguments) : std::nullopt;
+  const bool fits = !arguments.year || (!arguments.grey && arguments.often.empty());
+  return good && known && fits ? std::optional(arguments) : std::nullopt;
 }
 
 std::string LogOf(const env::TemporaryFolder& folder, std::uint64_t seed) {
@@ -114,6 +118,7 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                                               .events = arguments.events,
                                               .often = arguments.often,
                                               .grey = arguments.grey,
+                                              .year = arguments.year,
                                               .read_replicas = arguments.read_replicas};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {

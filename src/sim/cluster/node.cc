@@ -130,6 +130,10 @@ std::shared_ptr<NodeLife> SimulatedNode::TakeLife() {
 
 Status SimulatedNode::Start(const std::vector<std::string>& join) {
   auto life = std::make_shared<NodeLife>(data(), name_, log_);
+  life->children().SetTimes(git_times_);
+  if (clock_ahead_.count() != 0) {
+    life->world().PassTo(clock_ahead_);  // The process has seen no jump.
+  }
   cluster::NodeOptions& options = life->world().options;
   options.transactions.window = {};  // Jumps of the clock have their real effect.
   wants_restart_ = false;
@@ -189,6 +193,23 @@ Status SimulatedNode::FinishRecovery(NodeLife& life) {
   const log::LogStore logs(*store, world.log.NewStrand(), {}, life.logger(), world.metrics);
   QUORATE_TRY(cluster::FinishRecovery(recovery->survivors, *store, logs, life.logger()));
   return cluster::RemoveRecovery(data(), life.disk());
+}
+
+Result<std::string> SimulatedNode::Summarize() {
+  QUORATE_CHECK(life() == nullptr && store_ != nullptr);
+  NodeLife command(data(), name_, log_);
+  cluster::World& world = command.world();
+  const log::LogStore logs(*store_, world.log.NewStrand(), {}, command.logger(), world.metrics);
+  cluster::NodeSummary summary = QUORATE_TRY(cluster::Summarize(*store_, logs));
+  QUORATE_TRY(cluster::NoteLostFiles(*store_, logs, world.files, data(), summary));
+  return cluster::EncodeSummary(summary);
+}
+
+void SimulatedNode::SetClock(std::chrono::seconds ahead) {
+  clock_ahead_ = ahead;
+  if (const std::shared_ptr<NodeLife> running = life()) {
+    running->world().clock.ahead = ahead;
+  }
 }
 
 void SimulatedNode::SetStore(std::shared_ptr<kv::MemoryStore> store) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -13,10 +14,10 @@
 
 #include "base/prng.h"
 #include "cluster/testing/world.h"
-#include "env/posix/child.h"
 #include "kv/testing/memory_store.h"
 #include "peer/testing/memory_links.h"
 #include "service/layer.h"
+#include "sim/cluster/children.h"
 #include "sim/cluster/disk.h"
 #include "sim/cluster/log.h"
 
@@ -42,6 +43,7 @@ class NodeLife {
   cluster::Node& node() { return *world_.node; }
   const service::Services& services() const { return layer_->services(); }
   SimulatedDisk& disk() { return disk_; }
+  SimulatedChildren& children() { return children_; }
   env::Logger& logger() { return logger_; }
   // REQUIRES: the simulation run has them.
   SimulatedFollowers& followers() { return *followers_; }
@@ -57,7 +59,7 @@ class NodeLife {
   NodeLogger logger_;
   cluster::World world_;
   SimulatedDisk disk_{world_.disk};
-  env::PosixChildLauncher children_;
+  SimulatedChildren children_;
   std::atomic<bool> dead_{false};
   env::ThreadPool requests_{{.name = "git", .threads = 3}};
   std::unique_ptr<service::ServiceLayer> layer_;
@@ -93,10 +95,15 @@ class SimulatedNode {
   void CutPower(Prng& prng);
   // REQUIRES: it does not run.
   void LoseDisk();
-  // These three, too.
+  // These four, too.
+  Result<std::string> Summarize();  // Like `quorate recover summary`.
   void CopyDisk();
   void RestoreDisk();  // From the copy.
   void Move() { address_ += "'"; }
+
+  // These hold for its later processes, too.
+  void SetClock(std::chrono::seconds ahead);
+  void SetGitTimes(const SimulatedChildren::Times& times) { git_times_ = times; }
 
   // It has asked for that, or gave up a start for which it needs other nodes. A stop or a power cut ends the wish.
   bool WantsRestart() const { return wants_restart_; }
@@ -120,6 +127,8 @@ class SimulatedNode {
   ClientTargets* const targets_;
   std::string address_ = name_;
   NodeId id_{};
+  std::chrono::seconds clock_ahead_{};
+  SimulatedChildren::Times git_times_{};
   std::atomic<bool> wants_restart_{false};
   std::atomic<bool> restored_{false};  // From an old copy, which it has not noticed yet.
   int generation_ = 0;                 // Of its data.

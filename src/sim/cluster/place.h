@@ -44,7 +44,7 @@ struct SimulatedRepository {
   std::atomic<bool> forgiven{false};    // It may have lost writes, as the fault model allows.
   // From such a loss until the cluster is at rest, no answer is compared with earlier ones.
   std::atomic<bool> unchecked{false};
-  std::atomic<bool> is_lost{false};     // A recovery has announced that no replica is left.
+  std::atomic<bool> is_lost{false};  // A recovery has announced that no replica is left.
   std::array<RegisterCheck, 2> keys{};
   RegisterCheck branch{};
   LockCheck lock{};
@@ -82,7 +82,7 @@ class RunFolder {
 
   std::atomic<std::uint64_t> acknowledged{0};
   std::atomic<int> disks_meant{0};  // An acknowledged write is on so many at least.
-  std::atomic<int> acting{0};  // Clients within a request.
+  std::atomic<int> acting{0};       // Clients within a request.
   std::atomic<bool> quiet{false};   // Clients send nothing.
   std::atomic<const SimulatedNode*> avoided{nullptr};  // Or nothing to this node.
 

@@ -65,7 +65,8 @@ std::span<const SimulationRun::Event> SimulationRun::ReadReplicaEvents() {
 void SimulationRun::AddReadReplica() {
   const std::string name = fmt::format("reader-{}", ++last_node_);
   std::filesystem::create_directories(options_.folder + "/" + name);
-  const auto configure = [this, holds_all = prng_.OneIn(2)](cluster::NodeOptions& options) {
+  const auto configure = [this, holds_all = options_.year ||
+                                            prng_.OneIn(2)](cluster::NodeOptions& options) {
     Configure(options, /*long_log=*/false);
     options.read_replica = true;
     if (!holds_all) {

@@ -14,6 +14,7 @@
 #include "cluster/testing/rot.h"
 #include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
+#include "sim/cluster/year/year.h"
 #include "sim/runtime/scheduler.h"
 
 namespace quorate::sim {
@@ -32,6 +33,7 @@ constexpr std::chrono::seconds kTimeout(90);
 constexpr std::chrono::minutes kTimeoutMax(30);
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
+constexpr int kWaitsOfYearMax = 1000;
 constexpr std::chrono::seconds kReplaceAfter(5);
 constexpr std::chrono::seconds kScrubInterval(10);
 constexpr std::string_view kUnusableDirectory = "this node cannot use its replica of the directory";
@@ -44,10 +46,31 @@ ClusterRunResult SimulationRun::Play() {
     const auto ends_within = [&ends](std::chrono::seconds time) {
       return ends.wait_for(time) == std::future_status::ready;
     };
-    // Every call ends.
+    // Every call ends. A leap ends one wait, however long it is.
+    for (int waits = 0; options_.year && waits < kWaitsOfYearMax && !ends_within(kEventMax);) {
+      ++waits;
+    }
     QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
                   (slow_copies_ && ends_within(kTimeoutMax * options_.events)));
   });
+  if (options_.year) {
+    SimulatedYear(*this).Play();
+  } else {
+    PlayEvents();
+  }
+  if (place_.failure()) {
+    Tell("FAILED: " + *place_.failure());
+  }
+  for (const auto& node : place_.all_nodes()) {
+    if (node->life() != nullptr) {
+      node->Stop();
+    }
+  }
+  ended.set_value();
+  return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
+}
+
+void SimulationRun::PlayEvents() {
   Begin();
   const int events = options_.grey ? 1 : options_.events;
   for (int event = 0; event < events && !place_.failure(); ++event) {
@@ -76,16 +99,22 @@ ClusterRunResult SimulationRun::Play() {
   if (!place_.failure() && targets_ != nullptr) {
     CheckTargets();
   }
-  if (place_.failure()) {
-    Tell("FAILED: " + *place_.failure());
+}
+
+void SimulationRun::Idle(milliseconds time) const {
+  constexpr milliseconds kRuns(5);
+  constexpr milliseconds kStride(500);
+  if (!options_.year) {
+    Pause(time);
+    return;
   }
-  for (const auto& node : place_.all_nodes()) {
-    if (node->life() != nullptr) {
-      node->Stop();
+  for (milliseconds left = time; left.count() > 0; left -= kRuns) {
+    if (const milliseconds stride = std::min(left, kStride);
+        DeterministicScheduler::Mine()->TryLeap(stride)) {
+      left -= stride;
     }
+    Pause(kRuns);
   }
-  ended.set_value();
-  return {.failure = place_.failure(), .acknowledged = place_.acknowledged};
 }
 
 void SimulationRun::Work(milliseconds time) {
@@ -94,6 +123,9 @@ void SimulationRun::Work(milliseconds time) {
 }
 
 void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
+  if (options_.year) {
+    return;
+  }
   if (options_.grey) {  // The promised times hold for a server's settings. Some groups sleep.
     node.idle_close_after = options_.seed % 4 == 0 ? milliseconds(3000) : node.idle_close_after;
     return;
@@ -383,7 +415,7 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble,
       timeout += kTimeout;
       rest_ = kRest;  // Busy clients write faster than a slowed copy reads.
     }
-    Pause(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
+    Idle(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }
 }
 
@@ -402,8 +434,8 @@ void SimulationRun::CheckEnd() {
 
 ClusterRunResult SimulateCluster(const ClusterRunOptions& options) {
   const DeterministicScheduler* const turns = BeginScheduling(options.seed);
-  if (options.grey && turns == nullptr) {
-    return {.failure = "a grey run needs simulated time, which a build with a sanitizer lacks"};
+  if ((options.grey || options.year) && turns == nullptr) {
+    return {.failure = "this run needs simulated time, which a build with a sanitizer lacks"};
   }
   ClusterRunResult result = SimulationRun(options, turns != nullptr).Play();
   result.digest = turns == nullptr ? 0 : turns->digest();

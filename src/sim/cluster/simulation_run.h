@@ -53,6 +53,8 @@ class SimulationRun {
   static std::span<const Event> EventsOf(bool grey, bool read_replicas);
 
  private:
+  friend class SimulatedYear;
+
   using milliseconds = std::chrono::milliseconds;
   using State = SimulatedRepository::State;
 
@@ -60,11 +62,14 @@ class SimulationRun {
 
   void Tell(std::string_view what) { log_.Write("STORY", what); }
   static void Pause(milliseconds time) { std::this_thread::sleep_for(time); }
+  // In a year it leaps over most of that time, because the nodes' ticks cost more than their jobs.
+  void Idle(milliseconds time) const;
   // With requests at its beginning, which meet what has just happened.
   void Work(milliseconds time);
   std::size_t size() const { return place_.nodes().size(); }
   SimulatedNode& AnyNode() { return *place_.nodes()[prng_.Below(size())]; }
 
+  void PlayEvents();
   void Configure(cluster::NodeOptions& node, bool long_log) const;
   std::size_t ChooseCluster();
   void Begin();

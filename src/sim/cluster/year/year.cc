@@ -1,0 +1,299 @@
+#include "sim/cluster/year/year.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <thread>
+#include <utility>
+
+#include "base/check.h"
+#include "env/testing/paths_below.h"
+#include "sim/cluster/checks.h"
+#include "sim/runtime/scheduler.h"
+
+namespace quorate::sim {
+namespace {
+
+using std::chrono::days;
+using std::chrono::hours;
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+
+constexpr days kYear(365);
+// Jobs are started in rounds of five seconds. After two rounds without progress, the nodes wait for a later time.
+constexpr std::chrono::seconds kStalledAfter(11);
+// The leaps that the jobs get after they are due: pruning and expiry run daily, and a doubt about the clock lasts a day.
+constexpr std::array<std::chrono::seconds, 7> kJobLeaps = {
+    minutes(11), minutes(61), hours(7), hours(25), minutes(11), hours(25), minutes(61)};
+constexpr minutes kAsleepAfter(6);
+
+}  // namespace
+
+SimulatedYear::SimulatedYear(SimulationRun& run)
+    : run_(run),
+      place_(run.place_),
+      prng_(run.prng_),
+      team_(place_, ledger_, prng_, std::bind_front(&SimulatedYear::Insist, this)),
+      checks_(place_, ledger_, run.options_.folder + "/archive") {
+}
+
+void SimulatedYear::Play() {
+  Begin();
+  while (TrueNow() < begun_ + kYear && !failed()) {
+    Work();
+    if (!failed()) {
+      Happen();
+    }
+    LetPass(AnyLeap());
+    AwaitJobs();
+    LetPruningLook();
+    RestoreOldest();
+  }
+  team_.ReadAll();
+  NoteMoment();
+  RestoreNewest();
+  if (!failed()) {
+    const std::string damage = run_.targets_->archive.FindDamage();
+    Expect(damage.empty() ? "" : "the archive is damaged: " + damage);
+  }
+}
+
+void SimulatedYear::Tell(const std::string& what) {
+  const std::chrono::duration<double, days::period> day = TrueNow() - begun_;
+  run_.Tell(fmt::format("day {:.2f}: {}", day.count(), what));
+}
+
+void SimulatedYear::Expect(const std::string& wrong) {
+  if (!wrong.empty()) {
+    place_.Fail(fmt::format("day {}: {}", (TrueNow() - begun_) / days(1), wrong));
+  }
+}
+
+void SimulatedYear::Insist(const std::string& what, const std::function<Status()>& request) {
+  run_.Eventually([&] {
+    const Status done = request();
+    return done ? "" : what + ": " + done.error().ToString();
+  });
+  if (!failed()) {
+    Tell(what);
+  }
+}
+
+void SimulatedYear::Begin() {
+  const std::size_t voters = std::array<std::size_t, 6>{1, 1, 1, 3, 3, 3}[prng_.Below(6)];
+  const bool has_reader = prng_.OneIn(3);
+  restarts_nightly_ = prng_.OneIn(3);
+  ledger_.keep = days(prng_.OneIn(2) ? 30 : 60);
+  // In large repositories, one job outlasts a round.
+  git_times_ = {.any = milliseconds(20), .walk = milliseconds(prng_.OneIn(8) ? 6000 : 50)};
+  run_.targets_ = std::make_unique<ClientTargets>(run_.options_.folder + "/archive");
+  run_.targets_->keep = ledger_.keep;
+  Tell(fmt::format("seed {}: {} voters{}, backups for {} days, walks of {} ms{}",
+                   run_.options_.seed, voters, has_reader ? " and a read replica" : "",
+                   ledger_.keep / days(1), git_times_.walk.count(),
+                   restarts_nightly_ ? ", nightly restarts" : ""));
+  for (std::size_t i = 0; i < voters; ++i) {
+    SimulatedNode& node = run_.AddNode();
+    node.SetGitTimes(git_times_);
+    run_.Start(node);
+  }
+  if (has_reader) {
+    run_.AddReadReplica();
+  }
+  Start({});
+}
+
+void SimulatedYear::Stop(const RunFolder::Nodes& nodes) {
+  for (const auto& node : nodes) {
+    if (node->life() != nullptr) {
+      run_.errands_.emplace_back([node] { node->Stop(); });
+    }
+  }
+  run_.errands_.clear();
+}
+
+// Returns when all groups have their voters.
+void SimulatedYear::Start(const RunFolder::Nodes& nodes) {
+  for (const auto& node : nodes) {
+    run_.errands_.emplace_back([this, node] { run_.Start(*node); });
+  }
+  run_.errands_.clear();
+  run_.Eventually([this] { return FindUnrest(place_, run_.log_); });
+}
+
+void SimulatedYear::RestartAll() {
+  Tell("all nodes restart");
+  Stop(place_.all_nodes());
+  Start(place_.all_nodes());
+}
+
+void SimulatedYear::Work() {
+  team_.Work();
+  NoteMoment();
+}
+
+void SimulatedYear::NoteMoment() {
+  SimulationRun::Pause(milliseconds(20));  // The archiver knows of a push only when it is applied.
+  run_.Eventually([this] { return FindLag(place_); });
+  if (!failed()) {
+    ledger_.NoteMoment();
+    Tell(fmt::format("the archive has moment {}", ledger_.moments.back().time.count()));
+    SimulationRun::Pause(milliseconds(1));
+  }
+}
+
+// The short ones end just before objects or backups may go.
+std::chrono::seconds SimulatedYear::AnyLeap() {
+  const seconds part_of_day(prng_.Below(80'000));
+  switch (prng_.Below(4)) {
+    case 0:
+      return days(5 + prng_.Below(5)) + part_of_day;
+    case 1:
+      return ledger_.keep - days(1 + prng_.Below(15)) + part_of_day;
+    default:
+      return days(20 + prng_.Below(70)) + part_of_day;
+  }
+}
+
+// Between two jobs, which would otherwise seem to have taken so long.
+void SimulatedYear::Leap(seconds time) {
+  constexpr milliseconds kPause(7);
+  constexpr minutes kBusyMax(10);
+  if (failed()) {
+    return;
+  }
+  CheckKept();
+  checks_.NoteArchiveFiles();
+  for (milliseconds waited(0); !DeterministicScheduler::Mine()->TryLeap(time); waited += kPause) {
+    if (waited > kBusyMax) {
+      Expect("the nodes are never idle");
+      return;
+    }
+    SimulationRun::Pause(kPause);
+  }
+  Tell(fmt::format("{} s have passed", time.count()));
+}
+
+// Nodes that restart every night have no process that sees a whole day. Others do, unless they are all stopped for once.
+void SimulatedYear::LetPass(seconds time) {
+  if (failed()) {
+    return;
+  }
+  run_.Eventually([this] { return checks_.FindUnlistedTimeline(); });
+  if (restarts_nightly_ ? TrueNow() + time - started_ >= days(1)
+                        : time > days(2) && prng_.OneIn(8)) {
+    CheckKept();
+    Tell("all nodes are stopped");
+    Stop(place_.all_nodes());
+    Leap(time);
+    Start(place_.all_nodes());
+    started_ = TrueNow();
+  } else if (time > days(2)) {
+    Leap(kAsleepAfter);
+    SimulationRun::Pause(milliseconds(500));
+    Leap(time - kAsleepAfter);
+  } else {
+    Leap(time);
+  }
+  team_.PushToBusy();
+}
+
+void SimulatedYear::CheckKept() {
+  ledger_.NoteTime();
+  Expect(checks_.FindPrunedEarly());
+  for (const YearRepository& repository : set_aside_) {
+    Expect(checks_.FindErased(repository));
+  }
+}
+
+// As long as they make progress. Returns what is left.
+std::string SimulatedYear::RunJobs(UnixTime due) {
+  std::string left;
+  UnixTime changed = TrueNow();
+  run_.Eventually(
+      [&]() -> std::string {
+        if (std::string now = fmt::format("{}", fmt::join(checks_.ListOverdue(due), "; "));
+            now != left) {
+          left = std::move(now);
+          changed = TrueNow();
+        }
+        return TrueNow() - changed > kStalledAfter + 4 * git_times_.walk ? "" : left;
+      },
+      [&changed] { return static_cast<std::uint64_t>(changed.count()); });
+  return left;
+}
+
+void SimulatedYear::AwaitJobs() {
+  const UnixTime due = TrueNow();
+  std::string left = RunJobs(due);
+  for (const seconds leap : kJobLeaps) {
+    if (left.empty() || failed()) {
+      break;
+    }
+    LetPass(leap);
+    left = RunJobs(due);
+  }
+  Expect(left.empty() ? "" : "overdue for more than two days: " + left);
+  if (!failed()) {
+    Tell("all that was due has happened");
+    CheckKept();
+  }
+}
+
+// Nothing shows when pruning has dated a change anew, so it gets the time for all repositories.
+void SimulatedYear::LetPruningLook() {
+  constexpr seconds kTimeForAll(30);
+  if (!failed() && ledger_.NeedsLook()) {
+    LetPass(hours(25));
+    run_.Idle(kTimeForAll + 8 * git_times_.walk);
+    ledger_.NoteLook();
+  }
+}
+
+void SimulatedYear::Restore(const YearLedger::Moment& moment) {
+  const std::string name = fmt::format("node-{}", ++run_.last_node_);
+  const std::string folder = run_.options_.folder + "/" + name;
+  Tell(fmt::format("{} is restored to moment {}", name, moment.time.count()));
+  std::filesystem::create_directories(folder);
+  {
+    SimulatedNode node(
+        name, folder, SimulatedNode::Store::kMemory, run_.network_, run_.log_,
+        [](cluster::NodeOptions&) {}, nullptr);
+    const Status started = node.Start({});
+    const std::string wrong =
+        started ? checks_.FindWrongRestore(moment, *node.life()) : started.error().ToString();
+    if (!wrong.empty()) {  // The names have the times.
+      for (const std::filesystem::path& path : env::PathsBelow(run_.options_.folder + "/archive")) {
+        run_.Tell(path.native().substr(run_.options_.folder.size()));
+      }
+    }
+    Expect(wrong.empty()
+               ? ""
+               : fmt::format("the restore to day {}: {}", (moment.time - begun_) / days(1), wrong));
+  }
+  std::filesystem::remove_all(folder);
+}
+
+// It must not expire during the restore.
+void SimulatedYear::RestoreOldest() {
+  ledger_.NoteTime();
+  const auto oldest = std::ranges::find_if(ledger_.moments, [](const YearLedger::Moment& moment) {
+    return moment.kept_until > TrueNow() + hours(1);
+  });
+  if (!failed() && oldest != ledger_.moments.end()) {
+    Restore(*oldest);
+    ledger_.moments.erase(oldest);
+  }
+}
+
+void SimulatedYear::RestoreNewest() {
+  if (!failed()) {
+    Restore(ledger_.moments.back());
+  }
+}
+
+}  // namespace quorate::sim

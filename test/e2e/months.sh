@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# Months pass for a real server with its default periods, and no job is started by hand. It covers what a year in the
+# simulator (src/sim/README.md) lacks: imports, mirrors, trials in a child process, and the status as text.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/mirror_lib.sh
+source "$(dirname "$0")/mirror_lib.sh"
+
+echo 'keep = "30d"' >>"$work/config"
+source_git=$work/trash/old/tool.git
+all=(pushed imported mirrored)
+
+set_day() { truncate --size "$1" "$work/days"; }
+start() {
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$work/shifted_clock.so SHIFTED_CLOCK=$work/days \
+    start_server --create-on-push true --config "$work/config"
+}
+# restart_on DAY: the time in between has really passed, for all that the server can tell.
+restart_on() { stop_server && set_day "$1" && start; }
+reports() { q cluster status >shown && grep -- "$1" shown; }
+serves() { git init --quiet --bare fetched && git -C fetched fetch --quiet "$url/$1.git" "$2" && rm -r fetched || ! rm -r fetched; }
+all_serve() { for name in "${all[@]}"; do serves "$name" "$1" || return; done; }
+has_no_pack_with() {
+  for index in "$data"/partitions/*/objects/pack/*.idx; do
+    git show-index <"$index" >listed && ! grep "$1" listed || return
+  done
+}
+# push_to_all REFSPEC...: the mirror gets it from its source.
+push_to_all() {
+  git -C w push --quiet "$url/pushed.git" "$@" && git -C w push --quiet "$url/imported.git" "$@" &&
+    git -C w push --quiet "$source_git" "$@" && eventually equal mirrored "$source_git"
+}
+# The next run of the mirror comes by itself, after a restart on a later day.
+push_on() { test_commit w "day-$1" && git -C w push --quiet "$source_git" main && restart_on "$1" && push_to_all main; }
+rehearsals() { same "$(grep --count "restore rehearsed" "$work/server.log")" "$1"; }
+is_below() { awk -v value="$(metric "$1")" -v limit="$2" 'BEGIN { exit !(value != "" && value < limit) }'; }
+
+test_expect_success 'a pushed, an imported and a mirrored repository lose a branch' '
+  cc -shared -fPIC -o "$work/shifted_clock.so" "$source_dir/test/e2e/shifted_clock.c" && set_day 0 && start &&
+  git init --quiet w && test_commit w first && git -C w branch stays && git -C w checkout --quiet -b gone && test_commit w secret &&
+  gone=$(git -C w rev-parse gone) && git -C w checkout --quiet main && git clone --quiet --bare w "$source_git" &&
+  git -C w push --quiet --all "$url/pushed.git" && q repo import "$source_git" --as imported &&
+  q repo create mirrored && q mirror add mirrored old --from "$old/tool.git" --every 1d && eventually equal mirrored "$source_git" &&
+  git -C w push --quiet "$source_git" :gone && restart_on 2 && eventually equal mirrored "$source_git" &&
+  git -C w push --quiet "$url/pushed.git" :gone && git -C w push --quiet "$url/imported.git" :gone'
+
+test_expect_success 'all are rehearsed, and keep the branch for nine days' '
+  push_on 4 && eventually reports "every repository was rehearsed" && rehearsals 3 && push_on 11 && all_serve "$gone"'
+
+test_expect_success 'a clock that jumps is reported, and removes nothing' '
+  set_day 400 && eventually reports "removes no objects or backups by age, because its clock has jumped" &&
+  { q repo gc pushed || true; } && all_serve "$gone" && set_day 11 && eventually is_below quorate_clock_doubted 1'
+
+test_expect_success 'the branch is pruned, although each repository has a push every week' '
+  push_on 17 && eventually has_no_pack_with "$gone" && test_must_fail serves pushed "$gone"'
+
+test_expect_success 'rehearsals and scrubbing come due' '
+  push_on 40 && eventually rehearsals 6 &&
+  { eventually is_below quorate_scrub_age_seconds 86400 || eventually is_below quorate_scrub_age_seconds 86400; } &&
+  q cluster health --wait 60 && "$QUORATE" backup verify "$work/archive" --scratch "$work/tmp" && stop_server'
+
+test_done

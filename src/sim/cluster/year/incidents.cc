@@ -163,6 +163,10 @@ void SimulatedYear::RunWithWrongClock() {
   }
   run_.Idle(kTimeForHarm);
   SetClock(node, seconds(0), /*is_believed=*/false, clock.ends_at_start);
+  // No node has recorded this error. To a restore, a leap past the time that it showed looks like a stop that hides it.
+  if (clock.ends_at_start && clock.ahead > seconds(0)) {
+    ledger_.ambiguous_from.push_back(TrueNow() + clock.ahead);
+  }
   // Later changes may inherit a time that is only a little ahead.
   if (std::chrono::abs(clock.ahead) <= WallClock::kAheadMax) {
     Leap(WallClock::kAheadMax);

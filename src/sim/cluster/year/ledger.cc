@@ -74,6 +74,9 @@ void YearLedger::NoteTime() {
       one.kept_until = one.kept_until <= latest ? UnixTime() : one.kept_until;
     }
   }
+  if (std::erase_if(ambiguous_from, [](UnixTime time) { return time <= TrueNow(); }) > 0) {
+    moments.clear();
+  }
   // A base that is written now looks as old as the clock is behind, and replaces the files before it.
   for (Moment& moment : moments) {
     moment.kept_until = std::min(moment.kept_until, believed + keep);
@@ -123,6 +126,7 @@ void YearLedger::NoteDeletion(const YearRepository& repository) {
 }
 
 void YearLedger::NoteMoment() {
+  NoteTime();
   const UnixTime now = TrueNow();
   Moment moment{.time = now, .kept_until = now + keep, .may_name_clock = ahead != kNoTime};
   for (const YearRepository& repository : repositories) {

@@ -116,8 +116,16 @@ Result<objects::SharedObject> Repo::Read(const ObjectId& id, ObjectType type, Me
     found = objects_.Find(id, kObjectBytesMax);
   }
   std::optional<objects::SharedObject> object = QUORATE_TRY(std::move(found));
-  if (!object || object->type != type) {
+  if (!object) {
     NoteMiss();
+    return Missing(id);
+  }
+  if (object->type != type) {
+    // The type is in the header of an entry, which only the checksum in the pack's index covers.
+    if (objects::DamageWatch* const damage = objects_.damage();
+        damage != nullptr && !std::exchange(has_missed_, true)) {
+      damage->Examine(id.ToHex());
+    }
     return Missing(id);
   }
   if (paid != nullptr) {

@@ -44,6 +44,19 @@ test_expect_success 'a file and a download' '
   rotten file && test_must_fail get "file.git/file?path=large" && is_reported file &&
   rotten download && test_must_fail get "download.git/archive" && is_reported download'
 
+# retype PACK ID: the header of an entry is outside zlib's checksum.
+retype() {
+  local offset
+  offset=$(git show-index <"${1%.pack}.idx" | awk -v id="$2" '$2 == id { print $1 }') && chmod u+w "$1" &&
+    python3 -c 'import os, sys
+file, at = os.open(sys.argv[1], os.O_RDWR), int(sys.argv[2])
+os.pwrite(file, bytes([os.pread(file, 1, at)[0] ^ 0x10]), at)' "$1" "$offset"
+}
+
+test_expect_success 'a file whose entry has a wrong type' '
+  git -C w push --quiet "$url/typed.git" main && eventually file_of a typed .pack && retype "$(file_of a typed .pack)" "$(git -C w rev-parse main:large)" &&
+  test_must_fail get "typed.git/file?path=large" && is_reported typed'
+
 test_expect_success 'git archive --remote' '
   rotten remote && curl --silent --output got --header "Content-Type: application/x-git-upload-archive-request" \
     --data "0011argument main0000" "$url/remote/git-upload-archive" && is_reported remote'

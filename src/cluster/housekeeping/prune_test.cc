@@ -238,7 +238,12 @@ TEST_F(PruneTest, TheNodeKnowsWhichTimesItsClockShowedWhileItWasBehind) {
 
 TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
   ASSERT_TRUE(world_.Open());
-  launcher_.bad = CreateWithLeftover(left_)->partition().value;
+  {
+    // Without a reference, pruning needs no `git`.
+    const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
+    ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit)), kCommitted);
+    launcher_.bad = repository->partition().value;
+  }
   world_.Close();
   world_.clock.ahead = days(13);
   ASSERT_TRUE(world_.Open());

@@ -7,6 +7,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/liveness/clock_watch.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/partition/removal_witness.h"
 #include "cluster/placement/first_members.h"
@@ -254,6 +255,7 @@ void ClusterServices::RegisterCalls() {
              [recovery](const Call&) { return EncodeFields(recovery()); });
   rpc.Handle({internal::kDescribeProcess}, Pool::kNone, [this, recovery](const Call&) {
     ProcessDescription process = base_.options.describe_process();
+    WarnOfClock(base_.env.wall, process.warnings);
     WarnOfRecovery(recovery(), self_, process.warnings);
     return EncodeProcess(process);
   });

@@ -114,9 +114,7 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   }
   report.archive = archive_.Describe();
   report.process = options_.describe_process();
-  if (const std::optional<std::string> doubt = env_.wall.Warning()) {
-    report.process->warnings.push_back("removes no objects or backups by age, because " + *doubt);
-  }
+  WarnOfClock(env_.wall, report.process->warnings);
   WarnOfRecovery(ReportRecovery(*records_, *data_, *catalog_), id(), report.process->warnings);
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {

@@ -51,6 +51,12 @@ std::optional<microseconds> JudgeClock(const std::vector<microseconds>& ahead_of
   return is_split && !is_far(ahead) ? *std::ranges::find_if(ahead_of_others, is_far) : ahead;
 }
 
+void WarnOfClock(const env::WallClock& clock, std::vector<std::string>& warnings) {
+  if (const std::optional<std::string> doubt = clock.Warning()) {
+    warnings.push_back("removes no objects or backups by age, because " + *doubt);
+  }
+}
+
 // Without a readable file the node knows of no earlier reading.
 void ClockWatch::Start(bool has_other_nodes) {
   const Result<std::string> text = env_.files.ReadFile(path_);

@@ -21,6 +21,9 @@ namespace quorate::cluster {
 std::optional<std::chrono::microseconds> JudgeClock(
     const std::vector<std::chrono::microseconds>& ahead_of_others);
 
+// Adds the doubt, if there is one, to ProcessDescription::warnings.
+void WarnOfClock(const env::WallClock& clock, std::vector<std::string>& warnings);
+
 class ClockWatch {
  public:
   // `env` outlives it.

@@ -96,7 +96,7 @@ void DamageWatch::VerifyFiles(std::vector<std::string> paths, Rotation& rotation
   {
     const MutexLock lock(mutex_);
     rotation.credit = std::min(rotation.credit + earned, std::max(kCreditMax, earned));
-    std::ranges::rotate(paths, std::ranges::upper_bound(paths, rotation.last));
+    std::rotate(paths.begin(), std::ranges::upper_bound(paths, rotation.last), paths.end());
   }
   for (const std::string& path : paths) {
     const Result<std::uint64_t> size = context_.files.FileSize(path);

@@ -206,9 +206,9 @@ Result<Names> ListRecentServerFiles(const ArchiveFiles& files, std::int64_t unix
       from = time - kWidening * (time - from);
       continue;
     }
-    const std::int64_t earliest = std::ranges::min(std::ranges::subrange(names.rbegin(), full + 1),
-                                                   {}, &ServerFileName::unix_micros)
-                                      .unix_micros;
+    const std::int64_t earliest =
+        std::ranges::min_element(names.rbegin(), full + 1, {}, &ServerFileName::unix_micros)
+            ->unix_micros;
     if (earliest >= from) {
       std::erase_if(names, [from](const ServerFileName& name) { return name.unix_micros < from; });
       return names;

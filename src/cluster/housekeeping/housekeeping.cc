@@ -210,7 +210,7 @@ bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now
 void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
   running_ = true;
   last_ = partition->id();
-  outcome_.emplace();
+  outcome_ = Outcome();
   strand_->Post([this, partition = std::move(partition), prunes]() mutable {
     const bool is_new_fork = partition->objects().has_inherited_objects();
     nanoseconds begun = deps_.env.clock.Monotonic();

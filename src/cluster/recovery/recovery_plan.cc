@@ -182,7 +182,8 @@ RecoveryPlan::History DescribeHistory(const Candidates& history,
 // A choice for the repository precedes those for everything.
 std::optional<std::size_t> FindChosen(const RecoveryPlan::Fork& fork,
                                       std::vector<HistoryChoice> choices) {
-  std::ranges::stable_partition(choices, [](const auto& one) { return !one.repository.empty(); });
+  std::stable_partition(choices.begin(), choices.end(),
+                        [](const auto& one) { return !one.repository.empty(); });
   for (const HistoryChoice& choice : choices) {
     const bool applies = choice.repository.empty() || choice.repository == fork.repository;
     for (std::size_t index = 0; applies && index < fork.histories.size(); ++index) {

@@ -94,7 +94,7 @@ void SimulatedYear::Happen() {
 
 void SimulatedYear::CutPowerOfOne() {
   const RunFolder::Nodes nodes = place_.all_nodes();
-  const std::shared_ptr<SimulatedNode> node = nodes[prng_.Below(nodes.size())];
+  const std::shared_ptr<SimulatedNode>& node = nodes[prng_.Below(nodes.size())];
   team_.Work();
   Tell(node->name() + " loses power");
   node->CutPower(prng_);

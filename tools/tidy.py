@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "0f12dd3438165e0820b2a677ace31f40dd3bb36e"
+BASE = "4f7ba2d2a0635ca171522bf42d85f1a56e5a91ab"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

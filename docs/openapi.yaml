@@ -854,7 +854,7 @@ paths:
             schema:
               type: object
               required: [from]
-              properties: {from: {type: string}, until_unix_micros: {type: integer}, lsn: {type: integer}, archive: {type: string}, key_file: {type: string}}
+              properties: {from: {type: string}, until_unix_micros: {type: integer}, approximate: {type: boolean}, lsn: {type: integer}, archive: {type: string}, key_file: {type: string}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.

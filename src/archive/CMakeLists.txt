@@ -103,6 +103,7 @@ quorate_module(archive COLD
     format/contents_test.cc
     format/dating_test.cc
     format/lfs_copies_test.cc
+    format/manifest_times_prop_test.cc
     format/manifest_times_test.cc
     format/removals_test.cc
     format/segment_chain_test.cc

@@ -221,7 +221,8 @@ void AddRepoRestore(CommandLine& line, CLI::App& repo) {
       [&arguments](ApiClient& c) { return RepoRestore(c, arguments); });
   restore->add_option("NAME", arguments.repository, "Its name in the archive.")->required();
   restore->add_option("--as", arguments.as, "The new repository.")->required();
-  restore->add_option("--until", arguments.until, kUntilHelp);
+  CLI::Option* until = restore->add_option("--until", arguments.until, kUntilHelp);
+  restore->add_flag("--approximate", arguments.approximate, kApproximateHelp)->needs(until);
   restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
       ->check(CLI::PositiveNumber);
   CLI::Option* former = restore->add_option(

@@ -251,6 +251,9 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
   if (!arguments.until.empty()) {
     request["until_unix_micros"] = QUORATE_TRY(LastMicrosecondOf(arguments.until));
   }
+  if (arguments.approximate) {
+    request["approximate"] = true;
+  }
   if (arguments.lsn > 0) {
     request["lsn"] = arguments.lsn;
   }

@@ -28,6 +28,7 @@ struct RepoRestoreArguments {
   std::uint64_t lsn = 0;  // 0: no limit.
   std::string archive;    // Empty: the server's own.
   std::string key_file;
+  bool approximate = false;
   bool json = false;
 };
 Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments);

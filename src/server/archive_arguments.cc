@@ -14,7 +14,8 @@
 namespace quorate::server {
 
 Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
-  archive::Until until{.now_unix_micros = NowInMicroseconds()};
+  archive::Until until{.now_unix_micros = NowInMicroseconds(),
+                       .is_approximate = arguments.approximate};
   if (!arguments.until.empty()) {
     until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
   }

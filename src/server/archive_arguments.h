@@ -17,6 +17,7 @@ struct ArchiveArguments {
   std::string repository;  // Empty: all.
   std::uint64_t lsn = 0;   // 0: no limit.
   std::string keep;        // Empty: as the server has it.
+  bool approximate = false;
   bool skip_failing = false;
   bool dry_run = false;
   bool in_full = false;

@@ -81,9 +81,13 @@ void AddRestore(cli::CommandLine& line) {
         ->check(CLI::IsMember({"path", "virtual"}));
     command->add_option("--s3-ca-file", archive.bucket.ca_file,
                         "Certificate authorities for the service.");
-    return action == BackupExpire
-               ? nullptr
-               : command->add_option("--until", arguments.until, cli::kUntilHelp);
+    CLI::Option* until = nullptr;
+    if (action != BackupExpire) {
+      until = command->add_option("--until", arguments.until, cli::kUntilHelp);
+      command->add_flag("--approximate", arguments.approximate, cli::kApproximateHelp)
+          ->needs(until);
+    }
+    return until;
   };
   CLI::App* restore = line.app().add_subcommand(
       "restore", "Create a data directory from an archive. Repeat the command to continue it.");

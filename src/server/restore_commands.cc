@@ -213,12 +213,14 @@ Status Restore(const ArchiveArguments& arguments) {
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
   std::string what = "archive " + QUORATE_TRY(archived.ReadId());
   what += arguments.until.empty() ? "" : " --until " + ShellWord(arguments.until);
+  what += arguments.approximate ? " --approximate" : "";
   what += arguments.repository.empty() ? "" : " --repository " + arguments.repository;
   what += arguments.lsn == 0 ? "" : fmt::format(" --lsn {}", arguments.lsn);
   const std::optional<archive::Until> begun =
       QUORATE_TRY(FindBegunRestore(arguments.data, what, files));
   until = begun.value_or(until);
   until.now_unix_micros = NowInMicroseconds();
+  until.is_approximate = arguments.approximate;
   const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,

@@ -18,7 +18,23 @@
 namespace quorate::archive {
 namespace {
 
-// Before the very first file there was nothing. Before one that follows another there was.
+std::string TextOfTime(std::int64_t unix_micros) {
+  constexpr std::int64_t kEndOfYear9999 = 253'402'300'799;
+  const std::int64_t seconds = std::clamp<std::int64_t>(unix_micros / 1'000'000, 0, kEndOfYear9999);
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(seconds)));
+}
+
+std::string AdviseOtherMoment(const TimeSpan& span) {
+  const std::string earlier =
+      span.earliest > 0 ? fmt::format("before {} UTC, or ", TextOfTime(span.earliest)) : "";
+  const std::string later = span.latest < ClampTime(kLatest)
+                                ? fmt::format("after {} UTC, or ", TextOfTime(span.latest))
+                                : "";
+  return fmt::format("Add --approximate to take the likeliest state, or name a moment {}{}none",
+                     earlier, later);
+}
+
+// A moment before the oldest manifest has expired, unless the archive began with that manifest.
 Status CheckIsKept(const ArchiveFiles& files, const ServerState& server, const Until& until) {
   if (until.unix_micros >= server.time.earliest) {
     return Ok();
@@ -31,8 +47,32 @@ Status CheckIsKept(const ArchiveFiles& files, const ServerState& server, const U
                             "archive has"));
 }
 
+// A server that did not stop has had its clock set forward. It may have been behind until then, or ahead afterwards.
+Status CheckIsNotSkipped(const ArchiveFiles& files, const ServerState& server) {
+  if (!server.gap || !server.next) {
+    return Ok();
+  }
+  const Result<ServerFile> next = ReadServerFile(files, *server.next);
+  if (!next) {
+    return next.error().code() == Code::kCorruption ? Ok() : Status(next.error());
+  }
+  if (next->begins_term != 0 || next->follows.name != server.last.ToString()) {
+    return Ok();
+  }
+  return Error(Code::kInvalidArgument,
+               "a wrong clock or a pause of the machine has skipped that moment. " +
+                   AdviseOtherMoment(*server.gap));
+}
+
 // Positions do not matter here, because each change is placed by itself.
 Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
+  if (server.doubt) {
+    return Error(Code::kInvalidArgument,
+                 "a wrong clock may have dated the changes around that moment: it was set back, "
+                 "and the archive does not show when it was right. " +
+                     AdviseOtherMoment(*server.doubt));
+  }
+  QUORATE_TRY(CheckIsNotSkipped(files, server));
   for (const auto& [name, span] : server.unplaced) {
     const Result<ServerFile> file = ReadServerFile(files, name);
     QUORATE_TRY(file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
@@ -68,6 +108,13 @@ Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ServerFileName
          std::ranges::count(names, next->follows.name, &ServerFileName::ToString) > 0;
 }
 
+bool HasStepBack(const std::vector<ServerFileName>& names) {
+  const auto steps_back = [](const ServerFileName& one, const ServerFileName& next) {
+    return ClampTime(next.unix_micros) + kClockSlack < one.unix_micros;
+  };
+  return std::ranges::adjacent_find(names, steps_back) != names.end();
+}
+
 // The files that there were when a restore began.
 std::vector<ServerFileName> KnownAt(std::vector<ServerFileName> names, std::int64_t newest) {
   const auto last =
@@ -80,12 +127,6 @@ std::vector<ServerFileName> KnownAt(std::vector<ServerFileName> names, std::int6
     names.pop_back();
   }
   return names;
-}
-
-std::string TextOfTime(std::int64_t unix_micros) {
-  constexpr std::int64_t kEndOfYear9999 = 253'402'300'799;
-  const std::int64_t seconds = std::clamp<std::int64_t>(unix_micros / 1'000'000, 0, kEndOfYear9999);
-  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(seconds)));
 }
 
 // A leader that could not write its last files has left a gap. Nobody knows when in it a right was taken away, so it is gone
@@ -187,21 +228,15 @@ Side FindSideOf(const ArchivedRepository& archived, const Until& until, const Se
     return Side::kWithin;
   }
   const TimeSpan span = FindTimeOf(archived, segment, index, previous);
-  return span.latest <= until.unix_micros    ? Side::kWithin
-         : span.earliest > until.unix_micros ? Side::kLater
-                                             : Side::kUnknown;
+  if (span.latest <= until.unix_micros) {
+    return Side::kWithin;
+  }
+  return span.earliest > until.unix_micros || until.is_approximate ? Side::kLater : Side::kUnknown;
 }
 
 std::string DescribeUnplaced(std::string_view what, const TimeSpan& span) {
-  const std::string earlier =
-      span.earliest > 0 ? fmt::format("before {} UTC, or ", TextOfTime(span.earliest)) : "";
-  const std::string later = span.latest < ClampTime(kLatest)
-                                ? fmt::format("after {} UTC, or ", TextOfTime(span.latest))
-                                : "";
-  return fmt::format(
-      "a wrong clock has dated {}, which may precede that moment or follow it. Name a moment "
-      "{}{}none",
-      what, earlier, later);
+  return fmt::format("a wrong clock has dated {}, which may precede that moment or follow it. {}",
+                     what, AdviseOtherMoment(span));
 }
 
 Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,
@@ -234,7 +269,9 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
                     .repositories = {}};
   contents.newest_unix_micros = names.back().unix_micros;
   ServerState& server = contents.server;
-  if (until.is_own_archive && !QUORATE_TRY(IsWhole(files, known, server))) {
+  // The leap that explains a step back may precede the recent files.
+  if (until.is_own_archive && ((until.unix_micros != kLatest && HasStepBack(known)) ||
+                               !QUORATE_TRY(IsWhole(files, known, server)))) {
     Until with_all = until;
     with_all.is_own_archive = false;
     return ReadContents(files, with_all, unlisted);
@@ -242,9 +279,9 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   std::ranges::copy_if(names, std::back_inserter(contents.later), [&server](const auto& name) {
     return name.timeline == server.last.timeline && name.lsn > server.last.lsn;
   });
+  QUORATE_TRY(until.is_approximate ? Ok() : CheckIsPlaced(files, server));
   QUORATE_TRY(CheckIsKept(files, server, until));
-  QUORATE_TRY(CheckIsPlaced(files, server));
-  if (now != until.now_unix_micros && server.PrecedesLeap()) {
+  if (!until.is_approximate && now != until.now_unix_micros && server.PrecedesLeap()) {
     return Error(Code::kInvalidArgument,
                  "that moment is later than this machine's clock, and the archive has still later "
                  "files, so a clock is wrong. Check this one, or name an earlier moment or none");

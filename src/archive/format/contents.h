@@ -35,6 +35,8 @@ struct Until {
   std::int64_t now_unix_micros = kLatest;
   // The reader's cluster writes the archive, so that clock also tells which manifests need not be listed.
   bool is_own_archive = false;
+  // A moment that cannot be placed does not fail. Files and changes count from the end of their likeliest spans.
+  bool is_approximate = false;
 };
 
 struct ArchivedRepository {

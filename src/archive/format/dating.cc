@@ -18,11 +18,6 @@ constexpr std::int64_t kListedWithin = 180 * kMicrosPerSecond;
 constexpr std::int64_t kWatchedFor = 600 * kMicrosPerSecond;
 constexpr std::size_t kWatchedFilesMax = 1000;
 
-TimeSpan Hull(const TimeSpan& one, const std::optional<TimeSpan>& other) {
-  return {.earliest = std::min(one.earliest, other.value_or(one).earliest),
-          .latest = std::max(one.latest, other.value_or(one).latest)};
-}
-
 // Releases up to 0.2.0 gave a change the time of the one before it if that was later than the clock. Its id has no such time.
 std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segment) {
   const std::int64_t time = ClampTime(change.time_unix_micros);
@@ -90,6 +85,7 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerF
     dating.Note(key, value, {.latest = state.time.latest});
   }
   dating.watched_ = state.time.earliest;
+  std::int64_t resumed = 0;
   const std::size_t end = std::min(names.size(), state.index + 1 + kWatchedFilesMax);
   for (std::size_t i = state.index + 1; i < end && names[i].timeline == state.last.timeline &&
                                         dating.watched_ - kWatchedFor < moment.unix_micros;
@@ -99,12 +95,18 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerF
       QUORATE_TRY(file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
       break;
     }
-    const std::int64_t lacked = file->begins_term != 0 ? dating.watched_ : times.files[i].earliest;
+    // The first files after a stop or pause may lack positions from before it.
+    const std::int64_t time = times.files[i].earliest;
+    if (file->begins_term != 0 || time - times.files[i - 1].earliest > kRunningGapMax) {
+      resumed = time;
+    }
+    if (time - resumed >= kListedWithin) {
+      dating.watched_ = time;
+    }
     for (const auto& [key, value] : file->changes) {
       dating.Note(key, value.value_or(""),
-                  {.earliest = lacked - kListedWithin, .latest = times.files[i].latest});
+                  {.earliest = dating.watched_ - kListedWithin, .latest = times.files[i].latest});
     }
-    dating.watched_ = times.files[i].earliest;
   }
   return dating;
 }

@@ -23,7 +23,7 @@
 
 namespace quorate::archive {
 
-// Keys of the meta partition, in the order of their times. A node records each fault of its own clock that it has seen end.
+// Keys of the meta partition, in the order of their times. A node records each fault of its own clock that it has noticed.
 inline constexpr std::string_view kClockFaultKeys = "clock-fault/";
 std::pair<std::string, std::string> RecordOf(const ClockFault& fault);
 
@@ -72,7 +72,7 @@ class Dating {
   std::int64_t begun_ = 0;    // The first manifest of the archive, unless it has expired.
   std::int64_t ended_ = 0;    // Its last one.
   TimeSpan listed_;           // The manifest that has the state.
-  std::int64_t watched_ = 0;  // The last manifest that was read.
+  std::int64_t watched_ = 0;  // The last manifest that was read, of a server that had been running.
   std::map<PartitionId, std::vector<Sighting>> sightings_;
 };
 

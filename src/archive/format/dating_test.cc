@@ -155,6 +155,77 @@ TEST_F(DatingTest, AChangeWithoutAWitnessFailsTheRestore) {
   ExpectMain(Moment(), second);
 }
 
+// The names would be the same if the server had been stopped for longer, and then started with a clock that is behind.
+TEST_F(DatingTest, AnErrorBetweenTwoStopsFailsUnlessAGuessIsWanted) {
+  const git::ObjectId first = Push(*repository_, "first");
+  ArchiveAll();
+  SetClock(days(5 + 3));
+  const git::ObjectId second = Push(*repository_, "second", {first});
+  ArchiveAll();
+  SetClock(days(5));
+  const git::ObjectId third = Push(*repository_, "third", {second});
+  ArchiveAll();
+  Until moment = Moment();
+  ExpectMain(moment, third);
+  SetClock(days(20));
+  const git::ObjectId fourth = Push(*repository_, "fourth", {third});
+  ArchiveAll();
+
+  moment.now_unix_micros = Now();
+  for (const bool is_own_archive : {false, true}) {
+    moment.is_own_archive = is_own_archive;
+    const Result<Contents> contents = ReadContents(files_, moment);
+    ASSERT_FALSE(contents);
+    EXPECT_THAT(contents.error().message(), HasSubstr("wrong clock"));
+  }
+  moment.is_approximate = true;
+  ExpectMain(moment, third);
+  ExpectMain(Moment(), fourth);
+}
+
+TEST_F(DatingTest, AMomentThatARunningClockHasSkippedFails) {
+  Push(*repository_, "first");
+  ArchiveAll();
+  const std::size_t archived = CountManifests();
+  Start();
+  ASSERT_TRUE(Eventually([&] { return CountManifests() > archived; }));
+  Until moment{.unix_micros = Now() + std::chrono::microseconds(days(1)).count()};
+  world_.clock.ahead = days(2);
+  Finish();
+
+  const Result<Contents> contents = ReadContents(files_, moment);
+  ASSERT_FALSE(contents);
+  EXPECT_THAT(contents.error().message(), HasSubstr("skipped"));
+  SetClock(days(4));
+  ArchiveAll();
+  moment.unix_micros += std::chrono::microseconds(days(2)).count();
+  EXPECT_TRUE(ReadContents(files_, moment)) << "a stop skips nothing";
+}
+
+TEST_P(WrongClockTest, AnErrorMayLastLongerThanItsSize) {
+  const std::chrono::minutes error(GetParam() / 3);
+  std::vector<std::pair<Until, git::ObjectId>> moments;
+  const auto work = [&](int step, std::chrono::minutes ahead) {
+    SetClock(step * std::chrono::minutes(50) + ahead);
+    const git::ObjectId main = Push(*repository_, std::to_string(moments.size()));
+    ArchiveAll();
+    const std::chrono::microseconds later = std::chrono::minutes(20) - ahead;
+    moments.emplace_back(Until{.unix_micros = Now() + later.count()}, main);
+  };
+  work(0, {});
+  work(1, {});
+  for (int step = 1; step < 6; ++step) {
+    work(step, error);
+  }
+  work(5, {});
+  work(6, {});
+
+  for (const std::size_t i : {0U, 2U, 3U, 5U, 7U}) {
+    SCOPED_TRACE(i);
+    ExpectMain(moments[i].first, moments[i].second);
+  }
+}
+
 TEST_F(DatingTest, AnArchiveThatEndsWithAWrongClockHasNoLaterMoment) {
   ArchiveAll();
   SetClock(days(365));

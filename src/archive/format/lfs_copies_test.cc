@@ -317,7 +317,7 @@ TEST_F(LfsArchiveTest, AWrongClockNeitherUndoesNorRepeatsAPurge) {
   ArchiveAll();
   world_.clock.ahead = days(0);
   ArchiveAll();
-  const Until corrected{.unix_micros = Now()};
+  const Until corrected{.unix_micros = Now(), .now_unix_micros = Now()};
   Purge("secret");
   Upload(*repository_, {"uploaded again"});
   ArchiveAll();
@@ -333,6 +333,8 @@ TEST_F(LfsArchiveTest, ARightClockMayShowWhatAWrongOneHasShown) {
   Upload(*repository_, {"uploaded again"});
   for (const minutes ahead : {minutes(0), minutes(hours(4) + minutes(5)), minutes(10)}) {
     world_.clock.ahead = ahead;
+    // A real start writes an entry too, which orders the manifests.
+    ASSERT_TRUE(world_.Create(std::to_string(ahead.count())));
     ArchiveAll();
   }
   world_.clock.ahead = hours(1);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <utility>
+#include <cstdlib>
+#include <numeric>
+#include <span>
 
 #include "archive/format/server_records.h"
 
@@ -10,17 +12,55 @@ namespace quorate::archive {
 namespace {
 
 constexpr std::int64_t kHeartbeatMicros = std::chrono::microseconds(kHeartbeat).count();
-constexpr std::int64_t kWrongAfterStartMax = 12 * kHeartbeatMicros;
+// A leap that is further from a descent belongs to another event.
+constexpr std::int64_t kErrorLastsMax = std::chrono::microseconds(env::WallClock::kStopMax).count();
+// A leap matches a descent if they differ by less than this part of it. A stop rarely does that by chance.
+constexpr std::int64_t kMatchRatio = 30;
+constexpr std::int64_t kBetweenReadings = 1'000'000;
+constexpr std::int64_t kStepsDifferMax = 5 * kBetweenReadings;
+
+// The time goes back from `top` to that of the file `at`.
+struct Descent {
+  std::size_t at = 0;
+  std::int64_t top = 0;
+  std::int64_t size = 0;
+
+  std::int64_t bottom() const { return top - size; }
+  bool FitsInto(std::int64_t room) const { return room + kClockSlack >= size; }
+  bool Matches(std::int64_t mismatch) const {
+    return mismatch <= size / kMatchRatio - kBetweenReadings;
+  }
+};
+
+// A descent has two explanations: the files before it were ahead, or those after it are behind. Each needs a leap on its
+// side, in which the error began or ended.
+struct Explanation {
+  std::size_t edge = 0;  // The far end of the files whose times overlap those of the other side.
+  bool fits = false;     // The leaps up to `edge` have room for the error.
+  std::size_t leap = 0;  // The nearest leap that has that room alone. It may lie beyond `edge`.
+  std::int64_t mismatch = kLatest;  // Between that leap and the descent. kLatest: there is none.
+
+  bool Beats(const Explanation& other, const Descent& descent) const {
+    return descent.Matches(mismatch) && mismatch + kBetweenReadings <= other.mismatch / kMatchRatio;
+  }
+};
 
 // Sorts the files of one timeline into those with right and with wrong times.
 class TimelineDater {
  public:
   // `former` is the last right time of the timelines before it; 0: there is none.
-  TimelineDater(std::vector<std::int64_t> shown, std::int64_t former, std::int64_t now)
-      : shown_(std::move(shown)), former_(former), now_(now) {}
+  TimelineDater(std::span<const ServerFileName> names, std::int64_t former, std::int64_t now,
+                ManifestTimes& times)
+      : names_(names), former_(former), now_(now), times_(times), least_from_(names.size()) {
+    shown_.reserve(names.size());
+    for (const ServerFileName& name : names) {
+      shown_.push_back(ClampTime(name.unix_micros));
+    }
+    std::partial_sum(shown_.rbegin(), shown_.rend(), least_from_.rbegin(), std::ranges::min);
+  }
 
   // Returns the last right time.
-  std::int64_t AddTo(ManifestTimes& times) {
+  std::int64_t Run() {
     FindRight();
     std::size_t next = 0;
     std::optional<std::int64_t> before;
@@ -31,122 +71,243 @@ class TimelineDater {
     }
     for (std::size_t i = 0; i < right_.size(); ++i) {
       const std::size_t right = right_[i];
-      AddWrong(next, right, before, bounds[i], times);
-      times.files.push_back({.earliest = shown_[right], .latest = shown_[right]});
+      AddWrong(next, right, before, bounds[i]);
+      times_.files.push_back({.earliest = shown_[right], .latest = shown_[right]});
       before = shown_[right];
       next = right + 1;
     }
-    AddWrong(next, shown_.size(), before, now_, times);
+    AddWrong(next, shown_.size(), before, now_);
     return before.value_or(former_);
   }
 
  private:
-  // Files from one whose time goes back, up to the first that has reached the former time again.
-  struct Dip {
-    std::size_t end = 0;
-    std::int64_t running = 0;
-    std::int64_t leap = 0;  // From its last file to `end`.
-  };
-
   bool IsFuture(std::size_t i) const { return shown_[i] > now_ + kClockSlack; }
-
-  // A longer gap is a stop or a step of the clock.
-  static std::int64_t RunningTime(std::int64_t from, std::int64_t to) {
-    return to > from && to - from <= kHeartbeatMicros + kClockSlack ? to - from : 0;
+  // The reader's clock follows the last file.
+  std::int64_t TimeOf(std::size_t i) const { return i < shown_.size() ? shown_[i] : now_; }
+  std::int64_t TimeBeforeRight(std::size_t k) const {
+    return k > 0 ? shown_[right_[k - 1]] : former_;
+  }
+  Descent DescentTo(std::size_t at) const {
+    const std::int64_t top = TimeBeforeRight(right_.size());
+    return {.at = at, .top = top, .size = top - shown_[at]};
   }
 
   void FindRight() {
-    std::size_t i = 0;
-    // A server that starts from a snapshot may start with the clock of the snapshot.
-    if (shown_.front() + 2 * kHeartbeatMicros < former_) {
-      const Dip dip = FindDip(0, former_);
-      i = EndsWithCorrection(dip, former_, former_ - shown_.front()) ? dip.end : 0;
-    }
-    while (i < shown_.size()) {
-      if (IsFuture(i)) {
+    for (std::size_t i = SkipClockOfSnapshot(); i < shown_.size();) {
+      const Descent descent = DescentTo(i);
+      // A clock that has run into the future without a leap was wrong earlier, which its descent will show.
+      if (IsFuture(i) && (right_.empty() || -descent.size > kRunningGapMax)) {
         ++i;
-      } else if (right_.empty() || shown_[i] + kClockSlack >= shown_[right_.back()]) {
+      } else if (right_.empty() || descent.size <= kClockSlack) {
         right_.push_back(i++);
       } else {
-        i = ResolveDescent(i);
+        i = Resolve(descent);
       }
     }
+    std::erase_if(right_, [this](std::size_t i) { return IsFuture(i); });
   }
 
-  Dip FindDip(std::size_t begin, std::int64_t top) const {
-    Dip dip{.end = begin + 1};
-    std::int64_t last = shown_[begin];
-    for (; dip.end < shown_.size(); ++dip.end) {
-      if (IsFuture(dip.end)) {
-        continue;
-      }
-      if (shown_[dip.end] + kClockSlack >= top) {
-        dip.leap = shown_[dip.end] - last;
+  // A server that starts from a snapshot may start with the clock of the snapshot. Timelines overlap a little anyway.
+  std::size_t SkipClockOfSnapshot() {
+    const Descent descent = DescentTo(0);
+    const Explanation behind =
+        descent.size > 2 * kHeartbeatMicros ? ExplainAsBehind(descent) : Explanation();
+    if (behind.fits && !descent.Matches(behind.mismatch)) {
+      AddDoubt(descent, descent.bottom(), TimeOf(behind.edge));
+    }
+    return behind.fits && behind.edge < shown_.size() ? behind.edge : 0;
+  }
+
+  // Whether the whole error can lie in a gap before the file `i`. A file with all keys follows each start, and each step that
+  // the writer notices. Release 0.2.0 noticed none.
+  bool MayHideError(std::size_t i, std::int64_t gap, const Descent& descent) const {
+    const bool is_heartbeat = gap >= kHeartbeatMicros && RepeatsEntry(i);
+    const bool may_follow_step =
+        names_[i].all || !names_[descent.at].all || descent.Matches(gap - descent.size);
+    return descent.FitsInto(gap) && (gap > kRunningGapMax || (may_follow_step && !is_heartbeat));
+  }
+  bool RepeatsEntry(std::size_t i) const { return i > 0 && names_[i].lsn == names_[i - 1].lsn; }
+
+  // Files of one entry are ordered by their times, which makes a leap between them look shorter than it was.
+  std::int64_t RoomBefore(std::size_t i, std::int64_t gap) const {
+    return gap <= kRunningGapMax ? 0 : RepeatsEntry(i) ? 2 * gap : gap;
+  }
+
+  // Its positions are those in `right_` of the first wrong file.
+  Explanation ExplainAsAhead(const Descent& descent) const {
+    Explanation ahead{.leap = std::min(settled_, right_.size() - 1)};
+    std::int64_t room = 0;
+    for (std::size_t k = right_.size(); k-- > 0;) {
+      const bool overlaps = shown_[right_[k]] > descent.bottom();
+      if (!overlaps && (ahead.fits || k <= settled_ || descent.size <= kRunningGapMax)) {
         break;
       }
-      dip.running += RunningTime(std::exchange(last, shown_[dip.end]), shown_[dip.end]);
+      const std::int64_t gap = TimeBeforeRight(k) == 0 ? 0 : shown_[right_[k]] - TimeBeforeRight(k);
+      const bool hides = MayHideError(right_[k], gap, descent);
+      if (overlaps) {
+        room = ClampTime(room + RoomBefore(right_[k], gap));
+        ahead.edge = k;
+        ahead.fits = hides || descent.FitsInto(room);
+      }
+      if (hides) {
+        ahead.leap = k;
+        ahead.mismatch = std::abs(gap - descent.size);
+        break;
+      }
     }
-    return dip;
+    // Drift or any gap can bring a small error, so the search for its beginning is useless.
+    const bool is_near = ahead.fits || descent.size <= kRunningGapMax;
+    ahead.leap = is_near ? ahead.edge : std::min(ahead.leap, ahead.edge);
+    return ahead;
   }
 
-  // A leap that falls short of the former time may still be a correction, if that time was wrong too.
-  std::size_t FindLeapAfter(std::size_t at) const {
-    std::size_t end = at + 1;
-    while (end < shown_.size() && shown_[end] - shown_[end - 1] <= 2 * kHeartbeatMicros) {
-      ++end;
+  // Its positions are those of the first right file. The error may also have lasted until the archive ended.
+  Explanation ExplainAsBehind(const Descent& descent) const {
+    Explanation behind;
+    std::int64_t room = 0;
+    std::int64_t last = descent.bottom();
+    for (std::size_t i = descent.at + 1; i <= shown_.size(); ++i) {
+      const bool ends = i == shown_.size();
+      if (!ends && IsFuture(i)) {
+        continue;
+      }
+      const bool overlaps = last + kClockSlack < descent.top;
+      const std::int64_t gap = TimeOf(i) - last;
+      if (!overlaps && (behind.fits || gap < -kClockSlack || descent.size <= kRunningGapMax ||
+                        last - descent.bottom() > kErrorLastsMax)) {
+        break;
+      }
+      last = TimeOf(i);
+      const bool has_passed = last + kClockSlack >= descent.top;
+      const bool hides = !ends && has_passed && MayHideError(i, gap, descent);
+      if (overlaps) {
+        room =
+            std::min(room + (ends || gap < -kClockSlack ? gap : RoomBefore(i, gap)), kLatest / 2);
+        behind.edge = behind.leap = i;
+        behind.fits = has_passed && (hides || descent.FitsInto(room));
+      }
+      if (hides) {
+        behind.leap = i;
+        behind.mismatch = std::abs(gap - descent.size);
+        break;
+      }
     }
-    return end;
+    return behind;
   }
 
-  // Whether the clock has leapt forward by as much as it had gone back. A heartbeat is no leap.
-  bool EndsWithCorrection(const Dip& dip, std::int64_t top, std::int64_t descent) const {
-    if (dip.end == shown_.size()) {
-      return false;
-    }
-    const std::int64_t unexplained = shown_[dip.end] - top - dip.running;
-    const bool is_heartbeat =
-        dip.leap >= kHeartbeatMicros && dip.leap <= kHeartbeatMicros + kClockSlack;
-    return unexplained >= -kClockSlack &&
-           (dip.leap > 2 * kHeartbeatMicros ||
-            (!is_heartbeat && unexplained <= std::max(kClockSlack, descent / 4)));
+  // The writer brackets a step, so one of the descent's very size is no chance, even beyond other leaps.
+  bool IsOppositeStep(std::size_t i, const Descent& descent) const {
+    const std::int64_t gap = shown_[i] - shown_[i - 1];
+    return names_[i].all && std::abs(gap - descent.size) <= kStepsDifferMax &&
+           descent.size > kClockErrorUnseenMax && (gap < kHeartbeatMicros || gap > kRunningGapMax);
   }
 
-  // Either the files before `at` were ahead, or those from it on are behind. The wrong ones must fit between their
-  // neighbours, and the choice that leaves less time unexplained wins. Returns the next file to look at.
-  std::size_t ResolveDescent(std::size_t at) {
-    const std::int64_t top = shown_[right_.back()];
-    std::size_t kept = right_.size() - 1;
-    std::int64_t running = 0;
-    for (; kept > 0 && shown_[right_[kept - 1]] > shown_[at]; --kept) {
-      running += RunningTime(shown_[right_[kept - 1]], shown_[right_[kept]]);
+  Explanation WithEarlierStep(Explanation ahead, const Descent& descent) const {
+    for (std::size_t k = ahead.edge; k > settled_ && !descent.Matches(ahead.mismatch) &&
+                                     descent.top - shown_[right_[k]] <= kErrorLastsMax;
+         --k) {
+      if (right_[k - 1] + 1 == right_[k] && IsOppositeStep(right_[k], descent)) {
+        ahead.leap = k;
+        ahead.mismatch = 0;
+      }
     }
-    const std::int64_t unexplained =
-        kept == 0 ? 0 : shown_[at] - shown_[right_[kept - 1]] - running;
-    const bool ahead_fits = kept > 0 && unexplained >= -kClockSlack;
-    const Dip dip = FindDip(at, top);
-    const std::int64_t descent = top - shown_[at];
-    bool is_behind = !ahead_fits && descent > 2 * kHeartbeatMicros;
-    if (dip.end < shown_.size()) {
-      const std::int64_t otherwise = shown_[dip.end] - top - dip.running;
-      // After a start with a clock that is ahead, the next stop looks like a leap. The wrong guess would restore old data,
-      // so that leap must match the descent.
-      const bool is_start =
-          (ahead_fits || kept == 0) && top - shown_[right_[kept]] <= kWrongAfterStartMax;
-      is_behind = EndsWithCorrection(dip, top, descent) &&
-                  (!ahead_fits || otherwise + kClockSlack < unexplained) &&
-                  (!is_start || otherwise <= std::max(kClockSlack, descent / 4));
+    return ahead;
+  }
+
+  Explanation WithLaterStep(Explanation behind, const Descent& descent) const {
+    for (std::size_t i = behind.edge;
+         i < shown_.size() && !IsFuture(i) && !descent.Matches(behind.mismatch) &&
+         shown_[i] + kClockSlack >= shown_[i - 1] &&
+         shown_[i - 1] - descent.bottom() <= kErrorLastsMax;
+         ++i) {
+      if (IsOppositeStep(i, descent)) {
+        behind.leap = i;
+        behind.mismatch = 0;
+      }
     }
-    if (is_behind) {
-      return dip.end == shown_.size() ? FindLeapAfter(at) : dip.end;
+    return behind;
+  }
+
+  // Whether the time has passed `top` for good without a leap. The leap at `edge` was then the same error again.
+  bool IsReachedByRunning(const Descent& descent, std::size_t edge) const {
+    const auto passed = static_cast<std::size_t>(
+        std::ranges::lower_bound(least_from_, descent.top - kClockSlack) - least_from_.begin());
+    return passed > edge && TimeOf(passed) - shown_[passed - 1] < descent.size / 2;
+  }
+
+  // A clock that was ahead may be set too far back first. Returns the file after its correction.
+  std::optional<std::size_t> FindSecondCorrection(const Descent& descent, std::size_t edge) const {
+    for (std::size_t i = descent.at + 1; i < edge; ++i) {
+      if (shown_[i] - shown_[i - 1] > kRunningGapMax) {
+        const Descent rest = DescentTo(i);
+        const bool matches = rest.size > kClockSlack && rest.Matches(ExplainAsAhead(rest).mismatch);
+        return matches ? std::optional(i) : std::nullopt;
+      }
     }
+    return std::nullopt;
+  }
+
+  // Decides which side of a descent is wrong. Returns the next file to look at.
+  std::size_t Resolve(const Descent& descent) {
+    const Explanation ahead = WithEarlierStep(ExplainAsAhead(descent), descent);
+    const Explanation behind = WithLaterStep(ExplainAsBehind(descent), descent);
+    if (ahead.Beats(behind, descent)) {
+      return TakeAsCorrection(descent, ahead.leap);
+    }
+    if (behind.Beats(ahead, descent) && (behind.fits || !ahead.fits)) {
+      return behind.leap;
+    }
+    if (const auto right = ahead.fits ? std::nullopt : FindSecondCorrection(descent, behind.edge)) {
+      return *right;
+    }
+    if ((behind.fits || descent.Matches(behind.mismatch)) &&
+        !(ahead.fits && IsReachedByRunning(descent, behind.edge))) {
+      return Guess(descent, ahead, behind);
+    }
+    // The clock was ahead for longer than its error, and no leap shows since when.
+    if (!ahead.fits && descent.size > kRunningGapMax) {
+      AddDoubt(descent, TimeBeforeRight(ahead.leap), descent.bottom());
+    }
+    return TakeAsCorrection(descent, ahead.edge);
+  }
+
+  // Both explanations are possible. The files get the times of the likelier one.
+  std::size_t Guess(const Descent& descent, const Explanation& ahead, const Explanation& behind) {
+    const std::int64_t first_ahead = shown_[right_[ahead.leap]];
+    const std::int64_t last_behind = shown_[behind.leap - 1];
+    // Most steps back are corrections. Without a leap before it, the setting that has lasted longer counts.
+    const bool is_ahead =
+        !behind.fits || descent.size <= kClockErrorUnseenMax ||
+        (ahead.fits ? ahead.mismatch <= behind.mismatch || !descent.Matches(behind.mismatch)
+                    : descent.top - first_ahead < last_behind - descent.bottom() &&
+                          !descent.Matches(TimeOf(behind.edge) - descent.top));
+    if (is_ahead || ahead.fits ||
+        (ahead.mismatch != kLatest && descent.top - first_ahead <= kErrorLastsMax)) {
+      AddDoubt(descent, TimeBeforeRight(ahead.leap), TimeOf(behind.leap));
+    } else {
+      // Nothing else speaks against the long time before the descent, so it counts where no other clock has shown it.
+      AddDoubt(descent, descent.bottom(),
+               std::min(std::max(last_behind + kRunningGapMax, first_ahead), TimeOf(behind.leap)));
+    }
+    return is_ahead ? TakeAsCorrection(descent, ahead.edge) : behind.edge;
+  }
+
+  std::size_t TakeAsCorrection(const Descent& descent, std::size_t kept) {
+    settled_ = kept;
     right_.resize(kept);
-    right_.push_back(at);
-    return at + 1;
+    right_.push_back(descent.at);
+    return descent.at + 1;
+  }
+
+  void AddDoubt(const Descent& descent, std::int64_t from, std::int64_t to) {
+    if (descent.size > kClockErrorUnseenMax) {
+      times_.doubts.push_back({.earliest = std::min(from, descent.bottom()), .latest = to});
+    }
   }
 
   // The files from `begin` to `end` were written between two right times. A clock may have been set again meanwhile.
   void AddWrong(std::size_t begin, std::size_t end, std::optional<std::int64_t> before,
-                std::int64_t after, ManifestTimes& times) const {
+                std::int64_t after) {
     const bool is_open = !before && (former_ == 0 || former_ > after);
     const std::int64_t from = std::min(is_open ? 0 : before.value_or(former_), after);
     while (begin < end) {
@@ -160,21 +321,25 @@ class TimelineDater {
         fault.shown.latest = shown_[stop];
       }
       for (; begin < stop; ++begin) {
-        times.files.push_back(fault.Place(shown_[begin]).value_or(fault.lasted));
+        times_.files.push_back(fault.Place(shown_[begin]).value_or(fault.lasted));
       }
       // Otherwise the clock could have shown any time, and no change would have a certain one.
       if (is_open) {
         fault.lasted.earliest =
             after - (fault.shown.latest - fault.shown.earliest) - kHeartbeatMicros;
       }
-      times.faults.push_back(fault);
+      times_.faults.push_back(fault);
     }
   }
 
-  const std::vector<std::int64_t> shown_;
+  const std::span<const ServerFileName> names_;
   const std::int64_t former_;
   const std::int64_t now_;
-  std::vector<std::size_t> right_;  // Ascending.
+  ManifestTimes& times_;
+  std::vector<std::int64_t> shown_;
+  std::vector<std::int64_t> least_from_;  // Of each file and all later ones.
+  std::vector<std::size_t> right_;        // Ascending.
+  std::size_t settled_ = 0;               // The position in `right_` of the last correction.
 };
 
 }  // namespace
@@ -185,6 +350,11 @@ std::int64_t ClampTime(std::int64_t unix_micros) {
 
 std::int64_t MicrosOfSeconds(std::int64_t unix_seconds) {
   return std::clamp<std::int64_t>(unix_seconds, 0, ClampTime(kLatest) / 1'000'000) * 1'000'000;
+}
+
+TimeSpan Hull(const TimeSpan& one, const std::optional<TimeSpan>& other) {
+  return {.earliest = std::min(one.earliest, other.value_or(one).earliest),
+          .latest = std::max(one.latest, other.value_or(one).latest)};
 }
 
 std::optional<TimeSpan> ClockFault::Place(std::int64_t time) const {
@@ -204,16 +374,24 @@ std::optional<TimeSpan> ClockFault::Place(std::int64_t time) const {
   return span.earliest <= span.latest ? std::optional(span) : std::nullopt;
 }
 
+std::optional<TimeSpan> ManifestTimes::FindDoubt(std::int64_t moment) const {
+  std::optional<TimeSpan> found;
+  for (const TimeSpan& doubt : doubts) {
+    if (doubt.earliest < moment && moment < doubt.latest) {
+      found = Hull(doubt, found);
+    }
+  }
+  return found;
+}
+
 ManifestTimes DateManifests(const std::vector<ServerFileName>& names, std::int64_t now) {
   ManifestTimes times;
   std::int64_t former = 0;
   for (auto name = names.begin(); name != names.end();) {
-    std::vector<std::int64_t> shown;
-    for (const std::uint32_t timeline = name->timeline;
-         name != names.end() && name->timeline == timeline; ++name) {
-      shown.push_back(ClampTime(name->unix_micros));
-    }
-    former = TimelineDater(std::move(shown), former, ClampTime(now)).AddTo(times);
+    const auto end =
+        std::ranges::upper_bound(name, names.end(), name->timeline, {}, &ServerFileName::timeline);
+    former = TimelineDater({name, end}, former, ClampTime(now), times).Run();
+    name = end;
   }
   return times;
 }

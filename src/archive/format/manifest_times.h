@@ -22,6 +22,9 @@ inline constexpr std::int64_t kClockSlack =
 inline constexpr std::int64_t kClockErrorUnseenMax = 3 * kClockSlack;
 // A running server writes a manifest at least so often.
 inline constexpr std::chrono::hours kHeartbeat(1);
+// A longer gap between two manifests is a leap: a stop, a pause of the machine, or a step of the clock.
+inline constexpr std::int64_t kRunningGapMax =
+    std::chrono::microseconds(kHeartbeat).count() + kClockSlack;
 
 // When something happened.
 struct TimeSpan {
@@ -30,6 +33,7 @@ struct TimeSpan {
 
   friend bool operator==(const TimeSpan&, const TimeSpan&) = default;
 };
+TimeSpan Hull(const TimeSpan& one, const std::optional<TimeSpan>& other);
 
 // During `lasted`, a wrong clock wrote manifests with the times of `shown`.
 struct ClockFault {
@@ -43,6 +47,10 @@ struct ClockFault {
 struct ManifestTimes {
   std::vector<TimeSpan> files{};  // One for each name. A single time, unless the clock was wrong.
   std::vector<ClockFault> faults{};
+  // The times of the files are only a guess for the moments within these.
+  std::vector<TimeSpan> doubts{};
+
+  std::optional<TimeSpan> FindDoubt(std::int64_t moment) const;
 };
 
 // `names` are ordered by IsOrderedBefore(). No file is later than `now`, which may be kLatest.

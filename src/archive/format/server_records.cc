@@ -57,6 +57,16 @@ std::size_t FindTimelineAt(const Names& names, const std::vector<TimeSpan>& time
   return begin;
 }
 
+std::optional<TimeSpan> FindGap(const TimeSpan& before, const TimeSpan& after,
+                                std::int64_t moment) {
+  const TimeSpan gap{.earliest = before.latest, .latest = after.earliest};
+  const bool is_long =
+      std::chrono::microseconds(gap.latest - gap.earliest - kClockErrorUnseenMax) > kHeartbeat;
+  const bool has_moment =
+      gap.earliest + kClockErrorUnseenMax < moment && moment < gap.latest - kClockSlack;
+  return is_long && has_moment ? std::optional(gap) : std::nullopt;
+}
+
 // A former leader may have written a file in between. Files of one entry are ordered by their times, which may be wrong.
 std::optional<std::size_t> FindFollowed(const Names& names, std::size_t begin, std::size_t at,
                                         const std::string& followed) {
@@ -269,7 +279,8 @@ Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& name
   if (names.empty()) {
     return Error(Code::kNotFound, fmt::format("{} has no archive yet", files.address()));
   }
-  const std::vector<TimeSpan> times = DateManifests(names, now_unix_micros).files;
+  const ManifestTimes dated = DateManifests(names, now_unix_micros);
+  const std::vector<TimeSpan>& times = dated.files;
   const std::size_t begin = FindTimelineAt(names, times, until_unix_micros);
   const auto has_next = [&names](std::size_t i) {
     return i + 1 < names.size() && names[i + 1].timeline == names[i].timeline;
@@ -281,7 +292,11 @@ Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& name
   ServerState state{.last = names[at],
                     .index = at,
                     .time = times[at],
-                    .next = has_next(at) ? std::optional(names[at + 1]) : std::nullopt};
+                    .next = has_next(at) ? std::optional(names[at + 1]) : std::nullopt,
+                    .doubt = dated.FindDoubt(until_unix_micros)};
+  if (has_next(at)) {
+    state.gap = FindGap(times[at], times[at + 1], until_unix_micros);
+  }
   for (std::size_t i = at + 1; i < names.size(); ++i) {
     if (times[i].earliest <= until_unix_micros && until_unix_micros < times[i].latest) {
       state.unplaced.emplace_back(names[i], times[i]);

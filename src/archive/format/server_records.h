@@ -96,6 +96,9 @@ struct ServerState {
   std::optional<ServerFileName> next{};  // Of the same timeline.
   // Later files that a wrong clock has dated. They may precede the moment.
   std::vector<std::pair<ServerFileName, TimeSpan>> unplaced{};
+  std::optional<TimeSpan> doubt{};  // ManifestTimes::FindDoubt()
+  // The moment lies in this gap before `next`. It is too long for a running server, and no fault explains it.
+  std::optional<TimeSpan> gap{};
   std::int64_t keep_seconds = 0;
   // Files that are missing or damaged. Their changes are not in `records`.
   std::vector<Error> damage{};

@@ -87,6 +87,9 @@ class ExpiryPlanner {
     const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
     const ManifestTimes times = DateManifests(names, now_);
     faults_ = times.faults;
+    if (const std::optional<TimeSpan> doubt = times.FindDoubt(MicrosOfSeconds(since_))) {
+      since_ = doubt->earliest / 1'000'000;
+    }
     // The files of a wrong clock can be placed only while those before them are there.
     for (auto fault = faults_.rbegin(); fault != faults_.rend(); ++fault) {
       if (MicrosOfSeconds(since_) < fault->lasted.latest) {

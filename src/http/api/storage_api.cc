@@ -327,12 +327,13 @@ Result<Job> CheckObjects(Request& request) {
 
 Result<Job> RestoreFromArchive(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(
-      request.body, {"from", "until_unix_micros", "lsn", "archive", "key_file"}));
+      request.body, {"from", "until_unix_micros", "approximate", "lsn", "archive", "key_file"}));
   service::Restoration::Source source{.name = QUORATE_TRY(json.RequiredText("from"))};
   source.target = QUORATE_TRY(json.Text("archive")).value_or("");
   source.key_file = QUORATE_TRY(json.Text("key_file")).value_or("");
   archive::Until& until = source.until;
   until.unix_micros = QUORATE_TRY(json.Number("until_unix_micros")).value_or(until.unix_micros);
+  until.is_approximate = QUORATE_TRY(json.Flag("approximate")).value_or(false);
   until.lsn.value = QUORATE_TRY(json.Count("lsn")).value_or(until.lsn.value);
   auto restoration = std::make_shared<const service::Restoration>(QUORATE_TRY(
       service::Restoration::Begin(request.services, request.context, source, request.name)));

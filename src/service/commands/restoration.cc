@@ -65,7 +65,7 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                                  const std::string& from,
                                                  const archive::Until& until) {
   const archive::Contents contents = QUORATE_TRY(ReadContentsFor(node, files, from, until));
-  QUORATE_TRY(CheckNoLeapFollows(node, contents.server));
+  QUORATE_TRY(until.is_approximate ? Ok() : CheckNoLeapFollows(node, contents.server));
   const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
   // Without a time the name has its present meaning, also right after two repositories have swapped theirs.

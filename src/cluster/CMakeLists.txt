@@ -34,6 +34,7 @@ quorate_module(cluster COLD
     disk/disk_times.h
     disk/inventory_record.h
     disk/leftover_sweep.h
+    disk/local_record_codec.h
     disk/local_records.h
     disk/node_mark.h
     disk/pack_scanner.h
@@ -177,6 +178,7 @@ quorate_module(cluster COLD
     disk/inventory_record.cc
     disk/leftover_sweep.cc
     disk/local_records.cc
+    disk/local_records_recovery.cc
     disk/node_mark.cc
     disk/pack_scanner.cc
     disk/timed_disks.cc

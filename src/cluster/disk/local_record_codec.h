@@ -1,0 +1,83 @@
+// The keys and encodings that the sources of LocalRecords share. docs/formats/data_directory.md.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "cluster/disk/local_records.h"
+
+namespace quorate::cluster {
+
+inline constexpr char kLocalRecordVersion = 1;
+
+enum class LocalKind : char {
+  kBegin = 'B',
+  kChosenIncarnation = 'C',
+  kSetAside = 'D',
+  kFirstStart = 'E',
+  kFence = 'F',
+  kHeard = 'H',
+  kIdentity = 'I',
+  kRejoining = 'J',
+  kNumber = 'N',
+  kOverruled = 'O',
+  kInventory = 'P',
+  kRecovery = 'R',
+  kSize = 'S',
+  kContacts = 'T',
+  kUnchosen = 'U',
+  kMarks = 'V',
+  kPlanned = 'X'
+};
+
+// Partition 0 does not exist, so its part of the store is free.
+inline std::string LocalKey(LocalKind kind, std::optional<PartitionId> partition = std::nullopt) {
+  std::string key(8, '\0');
+  key.push_back(static_cast<char>(kind));
+  if (partition) {
+    AppendBigEndian64(key, partition->value);
+  }
+  return key;
+}
+
+inline Error DamagedLocalRecord(std::string_view what) {
+  return Error(Code::kCorruption, "record of this node: " + std::string(what));
+}
+
+inline std::string EncodeNodeIdentity(const NodeIdentity& identity) {
+  std::string value(1, kLocalRecordVersion);
+  value += identity.cluster;
+  AppendBigEndian64(value, identity.node.value);
+  AppendBigEndian64(value, identity.incarnation);
+  return value;
+}
+
+inline void AppendNodes(std::string& value, const std::vector<NodeId>& nodes) {
+  AppendBigEndian64(value, nodes.size());
+  for (const NodeId node : nodes) {
+    AppendBigEndian64(value, node.value);
+  }
+}
+
+// Takes them from the front of `bytes`. Nothing: it ends too early.
+inline std::optional<std::vector<NodeId>> TakeNodes(std::string_view& bytes) {
+  if (bytes.size() < 8 || ReadBigEndian64(bytes) > bytes.size() / 8 - 1) {
+    return std::nullopt;
+  }
+  std::vector<NodeId> nodes(ReadBigEndian64(bytes));
+  bytes.remove_prefix(8);
+  for (NodeId& node : nodes) {
+    node = NodeId{ReadBigEndian64(bytes)};
+    bytes.remove_prefix(8);
+  }
+  return nodes;
+}
+
+Result<RecoveryRest> DecodeRecoveryRest(std::string_view bytes);
+
+}  // namespace quorate::cluster

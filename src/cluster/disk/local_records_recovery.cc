@@ -1,0 +1,182 @@
+// The records of LocalRecords that a recovery leaves: its remaining steps, its plan, and the data that it did not choose.
+#include <utility>
+
+#include "base/bytes.h"
+#include "cluster/disk/local_record_codec.h"
+#include "cluster/disk/local_records.h"
+
+namespace quorate::cluster {
+namespace {
+
+using kv::Family;
+
+// The addresses follow the nodes.
+std::string EncodeRecoveryRest(const RecoveryRest& rest) {
+  std::string value(1, kLocalRecordVersion);
+  AppendNodes(value, rest.abandoned);
+  AppendAddresses(value, rest.addresses);
+  return value;
+}
+
+}  // namespace
+
+Result<RecoveryRest> DecodeRecoveryRest(std::string_view bytes) {
+  if (bytes.empty() || bytes[0] != kLocalRecordVersion) {
+    return DamagedLocalRecord("its recovery record cannot be read");
+  }
+  bytes.remove_prefix(1);
+  std::optional<std::vector<NodeId>> abandoned = TakeNodes(bytes);
+  if (!abandoned) {
+    return DamagedLocalRecord("its recovery record is truncated");
+  }
+  RecoveryRest rest;
+  rest.abandoned = *std::move(abandoned);
+  rest.addresses = ReadAddresses(bytes);
+  return rest;
+}
+
+Status LocalRecords::LoadUnchosen() {
+  const auto it =
+      store_.NewIterator(Family::kState, LocalKey(LocalKind::kUnchosen, PartitionId{0}),
+                         LocalKey(LocalKind::kUnchosen, PartitionId{~std::uint64_t{0}}));
+  for (; it->Valid(); it->Next()) {
+    if (it->value().empty()) {
+      return DamagedLocalRecord("the name of a replica that is set aside cannot be read");
+    }
+    // An earlier release may have deleted the data.
+    if (const PartitionId number{ReadBigEndian64(it->key().substr(8 + 1))};
+        set_aside_.contains(number)) {
+      unchosen_.emplace(number, it->value().substr(1));
+    }
+  }
+  return it->status();
+}
+
+Status LocalRecords::LoadPlanned() {
+  const auto it = store_.NewIterator(Family::kState, LocalKey(LocalKind::kPlanned, PartitionId{0}),
+                                     LocalKey(LocalKind::kPlanned, PartitionId{~std::uint64_t{0}}));
+  for (; it->Valid(); it->Next()) {
+    const std::string_view value = it->value();
+    if (value.size() < 1 + 8 + 8 + 8) {
+      return DamagedLocalRecord("the plan of its recovery cannot be read");
+    }
+    planned_.emplace(
+        PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
+        PlannedGroup{.identity = ReadBigEndian64(value.substr(1)),
+                     .lsn = Lsn{ReadBigEndian64(value.substr(1 + 8))},
+                     .hash = static_cast<std::uint32_t>(ReadBigEndian64(value.substr(1 + 8 + 8))),
+                     .difference = std::string(value.substr(1 + 8 + 8 + 8))});
+  }
+  return it->status();
+}
+
+Status LocalRecords::ForgetRecovery() {
+  kv::WriteBatch batch;
+  batch.Delete(Family::kState, LocalKey(LocalKind::kRecovery));
+  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  recovery_.reset();
+  return Ok();
+}
+
+void LocalRecords::PutRecovery(const NodeIdentity& identity, const RecoveryRest& rest,
+                               kv::WriteBatch& batch) {
+  batch.Put(Family::kState, LocalKey(LocalKind::kIdentity), EncodeNodeIdentity(identity));
+  batch.Put(Family::kState, LocalKey(LocalKind::kRecovery), EncodeRecoveryRest(rest));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kHeard));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kBegin));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kRejoining));
+  batch.DeleteRange(Family::kState, LocalKey(LocalKind::kPlanned, PartitionId{0}),
+                    LocalKey(LocalKind::kPlanned, PartitionId{~std::uint64_t{0}}));
+}
+
+void LocalRecords::PutBack(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {
+  PutNumber(partition, number, batch);
+  batch.Delete(Family::kState, LocalKey(LocalKind::kSetAside, number));
+}
+
+void LocalRecords::PutUnchosen(PartitionId number, const std::string& name, kv::WriteBatch& batch) {
+  PutSetAside(number, batch);
+  batch.Put(Family::kState, LocalKey(LocalKind::kUnchosen, number), kLocalRecordVersion + name);
+}
+
+std::map<PartitionId, std::string> LocalRecords::Unchosen() const {
+  const MutexLock lock(mutex_);
+  return unchosen_;
+}
+
+std::optional<std::string> LocalRecords::FindUnchosen(PartitionId number) const {
+  const MutexLock lock(mutex_);
+  const auto found = unchosen_.find(number);
+  return found == unchosen_.end() ? std::nullopt : std::optional(found->second);
+}
+
+Status LocalRecords::SaveUnchosen(PartitionId number) {
+  const PartitionId partition = PartitionOf(number);
+  const bool is_in_use = StoredAs(partition) == number;
+  kv::WriteBatch batch;
+  PutUnchosen(number, "", batch);
+  if (is_in_use) {
+    PutNumber(partition, NextNumber(number), batch);
+  }
+  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  const MutexLock lock(mutex_);
+  set_aside_.insert(number);
+  unchosen_.emplace(number, "");
+  if (is_in_use) {
+    numbers_.insert_or_assign(partition, NextNumber(number));
+  }
+  return Ok();
+}
+
+void LocalRecords::PutPlanned(PartitionId partition, const PlannedGroup& group,
+                              kv::WriteBatch& batch) {
+  std::string value(1, kLocalRecordVersion);
+  AppendBigEndian64(value, group.identity);
+  AppendBigEndian64(value, group.lsn.value);
+  AppendBigEndian64(value, group.hash);
+  batch.Put(Family::kState, LocalKey(LocalKind::kPlanned, partition), value + group.difference);
+}
+
+std::map<PartitionId, PlannedGroup> LocalRecords::planned() const {
+  const MutexLock lock(mutex_);
+  return planned_;
+}
+
+Status LocalRecords::SavePlanned(PartitionId partition, const std::optional<PlannedGroup>& group) {
+  kv::WriteBatch batch;
+  if (group) {
+    PutPlanned(partition, *group, batch);
+  } else {
+    batch.Delete(Family::kState, LocalKey(LocalKind::kPlanned, partition));
+  }
+  QUORATE_TRY(store_.Write(std::move(batch), {}));
+  const MutexLock lock(mutex_);
+  if (group) {
+    planned_.insert_or_assign(partition, *group);
+  } else {
+    planned_.erase(partition);
+  }
+  return Ok();
+}
+
+void LocalRecords::PutFirstStart(PartitionId next_partition, kv::WriteBatch& batch) {
+  std::string value(1, kLocalRecordVersion);
+  AppendBigEndian64(value, next_partition.value);
+  batch.Put(Family::kState, LocalKey(LocalKind::kFirstStart), std::move(value));
+}
+
+Result<std::optional<PartitionId>> LocalRecords::ReadFirstStart() const {
+  const auto value = QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kFirstStart)));
+  if (value && value->size() != 1 + 8) {
+    return DamagedLocalRecord("the record of its first start after a recovery cannot be read");
+  }
+  return value ? std::optional(PartitionId{ReadBigEndian64(value->substr(1))}) : std::nullopt;
+}
+
+Status LocalRecords::ForgetFirstStart() {
+  kv::WriteBatch batch;
+  batch.Delete(Family::kState, LocalKey(LocalKind::kFirstStart));
+  return store_.Write(std::move(batch), {.sync = true});
+}
+
+}  // namespace quorate::cluster

@@ -1553,6 +1553,7 @@ paths:
                       properties:
                         id: {type: integer}
                         error: {type: string}
+                        earlier_release: {type: boolean}
                         set_aside:
                           type: array
                           items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean}}}

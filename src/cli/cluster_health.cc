@@ -106,11 +106,36 @@ std::string DescribeStops(const Json& status) {
              : fmt::format("one of these nodes may be stopped now: {}", fmt::join(may_stop, ", "));
 }
 
-Status Validate(const Json& status, std::uint64_t stop) {
+Result<std::vector<std::string>> AskForRecoveryTroubles(ApiClient& client) {
+  std::vector<std::string> troubles;
+  const Result<Json> result = Ask(client, "GET", "/api/v1/cluster/recovery/result");
+  if (client.last_status() == 404) {
+    return troubles;  // An earlier release.
+  }
+  if (!result) {
+    return result.error();
+  }
+  for (const Json& node : MemberOf(*result, "nodes")) {
+    if (node.contains("error") && !node.value("earlier_release", false)) {
+      troubles.push_back(fmt::format("node {} has not reported on: recovery", Text(node, "id")));
+    } else if (const Json& differences = MemberOf(node, "differences"); !differences.empty()) {
+      troubles.push_back(
+          fmt::format("node {} finds that the result of the recovery differs from its plan: {} {}",
+                      Text(node, "id"), Text(differences.front(), "repository"),
+                      Text(differences.front(), "what")));
+    }
+  }
+  return troubles;
+}
+
+Status Validate(ApiClient& client, const Json& status, std::uint64_t stop) {
   if (stop != 0) {
     return CheckMayStop(status, stop);
   }
-  const std::vector<std::string> troubles = FindTroubles(status);
+  std::vector<std::string> troubles = FindTroubles(status);
+  if (troubles.empty()) {  // Otherwise a node that hangs would delay the verdict a second time.
+    troubles = QUORATE_TRY(AskForRecoveryTroubles(client));
+  }
   if (troubles.empty()) {
     return Ok();
   }
@@ -268,7 +293,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
   std::string reported;
   for (;;) {
     const Result<Json> status = Ask(client, "GET", "/api/v1/cluster");
-    Status verdict = status ? Validate(*status, arguments.stop) : status.error();
+    Status verdict = status ? Validate(client, *status, arguments.stop) : status.error();
     if (!verdict && MayPass(verdict.error()) && std::chrono::steady_clock::now() < deadline) {
       if (std::exchange(reported, verdict.error().message()) != verdict.error().message()) {
         Print("waiting: {}\n", reported);

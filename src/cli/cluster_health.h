@@ -1,4 +1,4 @@
-// The command `quorate cluster health`. It validates the answer to GET /api/v1/cluster.
+// The command `quorate cluster health`. It validates the answer to GET /api/v1/cluster, and the result of a recovery.
 #pragma once
 
 #include <chrono>

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "env/testing/scripted_http_server.h"
+
 namespace quorate::cli {
 namespace {
 
@@ -107,6 +109,23 @@ TEST_F(ClusterHealthTest, BlockedPortsAndFlappingLinksAreNamedAndDistanceIsNoTro
   EXPECT_THAT(FindTroubles(status_),
               ElementsAre("node 1 does not reach the gRPC port b:1 of node 2",
                           "node 1 keeps losing contact with node 3 (4 times in five minutes)"));
+}
+
+TEST_F(ClusterHealthTest, FailsWhileARecoveryDiffersFromItsPlan) {
+  const auto verdict = [this](const std::string& node, int http_status = 200) {
+    const env::ScriptedHttpServer server(
+        {{.body = status_.dump()}, {.body = R"({"nodes":[)" + node + "]}", .status = http_status}});
+    ApiClient client = ApiClient::Make("unix:" + server.socket(), std::chrono::seconds(10)).value();
+    const Status healthy = ClusterHealth(client, {});
+    return healthy ? std::string() : healthy.error().message();
+  };
+  EXPECT_THAT(verdict(R"({"id":2,"differences":[{"repository":"tool","what":"lacks"}]})"),
+              testing::EndsWith("differs from its plan: tool lacks"));
+  EXPECT_THAT(verdict(R"({"id":2,"error":"timeout"})"),
+              testing::HasSubstr("node 2 has not reported"));
+  EXPECT_EQ(verdict(R"({"id":2,"differences":[],"set_aside":[{"unchosen":true}]})"), "");
+  EXPECT_EQ(verdict(R"({"id":2,"error":"unknown call","earlier_release":true})"), "");
+  EXPECT_EQ(verdict("", 404), "");
 }
 
 }  // namespace

@@ -159,7 +159,8 @@ std::map<NodeId, Result<RecoveryReport>> Node::Impl::DescribeRecovery() {
     if (auto report = bytes ? DecodeFields<RecoveryReport>(*bytes) : std::nullopt) {
       reports.emplace(node, *std::move(report));
     } else {
-      reports.emplace(node, bytes ? MalformedCall(internal::kDescribeRecovery) : bytes.error());
+      reports.emplace(node,
+                      bytes ? Error(Code::kInternal, "its report cannot be read") : bytes.error());
     }
   }
   return reports;

@@ -265,7 +265,10 @@ Result<Json> ShowRecoveryResult(Request& request) {
   Json nodes = Json::array();
   for (const auto& [node, report] : request.node().admin().DescribeRecovery()) {
     if (!report) {
-      nodes.push_back({{"id", node.value}, {"error", report.error().message()}});
+      // A node refuses a call that its release does not know as an invalid argument.
+      nodes.push_back({{"id", node.value},
+                       {"error", report.error().message()},
+                       {"earlier_release", report.error().code() == Code::kInvalidArgument}});
       continue;
     }
     Json set_aside = Json::array();

@@ -84,6 +84,24 @@ void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
   }
 }
 
+// A node that does not answer must still be removable.
+void WarnOfSetAside(ApiClient& client, std::uint64_t leaving) {
+  const Result<Json> result = Ask(client, "GET", "/api/v1/cluster/recovery/result");
+  const Json* const node = result ? FindNode(*result, leaving) : nullptr;
+  const Json set_aside = node != nullptr ? node->value("set_aside", Json()) : Json();
+  if (set_aside.empty()) {
+    return;
+  }
+  Print(
+      "node {} has set aside data that does not move, and may be the only copy. Keep its data "
+      "directory until you have what you need:\n",
+      leaving);
+  for (const Json& one : set_aside) {
+    const std::string path = one.value("path", "");
+    Print("  {}{}\n", Text(one, "repository"), path.empty() ? "" : " in " + path);
+  }
+}
+
 }  // namespace
 
 Status ClusterInit(ApiClient& client) {
@@ -168,6 +186,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
 
 Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
   constexpr int kPollsPerReport = 20;
+  WarnOfSetAside(client, node);  // A removed node answers no more.
   QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
   Json status = QUORATE_TRY(FetchCluster(client));
   std::string reported;

@@ -65,7 +65,10 @@ test_expect_success 'the status and a purge name what is set aside, and Git read
   eventually on 2 repo purge shared "$(git -C left rev-parse main:left)" >said && grep "node 2 has set aside .* in $(folder_of shared)," said'
 
 test_expect_success 'only the command deletes it' '
-  kept=$(folder_of right) && on 2 cluster discard 2 && on 2 cluster discard 3 && eventually test ! -e "$kept" && serves 3 left left &&
+  kept=$(folder_of shared) && on 3 cluster discard 2 && eventually test ! -e "$kept" && serves 3 left left &&
   test_must_fail grep "stray partition removed" "$work/2.log" "$work/3.log"'
+
+test_expect_success 'the removal of a node names what it has set aside' '
+  kept=$(folder_of right) && on 2 cluster remove-node 3 >said && grep "right in $kept" said && test -e "$kept/HEAD"'
 
 test_done

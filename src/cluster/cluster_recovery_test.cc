@@ -149,6 +149,7 @@ TEST_F(SnapshotTest, WhatARecoveryDoesNotChooseStaysUntilItIsDiscarded) {
                                             testing::StartsWith("(partition ")));
   const std::string folder = Data(0) + "/partitions/unchosen-" + std::to_string(beyond.value);
   EXPECT_THAT(Advice(), testing::HasSubstr("second in " + folder));
+  EXPECT_THAT(Advice(), testing::Not(testing::HasSubstr("pushes that the repository lacks")));
   EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(folder + "/HEAD"); }));
   EXPECT_TRUE(std::filesystem::exists(Data(0) + "/partitions/unchosen-" + unknown));
 

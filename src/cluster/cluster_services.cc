@@ -310,7 +310,7 @@ void ClusterServices::AddTasks() {
     base_.env.metrics
         .GetGauge("quorate_replicas_kept",
                   "Former replicas here with changes that their groups lack.", {})
-        .Set(static_cast<double>(set_aside_.ListKept().size()));
+        .Set(static_cast<double>(set_aside_.CountKept()));
   });
 
   tending_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });

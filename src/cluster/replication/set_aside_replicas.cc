@@ -237,12 +237,16 @@ std::set<PartitionId> SetAsideReplicas::ListKeptNumbers() const {
   return numbers;
 }
 
+std::size_t SetAsideReplicas::CountKept() const {
+  const MutexLock lock(mutex_);
+  return ListKeptNumbers().size();
+}
+
 std::vector<PartitionId> SetAsideReplicas::ListKept() const {
   const MutexLock lock(mutex_);
-  const std::set<PartitionId> numbers = ListKeptNumbers();
   std::vector<PartitionId> partitions;
-  partitions.reserve(numbers.size());
-  for (const PartitionId number : numbers) {
+  partitions.reserve(kept_.size());
+  for (const PartitionId number : kept_) {
     partitions.push_back(LocalRecords::PartitionOf(number));
   }
   return partitions;

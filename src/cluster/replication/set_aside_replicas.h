@@ -48,7 +48,10 @@ class SetAsideReplicas {
 
   void Poll();
 
+  // Those in which a comparison has found changes that the group lacks. RecoveryReport has what a recovery did not choose.
   std::vector<PartitionId> ListKept() const;
+  // Both kinds.
+  std::size_t CountKept() const;
   // Lets `node` delete what it keeps. Returns how many replicas these are. The node also forgets the differences
   // between a recovery and its plan. Blocks.
   Result<std::size_t> Discard(NodeId node);

@@ -92,7 +92,20 @@ Containment HasCommitsOf(const Candidate& holder, const Candidate& other) {
   return Contains(holder.replica.history, other.replica.history, other.replica.history.committed);
 }
 
-// Whether nothing of `other` is lost if `holder` continues. A leader of a later term may have dropped entries that were not
+// A replica learns of a commit after the client, so any transaction in its log may have been acknowledged. A later term
+// disproves that only if no voter has returned from a snapshot, which the summaries need not show.
+bool MustSetAside(const Candidate& other, const Candidate& chosen) {
+  const ReplicaSummary& replica = other.replica;
+  const Containment has = Contains(chosen.replica.history, replica.history, replica.last.lsn);
+  // SetAsideReplicas compares a former replica of a repository with its group, but only what that has applied.
+  const bool is_compared_later =
+      replica.partition != kMetaPartition &&
+      replica.history.NewestUpTo(replica.last.lsn).lsn <= replica.applied;
+  return has == Containment::kNo || HasCommitsOf(chosen, other) == Containment::kNo ||
+         (has == Containment::kUnknown && !is_compared_later);
+}
+
+// Whether `holder` may continue in place of `other` without a choice. A leader of a later term may have dropped entries that were not
 // committed. Any other entry that `holder` lacks may have been acknowledged.
 bool Covers(const Candidate& holder, const Candidate& other) {
   const Containment has =
@@ -341,11 +354,8 @@ class RecoveryPlanner {
     const Candidate& chosen = FindBest(ChooseHistory(repository, usable));
     bool is_uncertain = false;
     for (const Candidate* one : usable) {
-      // A group that is rebuilt compares each former replica with its own before it is deleted. The catalog does not.
-      const Containment has = HasCommitsOf(chosen, *one);
-      is_uncertain = is_uncertain || has == Containment::kUnknown;
-      if (has == Containment::kNo ||
-          (has == Containment::kUnknown && repository.partition == kMetaPartition)) {
+      is_uncertain = is_uncertain || HasCommitsOf(chosen, *one) == Containment::kUnknown;
+      if (MustSetAside(*one, chosen)) {
         SetAside(*one);
       }
     }

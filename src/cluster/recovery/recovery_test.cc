@@ -140,6 +140,7 @@ TEST(RecoveryTest, RefusesSummariesThatDoNotFit) {
 void SetLog(ReplicaSummary& replica, std::uint64_t term, std::string_view log) {
   replica.last = {.lsn = Lsn{5}, .term = Term{term}};
   replica.history = {};
+  replica.applied = {};
   for (const char entry : log) {
     replica.last.lsn = replica.last.lsn.Next();
     if (entry != '.') {
@@ -147,7 +148,7 @@ void SetLog(ReplicaSummary& replica, std::uint64_t term, std::string_view log) {
           {.lsn = replica.last.lsn, .hash = static_cast<std::uint32_t>(std::tolower(entry))});
     }
     if (std::islower(entry) != 0) {
-      replica.history.committed = replica.last.lsn;
+      replica.applied = replica.history.committed = replica.last.lsn;
     }
   }
 }
@@ -187,12 +188,27 @@ std::vector<std::string> ListSetAside(const RecoveryPlan& plan) {
 }
 
 TEST(RecoveryTest, WhatRaftLeavesNeedsNoChoice) {
-  for (const auto& [term, log] : {std::pair(3U, "a"), {3U, "aB"}, {2U, "aXYZ"}, {2U, ""}}) {
+  for (const auto& [term, log] :
+       {std::pair(3U, "a"), {3U, "aB"}, {2U, "aB"}, {2U, "a..."}, {2U, ""}}) {
     const RecoveryPlan plan = PlanRecovery({Compared(1, term, log), Compared(2, 3, "abC")}).value();
     EXPECT_TRUE(plan.forks.empty() && plan.set_aside.empty()) << log;
     EXPECT_EQ(plan.groups[1].from, NodeId{2}) << log;
     EXPECT_TRUE(plan.groups[1].untouched && plan.groups[1].complete) << log;
     EXPECT_EQ(plan.groups[1].newest.lsn, Lsn{7}) << "the group may still drop its last entry";
+  }
+}
+
+TEST(RecoveryTest, APushThatALaterTermLacksIsSetAsideWithoutAChoice) {
+  for (const char* restored : {"a.", "a.x"}) {
+    for (const std::uint64_t newer : {3U, 4U}) {
+      const RecoveryPlan plan = PlanRecovery({Compared(1, 9, restored), Compared(2, 9, restored),
+                                              Compared(newer, 3, "aB")})
+                                    .value();
+      EXPECT_TRUE(plan.forks.empty());
+      EXPECT_EQ(plan.groups[1].from, NodeId{1});
+      EXPECT_THAT(ListSetAside(plan), testing::ElementsAre(std::to_string(newer) + " project"));
+      EXPECT_FALSE(plan.groups[1].untouched || plan.groups[1].complete);
+    }
   }
 }
 
@@ -232,6 +248,11 @@ TEST(RecoveryTest, AReplicaThatIsTooFarBehindToCompareIsNotLeftToItsGroup) {
   EXPECT_TRUE(plan.forks.empty());
   EXPECT_FALSE(plan.groups[1].untouched) << "its leader would replace it without a comparison";
   EXPECT_FALSE(plan.groups[1].complete);
+  EXPECT_TRUE(plan.set_aside.empty());
+
+  survivors[2].replicas[1].applied = Lsn{6};
+  EXPECT_THAT(ListSetAside(PlanRecovery(survivors).value()), testing::ElementsAre("4 project"))
+      << "the later comparison would miss its last push";
 }
 
 TEST(RecoveryTest, OnlyALearnerHasTheChosenLog) {

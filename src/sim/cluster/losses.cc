@@ -175,6 +175,8 @@ bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& in
     for (const cluster::RecoveryPlan::Group& group : plan.groups) {
       if (!group.untouched && intact.contains(group.partition) &&
           !OnlyALearnerHasLog(survivors, group) &&
+          std::ranges::count(plan.set_aside, group.partition,
+                             &cluster::RecoveryPlan::SetAside::partition) == 0 &&
           !HasOtherVoters(survivors, group.partition, intact.at(group.partition))) {
         place_.Fail(fmt::format("partition {} has a majority, and the recovery leaves it one voter",
                                 group.partition.value));

@@ -44,6 +44,7 @@ Error ExplainOverruled(NodeId node) {
 
 bool Objections::Stands(NodeId objector, bool serves) {
   const Result<std::vector<NodeId>> voters = ReadCatalogVoters();
+  // A sole voter may be a copy from before the cluster grew, whose pushes the present voters would drop.
   if (!voters || std::ranges::count(*voters, objector) > 0 ||
       (!serves && *voters == std::vector{self()})) {
     return true;

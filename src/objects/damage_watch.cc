@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"
 #include "objects/derived_indexes.h"
 #include "objects/internal/read/pack_files.h"
@@ -76,6 +77,21 @@ void DamageWatch::ExaminePacks() {
   VerifyFiles(PathsOfPacks(context_, ".pack"), packs_, kPackBytesPerRefusal);
 }
 
+// The id alone is no evidence: a purge may have removed the object, and Git has the empty tree built in.
+std::function<bool(const git::ObjectId&)> DamageWatch::NewIdCheck() {
+  return [this, verified = false](const git::ObjectId& id) mutable {
+    if (const Result<bool> packed = context_.packed.Contains(id); verified || !packed || *packed) {
+      return true;
+    }
+    const auto head = context_.reader.FindHead(id);
+    if (!head || head->has_value() || git::HashesTo(id, git::ObjectType::kTree, "")) {
+      return true;
+    }
+    verified = true;
+    return VerifyFiles(PathsOfPacks(context_, ".pack"), packs_, kPackBytesPerRefusal);
+  };
+}
+
 // The cache may have the object from before the damage, so its entry is checked first.
 Status DamageWatch::CheckObject(const git::ObjectId& id) {
   const std::optional<PackedForm> form = QUORATE_TRY(context_.reader.FindForm(id));
@@ -90,7 +106,7 @@ Status DamageWatch::CheckObject(const git::ObjectId& id) {
   return Ok();
 }
 
-void DamageWatch::VerifyFiles(std::vector<std::string> paths, Rotation& rotation,
+bool DamageWatch::VerifyFiles(std::vector<std::string> paths, Rotation& rotation,
                               std::int64_t earned) {
   std::ranges::sort(paths);
   {
@@ -103,26 +119,31 @@ void DamageWatch::VerifyFiles(std::vector<std::string> paths, Rotation& rotation
     {
       const MutexLock lock(mutex_);
       if (rotation.credit <= 0) {
-        return;
+        return true;
       }
       rotation.credit -= size ? static_cast<std::int64_t>(*size) : 0;
       rotation.last = path;
     }
-    VerifyFile(path);
+    if (!VerifyFile(path)) {
+      return false;
+    }
   }
+  return true;
 }
 
 // Housekeeping may replace a file meanwhile. It takes a pack from the inventory first.
-void DamageWatch::VerifyFile(const std::string& path) {
+bool DamageWatch::VerifyFile(const std::string& path) {
   const Status intact = internal::VerifyChecksum(context_.files, context_.format, path);
   if (intact) {
-    return;
+    return true;
   }
   if (!path.ends_with(".idx") && !path.ends_with(".pack")) {
     static_cast<void>(context_.indexes.Verify());  // Scrubbing tries again.
   } else if (context_.inventory.HasPack(std::filesystem::path(path).stem().string())) {
     Report(intact.error());
+    return false;
   }
+  return true;
 }
 
 }  // namespace quorate::objects

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,9 @@ class DamageWatch {
   }
   // Another server has refused a pack that Git made from this store. Verifies packs.
   void ExaminePacks();
+  // For a git::PackStreamCheck of one pack that Git makes from this store. An entry with a flipped type hashes to an id
+  // that the store lacks. The first such id has the packs verified, and fails if one is damaged.
+  std::function<bool(const git::ObjectId&)> NewIdCheck();
 
  private:
   // Goes round a list of files, one call after the other. Clients can cause failures at will, so each call earns only some
@@ -64,8 +68,9 @@ class DamageWatch {
 
   static bool MayBeDamage(const Error& error);
   Status CheckObject(const git::ObjectId& id);
-  void VerifyFiles(std::vector<std::string> paths, Rotation& rotation, std::int64_t earned);
-  void VerifyFile(const std::string& path);
+  // False: they have reported damage.
+  bool VerifyFiles(std::vector<std::string> paths, Rotation& rotation, std::int64_t earned);
+  bool VerifyFile(const std::string& path);
 
   internal::StoreContext& context_;
   const StoreOwner& owner_;

@@ -299,7 +299,7 @@ Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
     input += id.ToHex() + "\n";
   }
   const Status written = step->Write(input);  // If Git does not read, its end says why.
-  git::PackStreamCheck check(format());
+  git::PackStreamCheck check(format(), damage().NewIdCheck());
   const Error damaged(
       Code::kCorruption,
       "a stored object is damaged; `quorate repo fsck` repairs it from another node");

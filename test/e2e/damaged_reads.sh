@@ -57,6 +57,10 @@ test_expect_success 'a file whose entry has a wrong type' '
   git -C w push --quiet "$url/typed.git" main && eventually file_of a typed .pack && retype "$(file_of a typed .pack)" "$(git -C w rev-parse main:large)" &&
   test_must_fail get "typed.git/file?path=large" && is_reported typed'
 
+test_expect_success 'such an entry that git upload-pack copies' '
+  git -C w push --quiet "$url/copied.git" main && eventually file_of a copied .pack && retype "$(file_of a copied .pack)" "$(git -C w rev-parse main:large)" &&
+  test_must_fail git clone --shallow-since 2001-01-01 "$url/copied.git" since && is_reported copied'
+
 test_expect_success 'git archive --remote' '
   rotten remote && curl --silent --output got --header "Content-Type: application/x-git-upload-archive-request" \
     --data "0011argument main0000" "$url/remote/git-upload-archive" && is_reported remote'

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/check.h"
+#include "git/object/object.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_reader.h"
 
@@ -22,8 +24,11 @@ void EndInflating(z_stream* stream) {
 
 }  // namespace
 
-PackStreamCheck::PackStreamCheck(ObjectFormat format)
-    : id_size_(RawSize(format)), stream_(new z_stream(), &EndInflating) {
+PackStreamCheck::PackStreamCheck(ObjectFormat format, CheckId check_id)
+    : format_(format),
+      check_id_(std::move(check_id)),
+      id_size_(RawSize(format)),
+      stream_(new z_stream(), &EndInflating) {
   QUORATE_CHECK(inflateInit(stream_.get()) == Z_OK);
 }
 
@@ -73,23 +78,35 @@ PackStreamCheck::Part PackStreamCheck::TakeSize() {
   if (kind == kOffsetDelta || kind == kReferenceDelta) {
     return kind == kOffsetDelta ? Part::kOffset : Part::kBase;
   }
-  return kind == 0 || kind == kOffsetDelta - 1 ? Part::kDamaged : Part::kData;
+  if (kind == 0 || kind == kOffsetDelta - 1) {
+    return Part::kDamaged;
+  }
+  if (check_id_) {
+    hasher_.emplace(format_).Update(ObjectHeader(static_cast<ObjectType>(kind), size_));
+  }
+  return Part::kData;
 }
 
 PackStreamCheck::Part PackStreamCheck::Inflate(std::string_view& bytes) {
-  std::array<Bytef, kInflatedAtOnce> discarded;  // NOLINT(cppcoreguidelines-pro-type-member-init)
+  std::array<Bytef, kInflatedAtOnce> inflated;  // NOLINT(cppcoreguidelines-pro-type-member-init)
   const std::size_t given = std::min(bytes.size(), kInflatedAtOnce);
   // zlib accepts a pointer to const only if it was built that way.
   stream_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
   stream_->avail_in = static_cast<uInt>(given);
-  stream_->next_out = discarded.data();
+  stream_->next_out = inflated.data();
   stream_->avail_out = kInflatedAtOnce;
   const int code = inflate(stream_.get(), Z_NO_FLUSH);
   bytes.remove_prefix(given - stream_->avail_in);
+  if (hasher_) {
+    hasher_->Update(
+        {reinterpret_cast<const char*>(inflated.data()), kInflatedAtOnce - stream_->avail_out});
+  }
   if (code != Z_STREAM_END) {
     return code == Z_OK ? Part::kData : Part::kDamaged;
   }
-  const bool fits = stream_->total_out == size_;
+  const bool fits = stream_->total_out == size_ &&
+                    (!hasher_ || check_id_(ObjectId::FromRaw(format_, hasher_->Finish()).value()));
+  hasher_.reset();
   inflateReset(stream_.get());
   --entries_left_;
   return Begin(fits ? Part::kSize : Part::kDamaged);

@@ -28,7 +28,7 @@ bool OutputCheck::Update(std::string_view bytes) {
     if (!packet) {
       has_packets_ = false;
       if (format_ && !pack_ && before.starts_with('P')) {
-        return pack_.emplace(*format_).Update(before);
+        return pack_.emplace(*format_, check_id_).Update(before);
       }
       pack_.reset();
       return true;
@@ -54,7 +54,7 @@ bool OutputCheck::Take(std::string_view payload) {
   payload.remove_prefix(1);
   // With `sideband-all` the lines before the pack are in its band. None begins like "PACK".
   if (!pack_ && payload.starts_with('P')) {
-    pack_.emplace(*format_);
+    pack_.emplace(*format_, check_id_);
   }
   return !pack_ || pack_->Update(payload);
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "git/protocol/protocol.h"
+#include "objects/damage_watch.h"
 #include "service/admission/caller_pool.h"
 #include "service/fetch/output_check.h"
 #include "service/fetch/view_cache.h"
@@ -58,7 +59,7 @@ class UploadPackProcess {
   const objects::ObjectStore::GitHold objects_hold_;  // Until the process has ended.
   const std::unique_ptr<ServiceChild> child_;
   CallerPool pool_;
-  OutputCheck check_{repository_->format()};
+  OutputCheck check_{repository_->format(), repository_->objects().damage().NewIdCheck()};
   bool is_damaged_ = false;
 };
 

@@ -156,7 +156,7 @@ Result<query::GitOutcome> RepositoryReader::RunWatched(const query::GitCommand& 
   std::optional<git::PackStreamCheck> pack;
   if (command.arguments.front() == "pack-objects" &&
       std::ranges::count(command.arguments, "--stdout") > 0 && command.then.empty()) {
-    pack.emplace(repository_->format());
+    pack.emplace(repository_->format(), damage.NewIdCheck());
   }
   const query::Sink checked = [&](std::string_view bytes) {
     return !pack || pack->Update(bytes)

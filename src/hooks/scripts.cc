@@ -21,6 +21,7 @@
 #include "git/protocol/push_report.h"
 #include "hooks/hook_files.h"
 #include "hooks/refusal.h"
+#include "objects/damage_watch.h"
 #include "txn/git_view.h"
 
 namespace quorate::hooks {
@@ -172,10 +173,12 @@ struct Scripts::Run {
   std::string git_dir;
   std::vector<std::string> environment;
   Clock::time_point deadline;
+  objects::DamageWatch* damage;  // Of the repository.
   std::vector<std::string> arguments{};
   std::string input{};
   std::shared_ptr<const void> removal{};  // Removes git_dir in the end.
   bool may_leave_processes = false;
+  mutable int examinations_left = 2;
 
   // With a repository for `push`.
   static Result<Run> Of(Scripts& scripts, const Push& push);
@@ -205,7 +208,8 @@ Result<std::string> Scripts::MakeRepository(const Push& push) {
 Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
   Run run{.git_dir = QUORATE_TRY(scripts.MakeRepository(push)),
           .environment = {},
-          .deadline = Clock::now() + scripts.options_.time_max};
+          .deadline = Clock::now() + scripts.options_.time_max,
+          .damage = &push.repository.objects().damage()};
   run.removal = std::shared_ptr<const void>(
       nullptr, [&files = scripts.deps_.files, path = run.git_dir](const void*) {
         // What cannot be removed goes with the next start.
@@ -286,6 +290,7 @@ int Scripts::Execute(const Program& program, const Run& run, std::string& said) 
     return kNotStarted;
   }
   env::Child& child = **launched;
+  const std::size_t said_before = said.size();
   child.OnStderr([&said](std::string_view bytes) {
     said += bytes.substr(0, kSaidBytesMax - std::min(said.size(), kSaidBytesMax));
   });
@@ -301,6 +306,11 @@ int Scripts::Execute(const Program& program, const Run& run, std::string& said) 
   }
   if (run.may_leave_processes) {
     background_.Keep(*std::move(launched), run.removal);
+  }
+  // Most failures are plain refusals, and `update` may refuse thousands of references.
+  if (status && *status != 0 && run.examinations_left > 0) {
+    --run.examinations_left;
+    run.damage->Examine(std::string_view(said).substr(said_before));
   }
   return status ? *status : kNotStarted;
 }

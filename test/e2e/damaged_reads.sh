@@ -65,6 +65,13 @@ test_expect_success 'git archive --remote' '
   rotten remote && curl --silent --output got --header "Content-Type: application/x-git-upload-archive-request" \
     --data "0011argument main0000" "$url/remote/git-upload-archive" && is_reported remote'
 
+test_expect_success 'a script that fails, but no plain refusal' '
+  rotten scripted && printf "#!/bin/sh\ngit cat-file blob main:large >/dev/null\nexit 1\n" >script &&
+  for name in good scripted; do
+    "$QUORATE" hook set pre-receive script --scope $name --server "unix:$work/data-a/admin.sock" &&
+    test_must_fail git -C w push "$url/$name.git" main:other || return 1
+  done && is_reported scripted && test_must_fail is_reported good'
+
 test_expect_success 'a push mirror' '
   rotten mirrored && git init --quiet --bare old/target.git && q mirror add mirrored out --to "$old/target.git" --every 1d &&
   test_must_fail q mirror sync mirrored out && is_reported mirrored'

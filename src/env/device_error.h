@@ -12,4 +12,15 @@ inline bool IsDeviceError(const Error& error) {
   return dynamic_cast<const DeviceError*>(error.detail()) != nullptr;
 }
 
+// The detail of a kInternal error: the process or the machine is out of descriptors or memory. The file may be intact.
+class Shortage final : public ErrorDetail {};
+
+inline bool IsShortage(const Error& error) {
+  return dynamic_cast<const Shortage*>(error.detail()) != nullptr;
+}
+template <class T>
+bool IsShortage(const Result<T>& result) {
+  return !result && IsShortage(result.error());
+}
+
 }  // namespace quorate::env

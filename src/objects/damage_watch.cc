@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "env/device_error.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"
 #include "objects/derived_indexes.h"
@@ -58,7 +59,7 @@ bool DamageWatch::MayBeDamage(const Error& error) {
 
 void DamageWatch::Examine(std::string_view failure) {
   if (!context_.inventory.Compare()) {
-    return;  // It has reported the difference.
+    return;  // It has reported the difference, or can open no file now.
   }
   for (const git::ObjectId& id : FindNamedObjects(context_.format, failure)) {
     if (const Status read = CheckObject(id); !read && read.error().code() == Code::kCorruption) {
@@ -134,7 +135,7 @@ bool DamageWatch::VerifyFiles(std::vector<std::string> paths, Rotation& rotation
 // Housekeeping may replace a file meanwhile. It takes a pack from the inventory first.
 bool DamageWatch::VerifyFile(const std::string& path) {
   const Status intact = internal::VerifyChecksum(context_.files, context_.format, path);
-  if (intact) {
+  if (intact || env::IsShortage(intact)) {
     return true;
   }
   if (!path.ends_with(".idx") && !path.ends_with(".pack")) {

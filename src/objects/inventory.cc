@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/crc32c.h"
+#include "env/device_error.h"
 #include "objects/object_store.h"
 
 namespace quorate::objects {
@@ -10,6 +11,9 @@ namespace {
 
 Status CompareSize(env::FileSystem& files, const std::string& path, std::uint64_t expected) {
   const Result<std::uint64_t> size = files.FileSize(path);
+  if (env::IsShortage(size)) {
+    return size.error();
+  }
   if (!size) {
     const bool is_missing = size.error().code() == Code::kNotFound;
     return Error(Code::kCorruption, is_missing ? path + " is missing" : size.error().message());
@@ -51,6 +55,9 @@ Status Inventory::CompareInfoFile(env::FileSystem& files, const std::string& obj
                                   const std::string& name) const {
   const std::string path = objects + "/" + name;
   const Result<std::uint32_t> found = ChecksumOfInfoFile(files, path);
+  if (env::IsShortage(found)) {
+    return found.error();
+  }
   if (!found) {
     return Error(Code::kCorruption, found.error().message());
   }

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "env/device_error.h"
 #include "env/posix/hard_link.h"
 #include "objects/internal/lfs_part.h"
 
@@ -57,6 +58,9 @@ Status LfsStore::Check(const Sha256Digest& id,
   Sha256Hasher hasher;
   for (std::uint64_t at = 0;;) {
     const Result<std::string> piece = Read(id, at, kLfsPieceBytes);
+    if (env::IsShortage(piece)) {
+      return piece.error();
+    }
     if (!piece) {
       return LfsDamage(id, piece.error().code() == Code::kNotFound
                                ? "is missing"

@@ -1,5 +1,6 @@
 // A store whose files are lost or damaged: its inventory, its derived indexes, and the check of connectivity.
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <string>
 #include <vector>
@@ -261,6 +262,24 @@ TEST_P(StoreDamageTest, TheCheckFollowsATreeThatIsTooLargeForMemory) {
                 .error()
                 .code(),
             Code::kConflict);
+}
+
+TEST_P(StoreDamageTest, AShortageOfDescriptorsIsNoDamage) {
+  rlimit limit{};
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = limit.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+  const Status compared = store_->CompareInventory();
+  const Status verified = store_->VerifyIndexes();
+  store_->damage().Examine(first_.blob.ToHex());
+  store_->damage().ExaminePacks();
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &limit), 0);
+
+  EXPECT_EQ(compared.error().code(), Code::kInternal);
+  EXPECT_EQ(verified.error().code(), Code::kInternal);
+  EXPECT_EQ(reports_, 0);
+  EXPECT_EQ(discards_, 0);
+  EXPECT_TRUE(store_->CompareInventory());
 }
 
 INSTANTIATE_TEST_SUITE_P(Formats, StoreDamageTest, kBothFormats, NameOfFormat);

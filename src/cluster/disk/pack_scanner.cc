@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/device_error.h"
 #include "objects/derived_indexes.h"
 #include "objects/lfs_store.h"
 #include "objects/store_folders.h"
@@ -67,14 +68,19 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
   }
   for (std::uint64_t bytes = 0; bytes < bytes_max;) {
     if (!files_.empty()) {
-      bytes += std::max(kStepBytesMin, ReadPiece());
+      bytes += std::max(kStepBytesMin, QUORATE_TRY(ReadPiece()));
     } else if (!lfs_files_.empty()) {
-      bytes += std::max(kStepBytesMin, ReadLfsPiece());
+      bytes += std::max(kStepBytesMin, QUORATE_TRY(ReadLfsPiece()));
     } else if (lfs_ranges_left_ > 0) {
       QUORATE_TRY(ListNextLfsFiles());
     } else if (!numbers_.empty()) {
       bytes += kStepBytesMin;
-      QUORATE_TRY(ListNextReplica());
+      const Status listed = ListNextReplica();
+      if (env::IsShortage(listed)) {
+        numbers_.push_front(number_);
+        lfs_ranges_left_ = 0;
+      }
+      QUORATE_TRY(listed);
     } else {
       last_pass_ = this_pass_.load();
       this_pass_ = microseconds(0);
@@ -108,7 +114,9 @@ Status PackScanner::ListNextReplica() {
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
   if (Status listed = objects::CheckFolders(deps_.env.files, deps_.data.partition(number_));
       !listed) {
-    deps_.on_damage(number_, listed.error());
+    if (!env::IsShortage(listed)) {
+      deps_.on_damage(number_, listed.error());
+    }
     return listed;
   }
   const std::string objects = deps_.data.partition(number_) + "/objects";
@@ -130,13 +138,16 @@ Status PackScanner::ListNextReplica() {
   return Ok();
 }
 
-// Returns the bytes that it has read.
-std::uint64_t PackScanner::ReadPiece() {
+// Returns the bytes that it has read. After a shortage the next call reads the same piece.
+Result<std::uint64_t> PackScanner::ReadPiece() {
   if (!check_) {
     check_.emplace(format_);
     offset_ = 0;
   }
   const Result<std::string> piece = deps_.env.files.ReadRange(files_.front(), offset_, kPieceBytes);
+  if (env::IsShortage(piece)) {
+    return piece.error();
+  }
   const std::size_t size = piece ? piece->size() : 0;
   if (piece) {
     check_->Update(*piece);
@@ -172,7 +183,7 @@ Status PackScanner::ListNextLfsFiles() {
   });
 }
 
-std::uint64_t PackScanner::ReadLfsPiece() {
+Result<std::uint64_t> PackScanner::ReadLfsPiece() {
   if (!lfs_hasher_) {
     lfs_hasher_.emplace();
     offset_ = 0;
@@ -180,6 +191,9 @@ std::uint64_t PackScanner::ReadLfsPiece() {
   const Sha256Digest id = lfs_files_.front();
   const std::string path = deps_.data.partition(number_) + "/" + objects::NameOfLfsFile(id);
   const Result<std::string> piece = deps_.env.files.ReadRange(path, offset_, kPieceBytes);
+  if (env::IsShortage(piece)) {
+    return piece.error();
+  }
   const std::size_t size = piece ? piece->size() : 0;
   lfs_hasher_->Update(piece ? std::string_view(*piece) : "");
   offset_ += size;

@@ -57,9 +57,9 @@ class PackScanner {
   bool IsDue() const;
   void BeginPass();
   Status ListNextReplica();
-  std::uint64_t ReadPiece();
+  Result<std::uint64_t> ReadPiece();
   Status ListNextLfsFiles();
-  std::uint64_t ReadLfsPiece();
+  Result<std::uint64_t> ReadLfsPiece();
   Status Save();
 
   const Deps deps_;

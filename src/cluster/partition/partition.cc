@@ -63,7 +63,7 @@ void Partition::Open(PartitionOptions options, const NodeEnv& env,
   }
   Status opened = partition->OpenParts();
   if (!opened) {
-    if (opened.error().code() == Code::kInternal) {
+    if (opened.error().code() == Code::kInternal && !env::IsShortage(opened)) {
       partition->Report(
           env::IsDeviceError(opened.error()) ? Finding::kDamage : Finding::kUnreadable,
           opened.error().message());

@@ -15,6 +15,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/node_table.h"
 #include "consensus/conf_state.h"
+#include "env/device_error.h"
 #include "log/forced_members.h"
 #include "txn/entry_trial.h"
 #include "txn/snapshot.h"
@@ -341,14 +342,18 @@ Status NoteLostFiles(kv::Store& store, const log::LogStore& logs, env::FileSyste
   QUORATE_TRY(records.Load());
   for (ReplicaSummary& replica : summary.replicas) {
     const PartitionId number = NumberOf(replica.partition, records, logs);
-    const auto differs = [&] {
+    const auto differs = [&]() -> Result<bool> {
       const Result<txn::Snapshot> state = txn::Snapshot::Take(number, store);
-      return state &&
-             !InventoryRecord::Compare(*state, files, DataDirectory::PartitionIn(data, number));
+      if (!state) {
+        return false;
+      }
+      const Result<bool> compared =
+          InventoryRecord::Compare(*state, files, DataDirectory::PartitionIn(data, number));
+      return env::IsShortage(compared) ? compared : Result<bool>(!compared.has_value());
     };
     // On a node that runs, a repack may end during the first comparison.
-    if (!replica.fenced && differs()) {
-      replica.fenced = differs();
+    if (!replica.fenced && QUORATE_TRY(differs())) {
+      replica.fenced = QUORATE_TRY(differs());
     }
   }
   return Ok();

@@ -241,8 +241,9 @@ Result<std::string> CheckpointSource::ReadPiece(const internal::ReadPieceRequest
   Result<std::string> piece =
       checkpoint->partition->objects().lfs().Read(*file, call.offset, call.length);
   // For the caller, kNotFound means that the checkpoint is gone.
-  return piece ? std::move(piece)
-               : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
+  return piece || env::IsShortage(piece)
+             ? std::move(piece)
+             : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
 }
 
 Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {

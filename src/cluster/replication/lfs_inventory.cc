@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/device_error.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 
@@ -18,7 +19,7 @@ constexpr std::size_t kInventoryStepsMax = 5000;
 Status CompareWithRecord(const txn::LfsFile& file, const objects::LfsStore& lfs,
                          env::FileSystem& files) {
   const Result<std::uint64_t> size = files.FileSize(lfs.PathOf(file.id));
-  if (size && *size == file.size) {
+  if (size ? *size == file.size : env::IsShortage(size)) {
     return Ok();
   }
   return Error(Code::kCorruption,

@@ -209,8 +209,9 @@ Status Scrubber::Confirm() {
     return Ok();
   }
   Suspect& suspect = suspects_[number];
-  const bool unreadable = !damaged && (damaged.error().code() == Code::kInternal ||
-                                       damaged.error().code() == Code::kResourceExhausted);
+  const bool unreadable = !damaged && !env::IsShortage(damaged) &&
+                          (damaged.error().code() == Code::kInternal ||
+                           damaged.error().code() == Code::kResourceExhausted);
   if ((damaged || unreadable) && !std::exchange(suspect.confirmed, true)) {
     deps_.env.logger.Fail(
         "damaged replica not replaced",

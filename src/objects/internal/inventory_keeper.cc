@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "env/device_error.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/read/pack_files.h"
 #include "objects/internal/write_synced.h"
@@ -94,7 +95,9 @@ Status InventoryKeeper::WriteInfoFile(std::string_view name, std::string_view co
   const std::string file(name);
   const std::string path = objects_ + "/" + file;
   // The content may derive from a damaged file. Then the inventory must not vouch for it.
-  const bool vouches = Current().CompareInfoFile(files_, objects_, file).has_value();
+  const Status equal = Current().CompareInfoFile(files_, objects_, file);
+  QUORATE_TRY(env::IsShortage(equal) ? equal : Ok());
+  const bool vouches = equal.has_value();
   const auto expect = [&](std::set<std::uint32_t> checksums, bool sync) {
     if (vouches) {
       const MutexLock lock(mutex_);
@@ -115,7 +118,7 @@ Status InventoryKeeper::Compare() {
   MutexLock saving(saving_);
   Status equal = Current().Compare(files_, objects_);
   saving.Unlock();
-  if (!equal) {
+  if (!equal && !env::IsShortage(equal)) {
     owner_.on_damage(equal.error());
   }
   return equal;
@@ -134,7 +137,8 @@ std::vector<Damage> InventoryKeeper::ListLost() {
     }
   }
   for (const std::string_view name : kInfoFiles) {
-    if (!inventory.CompareInfoFile(files_, objects_, std::string(name))) {
+    if (const Status equal = inventory.CompareInfoFile(files_, objects_, std::string(name));
+        !equal && !env::IsShortage(equal)) {
       lost.push_back(
           {.kind = Damage::Kind::kPack, .name = std::string(name), .reason = "missing or damaged"});
     }

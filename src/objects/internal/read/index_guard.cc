@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "env/device_error.h"
 #include "objects/derived_indexes.h"
 #include "objects/internal/read/pack_files.h"
 #include "objects/internal/store_context.h"
@@ -67,7 +68,7 @@ Status IndexGuard::FindDamage() const {
 
 Status IndexGuard::VerifyLocked() {
   if (const Status intact = FindDamage(); !intact) {
-    QUORATE_TRY(DiscardLocked(intact.error()));
+    QUORATE_TRY(env::IsShortage(intact) ? intact : DiscardLocked(intact.error()));
   }
   verified_ = true;
   return Ok();

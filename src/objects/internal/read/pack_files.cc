@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "env/device_error.h"
 #include "git/pack/chunk_table.h"
 #include "git/pack/multi_pack_file.h"
 #include "git/pack/pack_format.h"
@@ -117,6 +118,9 @@ Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::strin
     const std::string stem = name.substr(0, name.size() - kIndexSuffix.size());
     const Result<std::uint64_t> objects = CountObjects(files, directory + "/" + name);
     const Result<std::uint64_t> bytes = files.FileSize(directory + "/" + stem + ".pack");
+    if (env::IsShortage(objects) || env::IsShortage(bytes)) {
+      return env::IsShortage(objects) ? objects.error() : bytes.error();
+    }
     if (objects && bytes) {
       packs.push_back({.name = stem, .objects = *objects, .bytes = *bytes});
     }
@@ -174,6 +178,9 @@ Status VerifyChecksum(env::FileSystem& files, git::ObjectFormat format, const st
   git::TrailerCheck check(format);
   for (std::uint64_t at = 0; !cancelled || !cancelled(); at += kReadBytes) {
     const Result<std::string> piece = files.ReadRange(path, at, kReadBytes);
+    if (env::IsShortage(piece)) {
+      return piece.error();
+    }
     if (!piece) {
       return Error(Code::kCorruption, piece.error().message());
     }

@@ -29,6 +29,7 @@ Status CheckKeepsAll(env::FileSystem& files, git::ObjectFormat format, const std
                      const std::vector<std::string>& old, const std::string& dropped = {});
 
 // For a file that ends with the checksum of its other bytes. kCorruption: it is damaged, or cannot be read.
+// An env::Shortage stays one.
 Status VerifyChecksum(env::FileSystem& files, git::ObjectFormat format, const std::string& path,
                       const std::function<bool()>& cancelled = {});
 

@@ -106,6 +106,26 @@ TEST_F(ClusterClockTest, ASoleNodeRemovesNothingByAgeAfterAJumpOrALongStop) {
   EXPECT_EQ(Prune({}).value().objects, 3U) << "that needs no clock";
 }
 
+TEST_F(ClusterClockTest, ATornOrGarbledClockFileIsIgnoredAndReplaced) {
+  const std::string path = Start(0).options.data_directory + "/clock";
+  World& node = *nodes_[0];
+  const auto doubts_with = [&](const std::string& text) {
+    node.Close();
+    EXPECT_TRUE(node.files.WriteFile(path, text));
+    Start(node);
+    return node.wall.Warning().has_value();
+  };
+  EXPECT_TRUE(doubts_with("17 0 0 0 0\n")) << "a whole file of 1970";
+  for (const std::string& text :
+       std::vector<std::string>{"", "17", "17 0 0 1 1", "17 0 x 0 0\n", "-17 0 0 0 0\n",
+                                "99999999999999999999 0 0 0 0\n", std::string(30, '\0')}) {
+    EXPECT_FALSE(doubts_with(text)) << text;
+  }
+
+  Restart(0, std::chrono::days(40));
+  EXPECT_TRUE(Advises(0, "it was stopped for"));
+}
+
 TEST_F(ClusterClockTest, ANodeThatStartsWithAWrongClockSaysSo) {
   Replicate("a");
   Restart(0, std::chrono::days(20));

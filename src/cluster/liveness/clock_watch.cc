@@ -23,7 +23,11 @@ std::array<microseconds*, 5> ListFields(Memory& memory) {
           &memory.behind.last};
 }
 
+// A file that is cut within its last number still has five.
 std::optional<Memory> DecodeClockMemory(const std::string& text) {
+  if (!text.ends_with('\n')) {
+    return std::nullopt;
+  }
   std::istringstream words(text);
   Memory memory;
   for (microseconds* const field : ListFields(memory)) {

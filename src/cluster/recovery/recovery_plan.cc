@@ -247,6 +247,9 @@ class RecoveryPlanner {
     // Voters that have forgotten something of one group may have forgotten something of all.
     for (RecoveryPlan::Group& group : plan_.groups) {
       group.complete = group.complete && !voters_went_back_;
+      // Elections alone can give a learner committed entries that such voters will contradict.
+      group.untouched =
+          group.untouched && !(voters_went_back_ && with_other_learner_.contains(group.partition));
     }
     QUORATE_TRY(knows_catalog ? CheckChoices() : Ok());
     return std::move(plan_);
@@ -383,6 +386,11 @@ class RecoveryPlanner {
         !compared_ || std::ranges::any_of(intact, [&chosen](const Candidate* one) {
           return one->length() == chosen.length() && Covers(*one, chosen);
         });
+    if (std::ranges::any_of(usable, [&](const Candidate* one) {
+          return std::ranges::count(voters, one) == 0 && one->length() != chosen.length();
+        })) {
+      with_other_learner_.insert(group.partition);
+    }
     group.from = chosen.node;
     group.last = chosen.replica.last;
     group.untouched = serves && voter_has_log && !is_doubtful &&
@@ -478,6 +486,7 @@ class RecoveryPlanner {
   const bool compared_;
   std::vector<PlannedNode> nodes_;
   std::set<NodeId> of_other_catalogs_;
+  std::set<PartitionId> with_other_learner_;  // Its log ends elsewhere than the chosen one.
   bool voters_went_back_ = false;
   RecoveryPlan plan_;
 };

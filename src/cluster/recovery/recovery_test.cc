@@ -212,6 +212,20 @@ TEST(RecoveryTest, APushThatALaterTermLacksIsSetAsideWithoutAChoice) {
   }
 }
 
+TEST(RecoveryTest, ALearnerWithTheElectionsOfAnotherHistoryIsCopiedAgain) {
+  const auto is_untouched = [](const char* log, const char* catalog) {
+    return PlanRecovery({Compared(1, 3, "ab.", "ax"), Compared(2, 3, "ab.", "ax"),
+                         Compared(4, 3, log, catalog)},
+                        {{.repository = {}, .node = NodeId{1}}})
+        .value()
+        .groups[1]
+        .untouched;
+  };
+  EXPECT_FALSE(is_untouched("a.", "ay"));
+  EXPECT_TRUE(is_untouched("ab.", "ay"));
+  EXPECT_TRUE(is_untouched("a", "a")) << "it only lags";
+}
+
 TEST(RecoveryTest, AMajorityFromSnapshotsDoesNotKeepItsGroup) {
   // The voters have only had elections since.
   for (const auto& [term, log] : {std::pair(3U, "a"), {9U, "a..."}}) {

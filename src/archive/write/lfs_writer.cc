@@ -12,6 +12,7 @@
 
 #include "archive/format/repository_files.h"
 #include "base/fault_point.h"
+#include "env/device_error.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
@@ -109,7 +110,7 @@ Status LfsWriter::Send(const Sha256Digest& id, const LfsCopy& copy) const {
       const Result<std::string> piece =
           deps_.repository.objects().lfs().Read(id, at, kArchivedPieceBytes);
       if (!piece) {
-        return damaged(piece.error().message());
+        return env::IsShortage(piece) ? piece.error() : damaged(piece.error().message());
       }
       if (piece->empty()) {
         return hasher.Finish() == id ? Ok() : Status(damaged("it has other bytes"));

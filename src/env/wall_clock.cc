@@ -136,6 +136,11 @@ std::optional<std::string> WallClock::Warning() const {
   return FindWarning();
 }
 
+std::optional<microseconds> WallClock::FindDifference() const {
+  const MutexLock lock(mutex_);
+  return state_.ahead_of_most;
+}
+
 bool WallClock::HasPassed(microseconds stored, microseconds period) const {
   const microseconds now = Now();
   return now - stored >= period || IsFarAhead(stored, now);

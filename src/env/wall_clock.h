@@ -72,6 +72,8 @@ class WallClock {
   std::optional<std::string> Doubt() const;
   // The same for operators: it leaves out the wait for the other nodes after each start.
   std::optional<std::string> Warning() const;
+  // The last value of NoteDifference().
+  std::optional<std::chrono::microseconds> FindDifference() const;
 
   // For schedules: whether `period` has passed since a stored time. No job waits for a time far in the future.
   bool HasPassed(std::chrono::microseconds stored, std::chrono::microseconds period) const;

@@ -461,7 +461,12 @@ Status Archiver::RecordPositions() {
   lock.Unlock();
   // Removing positions is safe: a partition number is not used again, and earlier manifests keep their copies.
   const KeyValues keys = server_.TakeKeys();
-  QUORATE_TRY(keys.empty() ? Ok() : CommitKeys(deps_.node.meta(), keys, cancelled_.get_token()));
+  if (Status committed =
+          keys.empty() ? Ok() : CommitKeys(deps_.node.meta(), keys, cancelled_.get_token());
+      !committed) {
+    server_.ReturnKeys(keys);
+    return committed;
+  }
   if (keys.contains(kRewriteManifestKey)) {  // Moments are uncertain until that manifest is noted.
     QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), cancelled_.get_token()));
     RunRounds();

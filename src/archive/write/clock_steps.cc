@@ -23,14 +23,31 @@ bool ClockSteps::Note(std::chrono::nanoseconds monotonic, std::chrono::microseco
     return std::abs(step.before.offset - now.offset) <= kClockSlack;
   });
   for (auto step = first; step != steps_.end() && step + 1 != steps_.end(); ++step) {
-    const auto shifted = [&step](std::int64_t offset) {
-      return TimeSpan{.earliest = step->before.monotonic + offset,
-                      .latest = step[1].after.monotonic + offset};
-    };
-    faults_.push_back({.lasted = shifted(now.offset), .shown = shifted(step->after.offset)});
+    AddFault(*step, step[1].after.monotonic, now.offset);
   }
   steps_.erase(first, steps_.end());
   return true;
+}
+
+// The node may stop before its clock returns. It dates changes only until it has handed over its leaderships.
+void ClockSteps::NoteDifference(std::chrono::microseconds ahead) {
+  if (steps_.empty() || !last_) {
+    return;
+  }
+  Step& step = steps_.back();
+  const std::int64_t right_offset = step.after.offset - ahead.count();
+  if (std::abs(right_offset - step.before.offset) <= kClockSlack &&
+      !std::exchange(step.is_reported, true)) {
+    AddFault(step, last_->monotonic + kClockSlack, step.before.offset);
+  }
+}
+
+void ClockSteps::AddFault(const Step& step, std::int64_t until_monotonic,
+                          std::int64_t right_offset) {
+  const auto shifted = [&](std::int64_t offset) {
+    return TimeSpan{.earliest = step.before.monotonic + offset, .latest = until_monotonic + offset};
+  };
+  faults_.push_back({.lasted = shifted(right_offset), .shown = shifted(step.after.offset)});
 }
 
 std::vector<ClockFault> ClockSteps::TakeFaults() {

@@ -19,7 +19,13 @@ class ClockSteps {
   bool Note(std::chrono::nanoseconds monotonic, std::chrono::microseconds wall);
   // Of the last call, in microseconds.
   std::int64_t reading() const { return last_ ? last_->monotonic + last_->offset : 0; }
-  // The times in which the clock was away from a setting to which it has returned.
+  // What the clock shows at another time, unless it is set.
+  std::int64_t ReadingAt(std::chrono::nanoseconds monotonic) const {
+    return last_ ? monotonic / std::chrono::microseconds(1) + last_->offset : 0;
+  }
+  // The clock is so far ahead of most nodes. If its last step explains that, the step has begun a fault.
+  void NoteDifference(std::chrono::microseconds ahead);
+  // The times in which the clock was away from the other nodes, or from a setting to which it has returned.
   std::vector<ClockFault> TakeFaults();
 
  private:
@@ -31,7 +37,10 @@ class ClockSteps {
   struct Step {
     Reading before;
     Reading after;
+    bool is_reported = false;
   };
+
+  void AddFault(const Step& step, std::int64_t until_monotonic, std::int64_t right_offset);
 
   std::optional<Reading> last_;
   std::vector<Step> steps_;  // The latest ones that no other has undone.

@@ -28,5 +28,22 @@ TEST(ClockStepsTest, AFaultEndsWhenTheClockReturns) {
   EXPECT_EQ(faults[1].Place(at(25 - 4000)), (TimeSpan{at(25), at(25)}));
 }
 
+TEST(ClockStepsTest, OtherNodesExposeAStepBeforeTheClockReturns) {
+  using std::chrono::seconds;
+  ClockSteps steps;
+  steps.Note(seconds(10), seconds(100'010));
+  steps.Note(seconds(11), seconds(91'011));
+  steps.NoteDifference(seconds(0));
+  steps.NoteDifference(seconds(9000));
+  EXPECT_TRUE(steps.TakeFaults().empty()) << "the step may be a correction";
+
+  steps.NoteDifference(seconds(-9000));
+  steps.NoteDifference(seconds(-9000));
+  const std::vector<ClockFault> faults = steps.TakeFaults();
+  ASSERT_EQ(faults.size(), 1U);
+  const std::int64_t truth = MicrosOfSeconds(100'012);
+  EXPECT_EQ(faults[0].Place(MicrosOfSeconds(91'012)), (TimeSpan{truth, truth}));
+}
+
 }  // namespace
 }  // namespace quorate::archive

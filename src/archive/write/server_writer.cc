@@ -58,16 +58,26 @@ KeyValues FindOrphans(const ServerRecords& records) {
 // The file before a step repeats the keys with the last reading. The one after it must have a later entry, because files of
 // one entry are ordered by their times.
 void ServerWriter::ReadClock() {
-  const std::int64_t before = steps_.reading();
-  if (!steps_.Note(deps_.clock.Monotonic(), deps_.node.wall_clock().Now())) {
-    return;
+  const std::chrono::nanoseconds monotonic = deps_.clock.Monotonic();
+  // A pause of the machine looks like a step to a reader, so it gets such a file too.
+  const std::int64_t last = steps_.reading();
+  const std::int64_t before = std::max(last, steps_.ReadingAt(monotonic - kLastFileAfter));
+  if (leads_ && noted_as_manifest_ && !stepped_ && before - last > kClockErrorUnseenMax &&
+      last - noted_unix_micros_ > kClockSlack) {
+    Queue({.unix_micros = last, .lsn = noted_lsn_}, {}, false);
   }
-  if (leads_ && noted_as_manifest_ && !stepped_.exchange(true) && before > noted_unix_micros_) {
+  const bool is_set = steps_.Note(monotonic, deps_.node.wall_clock().Now());
+  if (const auto ahead = deps_.node.wall_clock().FindDifference()) {
+    steps_.NoteDifference(*ahead);
+  }
+  if (is_set && leads_ && noted_as_manifest_ && !stepped_.exchange(true) &&
+      before > noted_unix_micros_) {
     Queue({.unix_micros = before, .lsn = noted_lsn_}, {}, false);
   }
   const MutexLock lock(mutex_);
   for (const ClockFault& fault : steps_.TakeFaults()) {
-    to_commit_.insert(RecordOf(fault));
+    const auto [key, value] = RecordOf(fault);
+    to_commit_[key] = value;
   }
 }
 
@@ -211,6 +221,12 @@ bool ServerWriter::HasSeenAll() const {
   const auto status = deps_.node.meta().status();
   const MutexLock lock(mutex_);
   return !status.leading || status.applied <= seen_;
+}
+
+void ServerWriter::ReturnKeys(KeyValues keys) {
+  std::erase_if(keys, [](const auto& one) { return !one.first.starts_with(kClockFaultKeys); });
+  const MutexLock lock(mutex_);
+  to_commit_.merge(keys);
 }
 
 KeyValues ServerWriter::TakeKeys() {

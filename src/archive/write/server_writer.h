@@ -54,6 +54,8 @@ class ServerWriter {
   // Keys that the caller should commit: the positions of repositories that no longer exist, as removals, and after a step of
   // the clock kRewriteManifestKey and the record of its fault.
   KeyValues TakeKeys();
+  // Their commit has failed. Keeps those that Observe() would not find again.
+  void ReturnKeys(KeyValues keys);
 
  private:
   struct Pending {

@@ -138,6 +138,8 @@ class Node {
   std::optional<std::string> FindName(PartitionId partition) const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
+  // The open repositories that may be in no node's LedRepositories(), because their leader is changing.
+  std::vector<PartitionId> ListElecting() const;
   // Those that were closed since the last call with this cursor. A cursor begins at 0.
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor,
                                        Closings which = Closings::kLedHere) const;

@@ -224,6 +224,18 @@ std::vector<LedRepository> Node::LedRepositories() const {
   return led;
 }
 
+std::vector<PartitionId> Node::ListElecting() const {
+  std::vector<PartitionId> electing;
+  for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
+    const ReplicaId leader = partition->transactions().members().leader;
+    if ((leader == ReplicaId{} || NodeOf(leader) == id()) &&
+        !partition->transactions().status().leading) {
+      electing.push_back(partition->id());
+    }
+  }
+  return electing;
+}
+
 std::optional<std::string> Node::FindName(PartitionId partition) const {
   return impl_->catalog().FindName(partition);
 }

@@ -252,16 +252,25 @@ Status Archiver::NoticeRenewals() {
 Status Archiver::NoticeWriters() {
   const Writers writers = QUORATE_TRY(ReadWriters());
   yielded_ = writers.Has(Contest::State::kYielded);
-  const bool has_changed = writers.contest != writers_.contest ||
-                           writers.timeline.value_or(1) != writers_.timeline.value_or(1);
-  // At the start the sweep compares everything anyway.
-  if (has_changed && swept_at_) {
+  // A node that starts cannot know whether it has compared its replicas since the timeline began.
+  const bool is_recent =
+      !deps_.node.wall_clock().HasPassed(writers.timeline_begun, SweepInterval({}));
+  if (swept_at_ ? !HasNoticed(writers) : is_recent) {
     distrusts_ = true;
     to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
   }
-  writers_ = writers;
+  {
+    const MutexLock lock(mutex_);
+    writers_ = writers;
+  }
   Note(kWriters, writers.contest ? writers.contest->Describe() : Ok());
   return Ok();
+}
+
+bool Archiver::HasNoticed(const Writers& writers) const {
+  const MutexLock lock(mutex_);
+  return writers.contest == writers_.contest &&
+         writers.timeline.value_or(1) == writers_.timeline.value_or(1);
 }
 
 void Archiver::MeasureClosed() {
@@ -536,9 +545,24 @@ std::string Archiver::FindUnknownState() const {
   return contact ? "" : contact.error().message();
 }
 
+// Between two leaders, no node has a repository among its entries.
+bool Archiver::LacksChangeOfElecting() const {
+  return std::ranges::any_of(deps_.node.ListElecting(), [this](PartitionId partition) {
+    const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
+    const Result<Lag> lag = stored ? Measure(*stored, std::nullopt) : stored.error();
+    return lag && lag->oldest;
+  });
+}
+
 cluster::ArchiveDescription Archiver::Describe() const {
+  const bool awaits_leader = LacksChangeOfElecting();
   const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
   const std::int64_t now = WallMicros();
+  // In the order of a leader's steps: it sees the keys, records a new timeline, and writes the manifest.
+  const bool has_seen_keys = server_.HasSeenAll();
+  const std::optional<std::chrono::nanoseconds> wait = server_.FindLongestWait();
+  const Result<Writers> writers = ReadWriters();
+  bool is_unseen = awaits_leader || !has_seen_keys || !writers || !HasNoticed(*writers);
   const MutexLock lock(mutex_);
   cluster::ArchiveDescription description{.unknown = FindUnknownState()};
   std::optional<std::int64_t> oldest;
@@ -548,18 +572,17 @@ cluster::ArchiveDescription Archiver::Describe() const {
   const auto ago = [now](std::chrono::nanoseconds span) {
     return now - span / std::chrono::microseconds(1);
   };
-  if (const std::optional<std::chrono::nanoseconds> wait = server_.FindLongestWait()) {
+  if (wait) {
     waits_since(ago(*wait));
   }
   if (!description.unknown.empty()) {
     waits_since(ago(deps_.clock.Monotonic() - known_at_));
   }
-  bool is_unseen = false;
   for (const cluster::LedRepository& repository : led) {
     const auto found = entries_.find(repository.partition);
     is_unseen = is_unseen || found == entries_.end() || found->second.seen < repository.applied;
   }
-  if (is_unseen || !server_.HasSeenAll()) {
+  if (is_unseen) {
     waits_since(now);
   }
   for (const auto& [what, reason] : failures_) {

@@ -120,6 +120,7 @@ class Archiver {
   Status NoticeTimelines();
   Status NoticeRenewals();
   Status NoticeWriters();
+  bool HasNoticed(const Writers& writers) const;
   void MeasureClosed();
   void MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark);
   Status ContinueSweep();
@@ -130,6 +131,7 @@ class Archiver {
   Status RecordOverdue();
   void BeginExpiry();
   bool HasFinished() const;
+  bool LacksChangeOfElecting() const;
   std::string FindUnknownState() const QUORATE_REQUIRES(mutex_);
   void Note(const std::string& what, std::string& failure, const Status& done)
       QUORATE_REQUIRES(mutex_);
@@ -208,7 +210,6 @@ class Archiver {
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
   Renewals renewals_;
-  Writers writers_;
 
   // Of the control task.
   bool has_tidied_ = false;
@@ -217,6 +218,7 @@ class Archiver {
   mutable Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
   std::deque<PartitionId> ready_ QUORATE_GUARDED_BY(mutex_);
+  Writers writers_ QUORATE_GUARDED_BY(mutex_);  // At the last round.
   int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
   std::chrono::nanoseconds known_at_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.

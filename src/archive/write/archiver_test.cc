@@ -213,6 +213,28 @@ TEST_F(ArchiverTest, TheStateIsUnknownUntilClosedRepositoriesAreArchived) {
   archiver_->Stop();
 }
 
+TEST_F(ArchiverTest, AfterARollbackNoStartTrustsThePositions) {
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  RollBack([&] {
+    Push(*world_.Find("a").value(), "lost", {first});
+    ASSERT_TRUE(world_.Create("b"));
+  });
+  ThrowingFiles files(world_.files, "repositories/");
+  for (int start = 0; start < 2; ++start) {
+    Start({}, &files);
+    EXPECT_TRUE(Fails("odd content"));
+    EXPECT_TRUE(Eventually([&] { return !archiver_->Describe().unknown.empty(); })) << start;
+    archiver_->Stop();
+    world_.Close();
+    ASSERT_TRUE(world_.Open());
+  }
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), first);
+}
+
 TEST_F(ArchiverTest, ARepositoryThatIsArchivedIsNotOpened) {
   Push(*world_.Create("a").value(), "first");
   ArchiveAll();

@@ -50,6 +50,10 @@ std::string TimelineKeyOf(const std::string& archive) {
   return "archive/timeline/" + archive;
 }
 
+std::string TimelineBegunKeyOf(const std::string& archive) {
+  return "archive/timeline-begun/" + archive;
+}
+
 std::string ContestKeyOf(const std::string& archive) {
   return "contested/" + archive;
 }
@@ -64,8 +68,11 @@ bool Writers::IsSettled(std::chrono::microseconds now_unix) const {
 Result<Writers> ReadWriters(const txn::Snapshot& meta, const std::string& archive) {
   const std::string timeline = QUORATE_TRY(meta.FindKey(TimelineKeyOf(archive))).value_or("");
   const std::string contest = QUORATE_TRY(meta.FindKey(ContestKeyOf(archive))).value_or("");
+  const auto begun = ParseNumber<std::int64_t>(
+      QUORATE_TRY(meta.FindKey(TimelineBegunKeyOf(archive))).value_or(""));
   return Writers{.timeline = ParseNumber<std::uint32_t>(timeline),
-                 .contest = Contest::Decode(contest)};
+                 .contest = Contest::Decode(contest),
+                 .timeline_begun = std::chrono::microseconds(begun.value_or(0))};
 }
 
 }  // namespace quorate::archive

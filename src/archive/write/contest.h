@@ -43,11 +43,13 @@ struct Contest {
 };
 
 std::string TimelineKeyOf(const std::string& archive);
+std::string TimelineBegunKeyOf(const std::string& archive);
 std::string ContestKeyOf(const std::string& archive);
 
 struct Writers {
   std::optional<std::uint32_t> timeline{};  // Earlier releases did not record it.
   std::optional<Contest> contest{};
+  std::chrono::microseconds timeline_begun{};  // Since 1970; 0: it has displaced no other.
 
   bool Has(Contest::State state) const { return contest && contest->state == state; }
   // Whether no contest is known, or the repositories were compared once more after its end.

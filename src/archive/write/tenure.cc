@@ -108,6 +108,9 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
   }
   name.timeline = newest.timeline + (displaces ? 1 : 0);
   KeyValues values = {{TimelineKeyOf(deps_.identity.id()), std::to_string(name.timeline)}};
+  if (displaces) {
+    values[TimelineBegunKeyOf(deps_.identity.id())] = std::to_string(Now());
+  }
   if (recorded.Has(Contest::State::kYielded)) {
     values[ContestKeyOf(deps_.identity.id())] = std::nullopt;
   }

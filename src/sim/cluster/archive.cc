@@ -284,7 +284,10 @@ std::uint64_t SimulatedArchive::CountLfsFiles() const {
 }
 
 std::string FindLag(const RunFolder& place) {
-  for (const auto& node : place.nodes()) {
+  for (const auto& node : place.all_nodes()) {  // A read replica may lead after a recovery.
+    if (node->life() == nullptr) {
+      continue;
+    }
     const cluster::ArchiveDescription archive = node->life()->followers().DescribeArchive();
     if (!archive.failing.empty()) {
       return fmt::format("{} does not archive {}: {}", node->name(), archive.failing.front().first,

@@ -77,7 +77,7 @@ void SimulationRun::AddReadReplica() {
     }
   };
   const auto node = std::make_shared<SimulatedNode>(name, options_.folder + "/" + name, store_,
-                                                    network_, log_, configure, nullptr);
+                                                    network_, log_, configure, targets_.get());
   place_.AddReadReplica(node);
   Start(*node);
 }

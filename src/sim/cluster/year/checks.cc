@@ -364,7 +364,8 @@ Status YearChecks::AddUnexpired(UnixTime cutoff, Overdue& overdue) const {
   const std::vector<archive::ServerFileName> manifests =
       QUORATE_TRY(archive::ListServerFiles(archive_));
   for (std::size_t i = 1; i < manifests.size(); ++i) {
-    if (manifests[i].all &&
+    // A write whose answer was lost leaves two files of one time.
+    if (manifests[i].all && archive::IsOrderedBefore(manifests.front(), manifests[i]) &&
         TimeOf(manifests[i].path(), UnixTime(manifests[i].unix_micros)) < cutoff) {
       overdue.push_back(manifests.front().path() + " has not expired");
       break;

@@ -28,8 +28,6 @@ constexpr std::chrono::milliseconds kTimeForHarm(10'500);
 constexpr hours kNextDay(25);
 // A server that runs has a manifest of the last hour, which a leap has skipped.
 constexpr std::chrono::milliseconds kUntilManifest(1500);
-// The archiver looks for another history every 30 seconds.
-constexpr std::chrono::seconds kUntilTimelines(40);
 
 // A replica lacks entries of another one.
 std::string FindBehind(const RunFolder& place) {
@@ -136,15 +134,12 @@ void SimulatedYear::RunWithWrongClock() {
   const bool is_believed =
       run_.size() == 1 && &node == place_.nodes().front().get() && clock.IsBelievedAlone();
   Leap(kNextDay);
-  run_.Idle(kUntilManifest);
+  if (!prng_.OneIn(4)) {  // Otherwise the machine has just resumed from a pause.
+    run_.Idle(kUntilManifest);
+  }
   SetClock(node, clock.ahead, is_believed, clock.begins_at_start);
   if (prng_.OneIn(2)) {
     SimulationRun::Pause(kNoticedWithin);
-  } else if (run_.size() > 1) {
-    // The node may still lead a repository. If it dates a push too early, nothing in the archive contradicts that.
-    std::erase_if(ledger_.moments, [&clock](const YearLedger::Moment& moment) {
-      return moment.time >= TrueNow() + clock.ahead;
-    });
   }
   team_.Work();
   if (!is_believed && std::chrono::abs(clock.ahead) > clock.lasts + WallClock::kJumpMax) {
@@ -163,10 +158,6 @@ void SimulatedYear::RunWithWrongClock() {
   }
   run_.Idle(kTimeForHarm);
   SetClock(node, seconds(0), /*is_believed=*/false, clock.ends_at_start);
-  // No node has recorded this error. To a restore, a leap past the time that it showed looks like a stop that hides it.
-  if (clock.ends_at_start && clock.ahead > seconds(0)) {
-    ledger_.ambiguous_from.push_back(TrueNow() + clock.ahead);
-  }
   // Later changes may inherit a time that is only a little ahead.
   if (std::chrono::abs(clock.ahead) <= WallClock::kAheadMax) {
     Leap(WallClock::kAheadMax);
@@ -271,7 +262,6 @@ void SimulatedYear::RecoverAll(const Histories& histories) {
   Start(place_.all_nodes());
   team_.ReadAll();
   run_.Eventually([this] { return FindUncheckedRecovery(place_); });
-  run_.Idle(kUntilTimelines);
   NoteMoment();
   CheckKept();
 }

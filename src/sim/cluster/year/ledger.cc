@@ -74,9 +74,6 @@ void YearLedger::NoteTime() {
       one.kept_until = one.kept_until <= latest ? UnixTime() : one.kept_until;
     }
   }
-  if (std::erase_if(ambiguous_from, [](UnixTime time) { return time <= TrueNow(); }) > 0) {
-    moments.clear();
-  }
   // A base that is written now looks as old as the clock is behind, and replaces the files before it.
   for (Moment& moment : moments) {
     moment.kept_until = std::min(moment.kept_until, believed + keep);
@@ -87,9 +84,14 @@ void YearLedger::NoteTime() {
 void YearLedger::NoteForcedPush(YearRepository& repository, UnixTime begun) const {
   const bool is_unnoticed = ahead != kNoTime && begun < episodes.back().begun + kNoticedWithin;
   const bool is_misdated = std::ranges::any_of(episodes, [&](const Episode& episode) {
-    const auto has_its_file = [&episode](const YearRepository::Push& push) {
-      return push.lfs_file && push.time >= episode.begun + std::min(episode.ahead, kNoTime) &&
-             push.time <= episode.ended;
+    // To a node, a correction that a long stop follows looks like a clock that was behind.
+    const auto has_shown = [&episode](UnixTime time) {
+      return time >= episode.begun + std::min(episode.ahead, kNoTime) &&
+             time <= episode.ended + std::max(episode.ahead, kNoTime);
+    };
+    const auto has_its_file = [&](const YearRepository::Push& push) {
+      return push.lfs_file &&
+             has_shown(std::max(push.time, repository.created));  // A fork dates it anew.
     };
     // Within the year, an earlier change of the repository will seem to contradict the time of this one.
     return (begun < episode.ended + episode.ahead && episode.ahead < std::chrono::years(1)) ||

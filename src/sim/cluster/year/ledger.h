@@ -99,8 +99,6 @@ struct YearLedger {
   std::vector<Deleted> deleted{};
   std::vector<Moment> moments{};  // The oldest is first.
   std::vector<Episode> episodes{};
-  // Once one of these times is reached by a leap, the moments before it cannot be trusted.
-  std::vector<UnixTime> ambiguous_from{};
   std::chrono::seconds ahead{};
   std::chrono::seconds believed_ahead{};
 };

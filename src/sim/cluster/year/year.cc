@@ -26,6 +26,8 @@ using std::chrono::minutes;
 constexpr days kYear(365);
 // Jobs are started in rounds of five seconds. After two rounds without progress, the nodes wait for a later time.
 constexpr std::chrono::seconds kStalledAfter(11);
+// Pruning may first reach repositories in which it finds nothing, and pauses four times as long as it works.
+constexpr int kWalksForAll = 30;
 // The leaps that the jobs get after they are due: pruning and expiry run daily, and a doubt about the clock lasts a day.
 constexpr std::array<std::chrono::seconds, 7> kJobLeaps = {
     minutes(11), minutes(61), hours(7), hours(25), minutes(11), hours(25), minutes(61)};
@@ -68,7 +70,10 @@ void SimulatedYear::Tell(const std::string& what) {
 }
 
 void SimulatedYear::Expect(const std::string& wrong) {
-  if (!wrong.empty()) {
+  if (!wrong.empty() && !failed()) {
+    for (const std::filesystem::path& path : env::PathsBelow(run_.options_.folder + "/archive")) {
+      run_.Tell(path.native().substr(run_.options_.folder.size()));  // The names have the times.
+    }
     place_.Fail(fmt::format("day {}: {}", (TrueNow() - begun_) / days(1), wrong));
   }
 }
@@ -221,9 +226,9 @@ std::string SimulatedYear::RunJobs(UnixTime due) {
           left = std::move(now);
           changed = TrueNow();
         }
-        return TrueNow() - changed > kStalledAfter + 4 * git_times_.walk ? "" : left;
+        return TrueNow() - changed > kStalledAfter + kWalksForAll * git_times_.walk ? "" : left;
       },
-      [&changed] { return static_cast<std::uint64_t>(changed.count()); });
+      [] { return static_cast<std::uint64_t>(TrueNow().count()); });
   return left;
 }
 
@@ -249,7 +254,7 @@ void SimulatedYear::LetPruningLook() {
   constexpr seconds kTimeForAll(30);
   if (!failed() && ledger_.NeedsLook()) {
     LetPass(hours(25));
-    run_.Idle(kTimeForAll + 8 * git_times_.walk);
+    run_.Idle(kTimeForAll + kWalksForAll * git_times_.walk);
     ledger_.NoteLook();
   }
 }
@@ -266,11 +271,6 @@ void SimulatedYear::Restore(const YearLedger::Moment& moment) {
     const Status started = node.Start({});
     const std::string wrong =
         started ? checks_.FindWrongRestore(moment, *node.life()) : started.error().ToString();
-    if (!wrong.empty()) {  // The names have the times.
-      for (const std::filesystem::path& path : env::PathsBelow(run_.options_.folder + "/archive")) {
-        run_.Tell(path.native().substr(run_.options_.folder.size()));
-      }
-    }
     Expect(wrong.empty()
                ? ""
                : fmt::format("the restore to day {}: {}", (moment.time - begun_) / days(1), wrong));

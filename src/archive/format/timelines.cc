@@ -265,6 +265,10 @@ Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredR
       latest = std::min(latest, FirstWrittenMicros(names));
       continue;
     }
+    if (QUORATE_TRY(Tip::Of({.range = readable->range}, {.segment = *readable, .link = {}})
+                        .OmitsChangeOf(stored))) {
+      return FindPushTimeAfter(stored, readable->since, latest);
+    }
     // The same history replaces a damaged copy of itself. Another one counts from its first push that the former cannot have.
     if (QUORATE_TRY(HasAllOf(stored, names, *readable))) {
       return std::min(latest, readable->since);

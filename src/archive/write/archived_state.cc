@@ -114,6 +114,15 @@ Tip Tip::Of(const SegmentName& name, StoredSegment stored) {
   return tip;
 }
 
+Result<bool> Tip::OmitsChangeOf(const cluster::StoredRepository& stored) const {
+  if (!is_complete || head.since <= unix_micros) {
+    return false;
+  }
+  const std::optional<Lsn> next = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, lsn()));
+  const auto change = next ? QUORATE_TRY(FindStamp(stored, *next)) : std::nullopt;
+  return change && unix_micros <= change->time_unix_micros && change->time_unix_micros < head.since;
+}
+
 Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId partition,
                                           const std::optional<Contest>& contest) {
   const std::vector<ListedFile> folder = QUORATE_TRY(files.List(FolderOf(partition)));
@@ -201,7 +210,7 @@ Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const 
     }
   }
   return !is_damaged_ && !begins_too_late_ && newest_->head.IsOf(stored.name, stored.identity) &&
-         QUORATE_TRY(newest_->mark().IsIn(stored));
+         QUORATE_TRY(newest_->mark().IsIn(stored)) && !QUORATE_TRY(newest_->OmitsChangeOf(stored));
 }
 
 bool ArchivedState::IsAllContested(const cluster::StoredRepository& stored) const {

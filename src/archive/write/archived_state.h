@@ -50,6 +50,8 @@ struct Tip {
   std::optional<git::ObjectId> default_branch{};  // Only the writer of the segment knows it.
 
   static Tip Of(const SegmentName& name, StoredSegment stored);
+  // Whether its timeline has caught up without a change that is older than the timeline. A recovery has brought that back.
+  Result<bool> OmitsChangeOf(const cluster::StoredRepository& stored) const;
   Lsn lsn() const { return name.range.last; }
   ChangeMark mark() const {
     return {.lsn = lsn(), .transaction_id = transaction_id, .unix_micros = unix_micros};

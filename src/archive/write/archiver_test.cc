@@ -84,6 +84,32 @@ TEST_F(ArchiverTest, AnotherHistoryGetsANewTimelineAndTheFormerOneStays) {
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
+TEST_F(ArchiverTest, AHistoryThatReturnsLeavesTheMomentsOfItsAbsence) {
+  const std::string data = world_.options.data_directory;
+  const git::ObjectId first = Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  git::ObjectId second;
+  RollBack([&] {
+    second = Push(*world_.Find("a").value(), "second", {first});
+    world_.Close();
+    std::filesystem::copy(data, data + ".newer", std::filesystem::copy_options::recursive);
+    ASSERT_TRUE(world_.Open());
+  });
+  ASSERT_TRUE(world_.Find("a"));
+  ArchiveAll();
+  const std::int64_t absent = Now();
+  world_.Close();
+  std::filesystem::remove_all(data);
+  std::filesystem::rename(data + ".newer", data);
+  ASSERT_TRUE(world_.Open());
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["a"].end);
+  EXPECT_EQ(RestoredMain("a"), second);
+  EXPECT_TRUE(Restore({.unix_micros = absent})["a"].end);
+  EXPECT_EQ(RestoredMain("a"), first);
+}
+
 TEST_F(ArchiverTest, ATransactionThatIsRepeatedAfterARollbackIsAnotherHistory) {
   const git::ObjectId one = Push(*world_.Create("a").value(), "one", {}, "refs/heads/one");
   const git::ObjectId other = Push(*world_.Find("a").value(), "other", {}, "refs/heads/other");

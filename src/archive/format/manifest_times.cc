@@ -249,8 +249,19 @@ class TimelineDater {
 
   // Decides which side of a descent is wrong. Returns the next file to look at.
   std::size_t Resolve(const Descent& descent) {
-    const Explanation ahead = WithEarlierStep(ExplainAsAhead(descent), descent);
-    const Explanation behind = WithLaterStep(ExplainAsBehind(descent), descent);
+    // The reader's clock may have exposed only the last files of an error.
+    if (const std::size_t last = descent.at - 1; last != right_.back() && IsFuture(last)) {
+      const Descent whole{
+          .at = descent.at, .top = shown_[last], .size = shown_[last] - descent.bottom()};
+      if (const Explanation ahead = ExplainAsAhead(whole); whole.Matches(ahead.mismatch)) {
+        return TakeAsCorrection(whole, ahead.leap);
+      }
+    }
+    Explanation ahead = ExplainAsAhead(descent);
+    Explanation behind = ExplainAsBehind(descent);
+    // Beside a match, a step that is further away belongs to another error of the same size.
+    ahead = descent.Matches(behind.mismatch) ? ahead : WithEarlierStep(ahead, descent);
+    behind = descent.Matches(ahead.mismatch) ? behind : WithLaterStep(behind, descent);
     if (ahead.Beats(behind, descent)) {
       return TakeAsCorrection(descent, ahead.leap);
     }

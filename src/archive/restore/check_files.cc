@@ -30,10 +30,13 @@ class FileCheck {
       const Result<ServerFile> file = ReadServerFile(files_, name);
       if (!file) {
         QUORATE_TRY(Report(file.error(), false));
-      } else if (const std::string& before = file->follows.name;
-                 !before.empty() && !present.contains(before) && &name != &names.front()) {
-        QUORATE_TRY(Report(Damaged("server/" + before, "it is missing"),
-                           false));  // Expiry deletes only the oldest ones.
+        continue;
+      }
+      // Expiry deletes only the oldest files. After a repeated write or a change of leader, two may follow one of those.
+      const std::optional<ServerFileName> before = ServerFileName::Parse(file->follows.name);
+      if (before && !present.contains(file->follows.name) && &name != &names.front() &&
+          IsOrderedBefore(names.front(), *before)) {
+        QUORATE_TRY(Report(Damaged(before->path(), "it is missing"), false));
       }
     }
     return Ok();

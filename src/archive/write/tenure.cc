@@ -152,6 +152,7 @@ Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
   ServerFileName next = name;
   next.timeline = held_.written.timeline;
   held_.own.insert(next.unix_micros);  // A write that fails may have happened.
+  held_.attempted = next.unix_micros;
   held_.written = QUORATE_TRY(Write(next, file, &held_.written));
   if (name.all) {
     held_.state.changes.clear();
@@ -246,8 +247,9 @@ Status Tenure::Poll(bool at_all) {
   if (at_all && HasPassed(kRecentManifests, held_.listed_all_at)) {
     held_.listed_all_at = now;
     held_.floor = std::max(held_.floor, held_.written, IsOrderedBefore);
-    held_.own.erase(held_.own.begin(),
-                    held_.own.lower_bound(std::min(now, held_.written.unix_micros)));
+    held_.own.erase(
+        held_.own.begin(),
+        held_.own.lower_bound(std::min({now, held_.written.unix_micros, held_.attempted})));
   }
   return EndContest();
 }

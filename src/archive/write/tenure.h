@@ -78,6 +78,8 @@ class Tenure {
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
     ServerFileName floor{};
     std::set<std::int64_t> own{};
+    std::int64_t attempted =
+        kLatest;  // Of the last write. After a step back it precedes `written`.
     // A later file in a former timeline shows that its writer still runs, unless a wrong clock dated it before.
     std::int64_t former_until = 0;
     std::set<std::int64_t> dated_ahead{};

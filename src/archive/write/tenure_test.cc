@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "archive/testing/archive_fixture.h"
+#include "base/bytes.h"
 
 namespace quorate::archive {
 namespace {
@@ -188,7 +189,7 @@ TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
 using TenureTest = OneRepositoryFixture;
 
 // Fails the test if all manifests are listed.
-class AgedFolder final : public Storage {
+class AgedFolder : public Storage {
  public:
   AgedFolder(const std::string& path, env::FileSystem& files) : folder_(path, files) {}
 
@@ -230,6 +231,59 @@ TEST_F(TenureTest, NoTermOrDeletionListsAllManifests) {
 
   const ArchiveFiles aged(std::make_unique<AgedFolder>(target_, world_.files));
   EXPECT_TRUE(ReadContents(aged, {.now_unix_micros = Now(), .is_own_archive = true}));
+}
+
+class UnansweringFolder final : public AgedFolder {
+ public:
+  using AgedFolder::AgedFolder;
+
+  Status Write(const std::string& name,
+               const std::function<Status(const Append&)>& write) override {
+    QUORATE_TRY(AgedFolder::Write(name, write));
+    return name.ends_with(".changes") ? Error(Code::kUnavailable, "the answer is lost") : Ok();
+  }
+};
+
+TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
+  ArchiveAll();
+  ArchiveFiles files(std::make_unique<UnansweringFolder>(target_, world_.files));
+  ArchiveIdentity identity({.files = files,
+                            .node = *world_.node,
+                            .random = world_.random,
+                            .logger = world_.logger,
+                            .cancelled = {}});
+  ASSERT_TRUE(identity.Check());
+  Tenure tenure({.files = files,
+                 .identity = identity,
+                 .node = *world_.node,
+                 .clock = world_.clock,
+                 .logger = world_.logger,
+                 .cancelled = {}});
+  const auto at = world_.node->meta().LocalSnapshot()->position();
+  const ServerFile file{.is_manifest = true, .cluster = HexEncode(world_.node->cluster_id())};
+  world_.clock.ahead = std::chrono::hours(5);
+  ASSERT_TRUE(tenure.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
+  world_.clock.ahead = std::chrono::hours(0);
+  ASSERT_FALSE(tenure.Continue({.unix_micros = Now() - 1, .lsn = at.lsn.Next()}, file));
+  ASSERT_TRUE(tenure.Watch(/*at_once=*/true));
+  ASSERT_TRUE(tenure.Watch(/*at_once=*/true));
+
+  EXPECT_FALSE(ReadWriters(world_.node->meta().LocalSnapshot().value(), identity.id())->contest);
+}
+
+TEST_F(TenureTest, TwoOldestManifestsMayFollowAnExpiredOne) {
+  ArchiveAll();
+  ServerFileName name = ListServerFiles(files_)->front();
+  ServerFile file = ReadServerFile(files_, name).value();
+  ServerFileName expired = name;
+  expired.unix_micros -= 10;
+  file.follows = {.name = expired.ToString(), .digest = expired.digest};
+  for (int i = 0; i < 2; ++i) {
+    --name.unix_micros;
+    ASSERT_TRUE(WriteServerFile(files_, name, file));
+  }
+
+  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
 TEST_F(TenureTest, LostManifestsAreReplaced) {

@@ -228,11 +228,16 @@ class TimelineDater {
     return behind;
   }
 
-  // Whether the time has passed `top` for good without a leap. The leap at `edge` was then the same error again.
-  bool IsReachedByRunning(const Descent& descent, std::size_t edge) const {
+  // Whether the time goes back again after the leap at `edge`, and then passes `top` for good without a correction. That leap
+  // was then the same error again.
+  bool IsRepeated(const Descent& descent, const Explanation& ahead, std::size_t edge) const {
     const auto passed = static_cast<std::size_t>(
         std::ranges::lower_bound(least_from_, descent.top - kClockSlack) - least_from_.begin());
-    return passed > edge && TimeOf(passed) - shown_[passed - 1] < descent.size / 2;
+    const std::int64_t gap = TimeOf(passed) - shown_[passed - 1];
+    const bool may_correct = descent.Matches(ahead.mismatch)
+                                 ? descent.Matches(std::abs(gap - descent.size))
+                                 : gap >= descent.size / 2;
+    return ahead.fits && passed > edge && !may_correct;
   }
 
   // A clock that was ahead may be set too far back first. Returns the file after its correction.
@@ -272,7 +277,7 @@ class TimelineDater {
       return *right;
     }
     if ((behind.fits || descent.Matches(behind.mismatch)) &&
-        !(ahead.fits && IsReachedByRunning(descent, behind.edge))) {
+        !IsRepeated(descent, ahead, behind.edge)) {
       return Guess(descent, ahead, behind);
     }
     // The clock was ahead for longer than its error, and no leap shows since when.

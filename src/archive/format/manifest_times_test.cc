@@ -101,6 +101,19 @@ TEST(ManifestTimesTest, AClockMayBeWrongSeveralTimes) {
   EXPECT_THAT(FindWrong(NamesAt({0, 1 - 2 * kYear, 2 - kYear, 12})), ElementsAre(1, 2));
 }
 
+TEST(ManifestTimesTest, OnlyTwoPossibleExplanationsLeaveADoubt) {
+  const auto doubts = [](const std::vector<std::int64_t>& times, std::int64_t now) {
+    return DateManifests(NamesAt(times), At(now)).doubts;
+  };
+  EXPECT_THAT(doubts({0, 67 * kHour, 62 * kHour}, 63 * kHour), IsEmpty());
+  EXPECT_THAT(doubts({0, 67 * kHour, 62 * kHour, 83 * kHour}, kYear),
+              ElementsAre(TimeSpan{At(0), At(83 * kHour)}));
+  EXPECT_THAT(doubts({0, 5 * kHour + 9, 20, 83 * kHour}, kYear), IsEmpty())
+      << "the first leap matches";
+  EXPECT_THAT(doubts({0, kYear + 1, 10, kYear + 11, 12}, 3 * kYear), IsEmpty())
+      << "the error repeats";
+}
+
 TEST(ManifestTimesTest, TheReadersClockExposesFilesThatNothingFollows) {
   EXPECT_THAT(FindWrong(NamesAt({0, kYear}), At(50)), ElementsAre(1));
   EXPECT_THAT(FindWrong(NamesAt({kYear, 10}), At(50)), ElementsAre(0));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,5 +39,10 @@ Status InstallLoggedObjects(const Snapshot& state, const log::LogStore& logs,
 Status InstallUnappliedObjects(
     const Snapshot& state, const log::LogStore& logs, objects::PackInstaller& packs,
     const std::function<void(Lsn lsn, const std::string& name, const RefValue& value)>& visit);
+
+// Snapshot::FindRepository(), also if only an unapplied entry creates it.
+Result<std::optional<RepositoryInfo>> FindLoggedRepository(const Snapshot& state,
+                                                           const log::LogStore& logs,
+                                                           RepositoryId id);
 
 }  // namespace quorate::txn

@@ -28,7 +28,11 @@ TEST(StoredReplicaTest, AnUnappliedPushIsReportedOnceItsObjectsAreInstalled) {
                            [](const Result<CommitOutcome>& outcome) { EXPECT_TRUE(outcome); });
     world.Run();
   };
+  const Snapshot empty = world.manager().LocalSnapshot().value();
+  EXPECT_FALSE(FindLoggedRepository(empty, world.logs(), RepositoryId{1}).value());
   push("refs/heads/applied", 'A', /*creates=*/true);
+  EXPECT_EQ(FindLoggedRepository(empty, world.logs(), RepositoryId{1})->value().head.symref,
+            "refs/heads/applied");
   const Snapshot state = world.manager().LocalSnapshot().value();
   push("refs/heads/last", 'B', /*creates=*/false);
   std::map<std::string, git::ObjectId> found;

@@ -48,7 +48,7 @@ Status MakeBareRepository(PartitionId number, const std::string& root, const Nod
     return Ok();
   }
   const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, *stores.store));
-  const auto info = QUORATE_TRY(state.FindRepository(kFirstRepository));
+  const auto info = QUORATE_TRY(txn::FindLoggedRepository(state, *stores.logs, kFirstRepository));
   if (!info) {
     return Ok();
   }

@@ -17,7 +17,6 @@ constexpr std::int64_t kErrorLastsMax = std::chrono::microseconds(env::WallClock
 // A leap matches a descent if they differ by less than this part of it. A stop rarely does that by chance.
 constexpr std::int64_t kMatchRatio = 30;
 constexpr std::int64_t kBetweenReadings = 1'000'000;
-constexpr std::int64_t kStepsDifferMax = 5 * kBetweenReadings;
 
 // The time goes back from `top` to that of the file `at`.
 struct Descent {
@@ -40,8 +39,10 @@ struct Explanation {
   std::size_t leap = 0;  // The nearest leap that has that room alone. It may lie beyond `edge`.
   std::int64_t mismatch = kLatest;  // Between that leap and the descent. kLatest: there is none.
 
+  // A matching leap beyond `edge` may belong to another error: time zones give many the same size.
   bool Beats(const Explanation& other, const Descent& descent) const {
-    return descent.Matches(mismatch) && mismatch + kBetweenReadings <= other.mismatch / kMatchRatio;
+    return (fits || !other.fits) && descent.Matches(mismatch) &&
+           mismatch + kBetweenReadings <= other.mismatch / kMatchRatio;
   }
 };
 
@@ -59,8 +60,8 @@ class TimelineDater {
     std::partial_sum(shown_.rbegin(), shown_.rend(), least_from_.rbegin(), std::ranges::min);
   }
 
-  // Returns the last right time.
-  std::int64_t Run() {
+  // `successor` is the first time of the next timeline, or kLatest. Returns the last right time.
+  std::int64_t Run(std::int64_t successor) {
     FindRight();
     std::size_t next = 0;
     std::optional<std::int64_t> before;
@@ -76,7 +77,8 @@ class TimelineDater {
       before = shown_[right];
       next = right + 1;
     }
-    AddWrong(next, shown_.size(), before, now_);
+    AddWrong(next, shown_.size(), before,
+             successor > before.value_or(former_) ? std::min(successor, now_) : now_);
     return before.value_or(former_);
   }
 
@@ -195,39 +197,6 @@ class TimelineDater {
     return behind;
   }
 
-  // The writer brackets a step, so one of the descent's very size is no chance, even beyond other leaps.
-  bool IsOppositeStep(std::size_t i, const Descent& descent) const {
-    const std::int64_t gap = shown_[i] - shown_[i - 1];
-    return names_[i].all && std::abs(gap - descent.size) <= kStepsDifferMax &&
-           descent.size > kClockErrorUnseenMax && (gap < kHeartbeatMicros || gap > kRunningGapMax);
-  }
-
-  Explanation WithEarlierStep(Explanation ahead, const Descent& descent) const {
-    for (std::size_t k = ahead.edge; k > settled_ && !descent.Matches(ahead.mismatch) &&
-                                     descent.top - shown_[right_[k]] <= kErrorLastsMax;
-         --k) {
-      if (right_[k - 1] + 1 == right_[k] && IsOppositeStep(right_[k], descent)) {
-        ahead.leap = k;
-        ahead.mismatch = 0;
-      }
-    }
-    return ahead;
-  }
-
-  Explanation WithLaterStep(Explanation behind, const Descent& descent) const {
-    for (std::size_t i = behind.edge;
-         i < shown_.size() && !IsFuture(i) && !descent.Matches(behind.mismatch) &&
-         shown_[i] + kClockSlack >= shown_[i - 1] &&
-         shown_[i - 1] - descent.bottom() <= kErrorLastsMax;
-         ++i) {
-      if (IsOppositeStep(i, descent)) {
-        behind.leap = i;
-        behind.mismatch = 0;
-      }
-    }
-    return behind;
-  }
-
   // Whether the time goes back again after the leap at `edge`, and then passes `top` for good without a correction. That leap
   // was then the same error again.
   bool IsRepeated(const Descent& descent, const Explanation& ahead, std::size_t edge) const {
@@ -262,15 +231,12 @@ class TimelineDater {
         return TakeAsCorrection(whole, ahead.leap);
       }
     }
-    Explanation ahead = ExplainAsAhead(descent);
-    Explanation behind = ExplainAsBehind(descent);
-    // Beside a match, a step that is further away belongs to another error of the same size.
-    ahead = descent.Matches(behind.mismatch) ? ahead : WithEarlierStep(ahead, descent);
-    behind = descent.Matches(ahead.mismatch) ? behind : WithLaterStep(behind, descent);
+    const Explanation ahead = ExplainAsAhead(descent);
+    const Explanation behind = ExplainAsBehind(descent);
     if (ahead.Beats(behind, descent)) {
       return TakeAsCorrection(descent, ahead.leap);
     }
-    if (behind.Beats(ahead, descent) && (behind.fits || !ahead.fits)) {
+    if (behind.Beats(ahead, descent)) {
       return behind.leap;
     }
     if (const auto right = ahead.fits ? std::nullopt : FindSecondCorrection(descent, behind.edge)) {
@@ -289,22 +255,17 @@ class TimelineDater {
 
   // Both explanations are possible. The files get the times of the likelier one.
   std::size_t Guess(const Descent& descent, const Explanation& ahead, const Explanation& behind) {
-    const std::int64_t first_ahead = shown_[right_[ahead.leap]];
-    const std::int64_t last_behind = shown_[behind.leap - 1];
-    // Most steps back are corrections. Without a leap before it, the setting that has lasted longer counts.
+    const std::int64_t lasted_ahead = descent.top - shown_[right_[ahead.leap]];
+    const std::int64_t lasted_behind = shown_[behind.leap - 1] - descent.bottom();
+    // Most steps back are corrections. Without a leap before it, a setting counts if it has lasted longer, and for a day.
     const bool is_ahead =
         !behind.fits || descent.size <= kClockErrorUnseenMax ||
         (ahead.fits ? ahead.mismatch <= behind.mismatch || !descent.Matches(behind.mismatch)
-                    : descent.top - first_ahead < last_behind - descent.bottom() &&
+                    : lasted_ahead < std::max(lasted_behind, 24 * kHeartbeatMicros) &&
                           !descent.Matches(TimeOf(behind.edge) - descent.top));
-    if (is_ahead || ahead.fits ||
-        (ahead.mismatch != kLatest && descent.top - first_ahead <= kErrorLastsMax)) {
-      AddDoubt(descent, TimeBeforeRight(ahead.leap), TimeOf(behind.leap));
-    } else {
-      // Nothing else speaks against the long time before the descent, so it counts where no other clock has shown it.
-      AddDoubt(descent, descent.bottom(),
-               std::min(std::max(last_behind + kRunningGapMax, first_ahead), TimeOf(behind.leap)));
-    }
+    const bool may_be_ahead = is_ahead || ahead.fits || lasted_ahead <= kErrorLastsMax;
+    AddDoubt(descent, may_be_ahead ? TimeBeforeRight(ahead.leap) : descent.bottom(),
+             TimeOf(behind.leap));
     return is_ahead ? TakeAsCorrection(descent, ahead.edge) : behind.edge;
   }
 
@@ -390,6 +351,15 @@ std::optional<TimeSpan> ClockFault::Place(std::int64_t time) const {
   return span.earliest <= span.latest ? std::optional(span) : std::nullopt;
 }
 
+TimeSpan WidenToFaults(TimeSpan span, const std::vector<ClockFault>& faults) {
+  for (const ClockFault& fault : faults) {
+    if (fault.lasted.earliest < span.latest && span.earliest < fault.lasted.latest) {
+      span = Hull(span, fault.lasted);
+    }
+  }
+  return span;
+}
+
 std::optional<TimeSpan> ManifestTimes::FindDoubt(std::int64_t moment) const {
   std::optional<TimeSpan> found;
   for (const TimeSpan& doubt : doubts) {
@@ -406,7 +376,8 @@ ManifestTimes DateManifests(const std::vector<ServerFileName>& names, std::int64
   for (auto name = names.begin(); name != names.end();) {
     const auto end =
         std::ranges::upper_bound(name, names.end(), name->timeline, {}, &ServerFileName::timeline);
-    former = TimelineDater({name, end}, former, ClampTime(now), times).Run();
+    former = TimelineDater({name, end}, former, ClampTime(now), times)
+                 .Run(end == names.end() ? kLatest : ClampTime(end->unix_micros));
     name = end;
   }
   return times;

@@ -44,6 +44,9 @@ struct ClockFault {
   std::optional<TimeSpan> Place(std::int64_t time) const;
 };
 
+// For advice: a moment just beside the span of one change would fail for the next change of the same fault.
+TimeSpan WidenToFaults(TimeSpan span, const std::vector<ClockFault>& faults);
+
 struct ManifestTimes {
   std::vector<TimeSpan> files{};  // One for each name. A single time, unless the clock was wrong.
   std::vector<ClockFault> faults{};

@@ -117,7 +117,7 @@ TEST(ManifestTimesPropertyTest, NoStepBackMisleadsAReader) {
          i += 1 + prng.Below(1 + server.truth.size() / 40)) {
       const Verdict verdict = JudgeMoment(server, times, server.truth[i]);
       ASSERT_NE(verdict, Verdict::kWrong) << "file " << i;
-      if (i >= corrected && (!is_ahead || stop_at_leap <= 20)) {
+      if (i >= corrected && (!is_ahead || (stop_at_leap <= 20 && lasts < size))) {
         ASSERT_EQ(verdict, Verdict::kRight) << "file " << i << " follows the correction";
       }
     }

@@ -114,6 +114,24 @@ TEST(ManifestTimesTest, OnlyTwoPossibleExplanationsLeaveADoubt) {
       << "the error repeats";
 }
 
+TEST(ManifestTimesTest, StepsOfTwoErrorsAreNotPairedAcrossStops) {
+  const auto names =
+      NamesAt({0, 14 * kHour, 12 * kHour + 1, 24 * kHour, 34 * kHour, 36 * kHour + 1});
+  EXPECT_THAT(FindWrong(names), ElementsAre(1));
+}
+
+TEST(ManifestTimesTest, AnArchiveMayBeginWithAClockThatIsAhead) {
+  const auto names = NamesAt({2 * kHour, 2 * kHour + 1800, 1801, 11 * kHour});
+  EXPECT_THAT(FindWrong(names), ElementsAre(0, 1));
+  EXPECT_TRUE(DateManifests(names, kLatest).FindDoubt(At(7800)));
+}
+
+TEST(ManifestTimesTest, TheNextTimelineEndsAFault) {
+  std::vector<ServerFileName> names = NamesAt({0, kYear, 50});
+  names[2].timeline = 2;
+  EXPECT_EQ(DateManifests(names, At(900)).files[1], (TimeSpan{At(0), At(50)}));
+}
+
 TEST(ManifestTimesTest, TheReadersClockExposesFilesThatNothingFollows) {
   EXPECT_THAT(FindWrong(NamesAt({0, kYear}), At(50)), ElementsAre(1));
   EXPECT_THAT(FindWrong(NamesAt({kYear, 10}), At(50)), ElementsAre(0));

@@ -165,6 +165,12 @@ void SimulatedYear::RunWithWrongClock() {
   Work();
   RestoreNewest();
   RestoreOldest();
+  // A leap looks like a stop. With one on either side of the correction, the archive cannot show which side was wrong.
+  for (seconds left = clock.ahead; left > WallClock::kAheadMax && clock.ahead < clock.lasts;
+       left -= hours(1)) {
+    Leap(hours(1));
+    run_.Idle(kUntilManifest);
+  }
 }
 
 // The others refuse it, and it joins them again by itself.

@@ -25,13 +25,15 @@ std::string TextOfTime(std::int64_t unix_micros) {
 }
 
 std::string AdviseOtherMoment(const TimeSpan& span) {
-  const std::string earlier =
-      span.earliest > 0 ? fmt::format("before {} UTC, or ", TextOfTime(span.earliest)) : "";
-  const std::string later = span.latest < ClampTime(kLatest)
-                                ? fmt::format("after {} UTC, or ", TextOfTime(span.latest))
-                                : "";
-  return fmt::format("Add --approximate to take the likeliest state, or name a moment {}{}none",
-                     earlier, later);
+  std::string advice = "Add --approximate to take the likeliest state";
+  // Spans of the archive's first files begin near 0.
+  if (std::chrono::microseconds(span.earliest) > std::chrono::years(1)) {
+    advice += fmt::format(", or name a moment before {} UTC", TextOfTime(span.earliest));
+  }
+  if (span.latest < ClampTime(kLatest)) {
+    advice += fmt::format(", or name a moment after {} UTC", TextOfTime(span.latest));
+  }
+  return advice + ", or leave out --until";
 }
 
 // A moment before the oldest manifest has expired, unless the archive began with that manifest.

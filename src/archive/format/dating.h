@@ -50,6 +50,7 @@ class Dating {
   TimeSpan Correct(std::int64_t time) const;
   // Whether a time is so far after the newest manifest that a running server would have written another one.
   bool IsAfterManifests(std::int64_t time) const;
+  const std::vector<ClockFault>& faults() const { return faults_; }
   // Whether the manifest that has the state precedes the moment.
   bool has_manifest() const { return listed_.latest <= moment_.unix_micros; }
 

@@ -299,7 +299,7 @@ Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& name
   }
   for (std::size_t i = at + 1; i < names.size(); ++i) {
     if (times[i].earliest <= until_unix_micros && until_unix_micros < times[i].latest) {
-      state.unplaced.emplace_back(names[i], times[i]);
+      state.unplaced.emplace_back(names[i], WidenToFaults(times[i], dated.faults));
     }
   }
   const std::vector<ServerFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, state));

@@ -396,10 +396,11 @@ class Restorer {
 
   Status FailAsUnplaced(const Segment& segment, std::size_t index) {
     restored_.is_unplaced = true;
-    const TimeSpan span = FindTimeOf(archived_, segment, index, previous_);
+    const TimeSpan span =
+        WidenToFaults(FindTimeOf(archived_, segment, index, previous_), archived_.dating->faults());
     return Error(Code::kNotFound,
                  DescribeUnplaced(fmt::format("entry {}", segment.changes[index].lsn.value), span) +
-                     ", or an entry with --lsn");
+                     ", or name an entry with --lsn. Delete the result of this attempt first");
   }
 
   // Webhooks and pruning of the new repository would wait for a time far in the future. This node's clock may be the wrong

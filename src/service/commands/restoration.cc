@@ -56,8 +56,9 @@ Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState&
                                  node.wall_clock().Now())) {
     return Ok();
   }
-  return Error(Code::kInvalidArgument, "this node cannot place that moment, because " + *doubt +
-                                           ". Correct the clock, or name an entry with --lsn");
+  return Error(Code::kInvalidArgument,
+               "this node cannot place that moment, because " + *doubt +
+                   ". Correct the clock. If it is right, add --approximate or restart the node");
 }
 
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,

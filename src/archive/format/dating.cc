@@ -148,8 +148,10 @@ std::optional<TimeSpan> Dating::FindInFaults(std::int64_t time, const TimeSpan& 
   for (const ClockFault& fault : faults_) {
     if (const std::optional<TimeSpan> span = fault.Place(time);
         span && span->earliest <= bounds.latest && span->latest >= bounds.earliest) {
-      found = Hull({.earliest = span->earliest, .latest = std::min(span->latest, bounds.latest)},
-                   found);
+      const TimeSpan one{.earliest = span->earliest,
+                         .latest = std::min(span->latest, bounds.latest)};
+      // The records come last. Each is more exact than the same fault as the manifests show it.
+      found = found && Hull(one, found) == *found ? one : Hull(one, found);
     }
   }
   return found;

@@ -126,6 +126,13 @@ void SimulatedYear::SetClock(SimulatedNode& node, seconds ahead, bool is_believe
   }
 }
 
+// A restore relies on the manifest that lists a segment within minutes, so no leap may skip that.
+void SimulatedYear::LetPositionsBeListed() {
+  run_.Idle(kUntilManifest);
+  Leap(minutes(1));
+  run_.Idle(2 * kUntilManifest);
+}
+
 // The jobs get a chance to do harm, and then must come due as if nothing had happened.
 void SimulatedYear::RunWithWrongClock() {
   const RunFolder::Nodes nodes = place_.all_nodes();
@@ -149,10 +156,7 @@ void SimulatedYear::RunWithWrongClock() {
     SetClock(node, clock.ahead, is_believed, /*restarts=*/true);
   }
   if (clock.lasts > seconds(0)) {
-    // A restore relies on the manifest that lists a segment within minutes, so no leap may skip that.
-    run_.Idle(kUntilManifest);
-    Leap(minutes(1));
-    run_.Idle(2 * kUntilManifest);
+    LetPositionsBeListed();
     Leap(clock.lasts);
     team_.Work();
   }
@@ -166,10 +170,14 @@ void SimulatedYear::RunWithWrongClock() {
   RestoreNewest();
   RestoreOldest();
   // A leap looks like a stop. With one on either side of the correction, the archive cannot show which side was wrong.
-  for (seconds left = clock.ahead; left > WallClock::kAheadMax && clock.ahead < clock.lasts;
-       left -= hours(1)) {
-    Leap(hours(1));
-    run_.Idle(kUntilManifest);
+  if (clock.ahead > WallClock::kAheadMax && clock.ahead < clock.lasts) {
+    LetPositionsBeListed();
+    for (seconds left = clock.ahead; left > seconds(0); left -= hours(1)) {
+      Leap(hours(1) - minutes(2));
+      LetPositionsBeListed();
+      Leap(minutes(1));
+      run_.Idle(kUntilManifest);
+    }
   }
 }
 

@@ -53,7 +53,12 @@ void YearLedger::NoteClock(std::chrono::seconds by, bool is_believed) {
   for (YearRepository& repository : repositories) {
     for (YearRepository::Abandoned& one : repository.abandoned) {
       const bool is_shown_again = one.dated > TrueNow() + by && one.kept_until != UnixTime();
-      one.looks_needed = is_shown_again ? kLooks : one.looks_needed;
+      // To a node, a second jump ahead looks like the correction of the time since the first.
+      const bool is_between =
+          by > kNoTime && std::ranges::any_of(episodes, [&](const Episode& episode) {
+            return episode.ended <= one.dated && TrueNow() < episode.ended + episode.ahead;
+          });
+      one.looks_needed = is_shown_again || is_between ? kLooks : one.looks_needed;
     }
   }
   ahead = by;

@@ -61,6 +61,7 @@ class SimulatedYear {
   void CutPowerOfOne();
   WrongClock ChooseWrongClock();
   void SetClock(SimulatedNode& node, seconds ahead, bool is_believed, bool restarts);
+  void LetPositionsBeListed();
   void RunWithWrongClock();
   void ReturnOneFromSnapshot();
   void ReturnAllFromSnapshots();

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/liveness/clock_watch.h"
 #include "cluster/testing/cluster_fixture.h"
@@ -76,6 +77,17 @@ class ClusterClockTest : public ClusterTest {
     return packs;
   }
 };
+
+TEST_F(ClusterClockTest, ANodeThatIsBehindDatesChangesLikeTheOthers) {
+  Replicate("a");
+  Restart(0, std::chrono::days(-20));
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->wall.FindError().count() != 0; }));
+  // Ids and entries use the same clock. A UUID of version 7 begins with its milliseconds.
+  const std::chrono::milliseconds dated(
+      ReadBigEndian64(nodes_[0]->node->meta().NewTransactionId().bytes) >> 16);
+
+  EXPECT_GT(dated, nodes_[1]->wall.Now() - std::chrono::days(1));
+}
 
 TEST(ClockWatchTest, NeitherHalfOfTheNodesIsRightAgainstTheOther) {
   const std::chrono::microseconds none(0);

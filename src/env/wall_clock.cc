@@ -49,6 +49,7 @@ void WallClock::Start(const std::optional<Memory>& stored, bool has_other_nodes)
             .offset = offset,
             .started_at = monotonic,
             .awaits_others = has_other_nodes,
+            .majority_offset = offset,
             .memory = stored.value_or(Memory())};
   if (stored && now - stored->last > kStopMax) {
     state_.long_stop = now - stored->last;
@@ -76,6 +77,10 @@ microseconds WallClock::Read() const {
   } else if (monotonic - *state_.jumped_at >= kDoubtFor) {
     state_.jumped_at.reset();
     state_.trusted_offset = offset;
+  }
+  if (std::chrono::abs(step) > kAheadMax) {
+    state_.error = {};
+    state_.stepped_at = monotonic;
   }
   state_.offset = offset;
   state_.memory.last = now;
@@ -155,6 +160,34 @@ void WallClock::NoteDifference(std::optional<microseconds> ahead) {
   if (ahead && std::chrono::abs(*ahead) <= kDifferenceMax) {
     state_.long_stop.reset();
   }
+}
+
+void WallClock::NoteMajority(microseconds ahead) {
+  constexpr std::chrono::seconds kComparisonAgeMax(30);
+  const MutexLock lock(mutex_);
+  Read();
+  const microseconds offset = state_.offset - ahead;
+  if (!state_.stepped_at || clock_.Monotonic() - *state_.stepped_at > kComparisonAgeMax ||
+      std::chrono::abs(offset - state_.majority_offset) <= kAheadMax) {
+    state_.majority_offset = offset;
+    state_.error = std::chrono::abs(ahead) > kAheadMax ? ahead : microseconds(0);
+    has_error_ = state_.error != microseconds(0);
+  }
+}
+
+microseconds WallClock::FindError() const {
+  const MutexLock lock(mutex_);
+  Read();
+  return state_.error;
+}
+
+microseconds WallClock::Corrected::WallUnix() const {
+  if (!wall_.has_error_) {
+    return wall_.clock_.WallUnix();
+  }
+  const MutexLock lock(wall_.mutex_);
+  const microseconds now = wall_.Read();
+  return now - wall_.state_.error;
 }
 
 WallClock::Memory WallClock::Remember() const {

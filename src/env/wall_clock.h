@@ -12,6 +12,7 @@
 // One for each process. Safe from any thread. Nothing blocks.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -75,6 +76,11 @@ class WallClock {
   // The last value of NoteDifference().
   std::optional<std::chrono::microseconds> FindDifference() const;
 
+  // By how much the clock is ahead, if most nodes agree that it is more than kAheadMax off. Otherwise 0.
+  std::chrono::microseconds FindError() const;
+  // The clock without that error, for the times of changes. A node leads each group that it wakes, whatever its clock shows.
+  const Clock& corrected() const { return corrected_; }
+
   // For schedules: whether `period` has passed since a stored time. No job waits for a time far in the future.
   bool HasPassed(std::chrono::microseconds stored, std::chrono::microseconds period) const;
   // Whether a time that should be in the past of `now` was written under a wrong clock.
@@ -88,9 +94,21 @@ class WallClock {
   void Start(const std::optional<Memory>& stored, bool has_other_nodes);
   // By how much the clock is ahead of most nodes. Nothing: no other node answers.
   void NoteDifference(std::optional<std::chrono::microseconds> ahead);
+  // The same, but 0 if no time has a majority.
+  void NoteMajority(std::chrono::microseconds ahead);
   Memory Remember() const;
 
  private:
+  class Corrected final : public Clock {
+   public:
+    explicit Corrected(const WallClock& wall) : wall_(wall) {}
+    std::chrono::nanoseconds Monotonic() const override { return wall_.clock_.Monotonic(); }
+    std::chrono::microseconds WallUnix() const override;
+
+   private:
+    const WallClock& wall_;
+  };
+
   struct State {
     // The wall clock minus the monotonic one: the last value that was trusted, and the last one that was seen.
     std::chrono::microseconds trusted_offset{};
@@ -100,6 +118,10 @@ class WallClock {
     std::optional<std::chrono::microseconds> long_stop{};
     bool awaits_others = false;
     std::optional<std::chrono::microseconds> ahead_of_most{};
+    // A step ends the error, until a comparison shows the former offset of the majority again, or is clearly later.
+    std::chrono::microseconds error{};
+    std::chrono::microseconds majority_offset{};
+    std::optional<std::chrono::nanoseconds> stepped_at{};
     Memory memory{};
   };
 
@@ -109,6 +131,8 @@ class WallClock {
   std::optional<std::string> FindDoubt() const QUORATE_REQUIRES(mutex_);
 
   const Clock& clock_;
+  const Corrected corrected_{*this};
+  std::atomic<bool> has_error_{false};  // Keeps pushes off the mutex.
   mutable Mutex mutex_;
   mutable State state_ QUORATE_GUARDED_BY(mutex_);
 };

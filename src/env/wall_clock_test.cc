@@ -36,6 +36,26 @@ TEST_F(WallClockTest, TimeThatPassesAndSmallStepsCauseNoDoubt) {
   EXPECT_EQ(clock_.Cutoff(days(10)).value(), env_.WallUnix() - days(10));
 }
 
+TEST_F(WallClockTest, ChangesGetTheTimeOfTheMajority) {
+  const microseconds truth = env_.WallUnix();
+  clock_.NoteMajority(seconds(5));
+  EXPECT_EQ(clock_.corrected().WallUnix(), truth) << "a small difference stays";
+  Jump(-days(20));
+  clock_.NoteMajority({});  // From before the step.
+  clock_.NoteMajority(-days(20));
+  EXPECT_EQ(clock_.corrected().WallUnix(), truth);
+  EXPECT_EQ(clock_.Now(), truth - days(20));
+
+  Jump(days(20));
+  EXPECT_EQ(clock_.corrected().WallUnix(), truth);
+  clock_.NoteMajority(-days(20));  // From before the step.
+  EXPECT_EQ(clock_.corrected().WallUnix(), truth);
+
+  Restart(days(3), /*has_other_nodes=*/true);
+  clock_.NoteMajority(days(3));
+  EXPECT_EQ(clock_.corrected().WallUnix(), truth);
+}
+
 TEST_F(WallClockTest, AJumpIsDoubtedUntilTheClockReturns) {
   Jump(days(365));
   EXPECT_EQ(clock_.Cutoff(days(10)).error().message(),

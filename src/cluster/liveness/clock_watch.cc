@@ -72,6 +72,9 @@ void ClockWatch::Start(bool has_other_nodes) {
 
 Status ClockWatch::Poll(const std::vector<microseconds>& ahead_of_others) {
   env_.wall.NoteDifference(JudgeClock(ahead_of_others));
+  if (ahead_of_others.size() >= 2) {  // Otherwise the last majority counts on.
+    env_.wall.NoteMajority(AheadOfMost(ahead_of_others));
+  }
   Report();
   Memory memory = env_.wall.Remember();
   if (std::chrono::abs(memory.last - saved_.last) < kSaveClockEvery) {

@@ -133,7 +133,7 @@ Status Partition::OpenParts() {
                                   .packs = objects_.get(),
                                   .files = objects_ == nullptr ? nullptr : &env_.files,
                                   .root = options_.root,
-                                  .clock = env_.clock,
+                                  .clock = env_.wall.corrected(),
                                   .random = env_.random,
                                   .logger = env_.logger,
                                   .metrics = env_.metrics,

@@ -162,7 +162,7 @@ class LfsIntake {
     files.push_back(QUORATE_TRY(receiver_->Finish()));
     QUORATE_TRY(
         txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
-                            services_.deps.clock.WallUnix() / std::chrono::microseconds(1)));
+                            services_.deps.node.wall_clock().corrected().WallUnix().count()));
     return was_lost ? repository_.SpreadLfsFile(upload_.id) : Ok();
   }
 

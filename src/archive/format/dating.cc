@@ -207,7 +207,9 @@ TimeSpan Dating::Place(PartitionId partition, const Segment& segment, std::size_
           previous - kClockSlack,
           has_one_clock ? archived.earliest - std::max<std::int64_t>(written - time, 0) : 0),
       .latest = is_written_right ? std::min(archived.latest, written_by) : archived.latest};
-  const bool is_ahead = time > bounds.latest + kClockSlack;
+  const bool is_ahead =
+      time > bounds.latest + kClockSlack ||
+      (written != 0 && !has_one_clock && FindInFaults(time, {.latest = written_by}));
   // A pause can delay a position, so a manifest without it does not refute the only explanation of a time.
   const std::optional<TimeSpan> in_fault =
       FindInFaults(time, is_ahead ? TimeSpan{.latest = bounds.latest} : bounds);

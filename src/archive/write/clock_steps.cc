@@ -11,10 +11,12 @@ bool ClockSteps::Note(std::chrono::nanoseconds monotonic, std::chrono::microseco
   constexpr std::size_t kStepsMax = 16;
   const std::int64_t micros = monotonic / std::chrono::microseconds(1);
   const Reading now{.monotonic = micros, .offset = wall.count() - micros};
+  first_ = last_ ? first_ : now;
   const Reading before = std::exchange(last_, now).value_or(now);
   if (std::abs(now.offset - before.offset) <= kClockSlack) {
     return false;
   }
+  first_.reset();
   if (steps_.size() == kStepsMax) {
     steps_.erase(steps_.begin());
   }
@@ -29,7 +31,7 @@ bool ClockSteps::Note(std::chrono::nanoseconds monotonic, std::chrono::microseco
   return true;
 }
 
-// The node may stop before its clock returns. It dates changes only until it has handed over its leaderships.
+// The node may stop before its clock returns. Later changes get the time of the other nodes.
 void ClockSteps::NoteDifference(std::chrono::microseconds ahead) {
   if (steps_.empty() || !last_) {
     return;
@@ -39,6 +41,16 @@ void ClockSteps::NoteDifference(std::chrono::microseconds ahead) {
   if (std::abs(right_offset - step.before.offset) <= kClockSlack &&
       !std::exchange(step.is_reported, true)) {
     AddFault(step, last_->monotonic + kClockSlack, step.before.offset);
+  }
+}
+
+// An error that comes later without a step is that of the other nodes.
+void ClockSteps::NoteError(std::chrono::microseconds error) {
+  if (error.count() != 0 && first_ && last_ &&
+      last_->monotonic - first_->monotonic <= kClockSlack) {
+    AddFault({.before = {.monotonic = first_->monotonic - kClockSlack}, .after = *first_},
+             last_->monotonic + kClockSlack, first_->offset - error.count());
+    first_.reset();
   }
 }
 

@@ -25,6 +25,8 @@ class ClockSteps {
   }
   // The clock is so far ahead of most nodes. If its last step explains that, the step has begun a fault.
   void NoteDifference(std::chrono::microseconds ahead);
+  // env::WallClock::FindError(). Without a step, the error was there at the start.
+  void NoteError(std::chrono::microseconds error);
   // The times in which the clock was away from the other nodes, or from a setting to which it has returned.
   std::vector<ClockFault> TakeFaults();
 
@@ -42,6 +44,7 @@ class ClockSteps {
 
   void AddFault(const Step& step, std::int64_t until_monotonic, std::int64_t right_offset);
 
+  std::optional<Reading> first_;  // Until the clock is set, or the start has its fault.
   std::optional<Reading> last_;
   std::vector<Step> steps_;  // The latest ones that no other has undone.
   std::vector<ClockFault> faults_;

@@ -45,5 +45,19 @@ TEST(ClockStepsTest, OtherNodesExposeAStepBeforeTheClockReturns) {
   EXPECT_EQ(faults[0].Place(MicrosOfSeconds(91'012)), (TimeSpan{truth, truth}));
 }
 
+TEST(ClockStepsTest, AMajorityExposesAStart) {
+  using std::chrono::seconds;
+  ClockSteps steps;
+  steps.Note(seconds(10), seconds(91'010));
+  steps.NoteError(seconds(0));
+  steps.Note(seconds(11), seconds(91'011));
+  steps.NoteError(seconds(-9000));
+  steps.NoteError(seconds(-9000));
+  const std::vector<ClockFault> faults = steps.TakeFaults();
+  ASSERT_EQ(faults.size(), 1U);
+  const std::int64_t truth = MicrosOfSeconds(100'010);
+  EXPECT_EQ(faults[0].Place(MicrosOfSeconds(91'010)), (TimeSpan{truth, truth}));
+}
+
 }  // namespace
 }  // namespace quorate::archive

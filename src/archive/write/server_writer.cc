@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::chrono::minutes kPositionsEvery(1);
 constexpr std::chrono::seconds kLastFileAfter(1);
+constexpr std::chrono::seconds kRoundMax(5);
 constexpr std::size_t kClockFaultsMax = 100;
 constexpr std::size_t kFilesBetweenAllMax = 1000;
 // Beyond these, changes are gathered into one file.
@@ -61,14 +62,17 @@ void ServerWriter::ReadClock() {
   const std::chrono::nanoseconds monotonic = deps_.clock.Monotonic();
   // A pause of the machine looks like a step to a reader, so it gets such a file too.
   const std::int64_t last = steps_.reading();
-  const std::int64_t before = std::max(last, steps_.ReadingAt(monotonic - kLastFileAfter));
-  if (leads_ && noted_as_manifest_ && !stepped_ && before - last > kClockErrorUnseenMax &&
+  const std::int64_t resumed = steps_.ReadingAt(monotonic - kRoundMax);
+  const bool has_paused = resumed - last > kClockErrorUnseenMax;
+  const std::int64_t before = has_paused ? resumed : last;
+  if (has_paused && leads_ && noted_as_manifest_ && !stepped_ &&
       last - noted_unix_micros_ > kClockSlack) {
     Queue({.unix_micros = last, .lsn = noted_lsn_}, {}, false);
   }
   const bool is_set = steps_.Note(monotonic, deps_.node.wall_clock().Now());
   if (const auto ahead = deps_.node.wall_clock().FindDifference()) {
     steps_.NoteDifference(*ahead);
+    steps_.NoteError(deps_.node.wall_clock().FindError());
   }
   if (is_set && leads_ && noted_as_manifest_ && !stepped_.exchange(true) &&
       before > noted_unix_micros_) {

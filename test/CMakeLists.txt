@@ -108,7 +108,7 @@ set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKI
 add_test(NAME e2e.soak COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py $<TARGET_FILE:quorate> --minutes 1)
 set_tests_properties(e2e.soak PROPERTIES LABELS ${slow_unless_sanitized} TIMEOUT 900)
 # Builds the former release the first time.
-foreach(release e5ee062 7161ae2c)
+foreach(release e5ee062 7161ae2c 0f12dd34)
   quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)
   set_tests_properties(e2e.upgrade_from_${release} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()

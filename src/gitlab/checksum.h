@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 

@@ -7,7 +7,7 @@
 
 #include "base/utf8.h"
 #include "gitlab/internal/gitaly.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -18,7 +18,7 @@
 #include "git/protocol/pkt_line.h"
 #include "gitlab/rails_route.h"
 #include "http_client/authorities.h"
-#include "query/blob.h"
+#include "query/files/blob.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "gitlab/options.h"
-#include "query/git_tools.h"
+#include "query/processes/git_tools.h"
 
 namespace quorate::gitlab {
 

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/utf8.h"
 #include "git/repository_name.h"
-#include "query/tree.h"
+#include "query/files/tree.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -6,7 +6,7 @@
 #include <random>
 #include <vector>
 
-#include "query/tree.h"
+#include "query/files/tree.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "base/bytes.h"
 #include "git/object/parsed_object.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -19,7 +19,7 @@
 #include "gitlab/errors.h"
 #include "net/hop.h"
 #include "net/side_tasks.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 namespace {

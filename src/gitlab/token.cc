@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "base/hmac.h"
 #include "git/object/parsed_object.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 

@@ -15,7 +15,7 @@
 #include "git/object/parsed_object.h"
 #include "mirror/leases.h"
 #include "mirror/lfs_files.h"
-#include "query/ancestry.h"
+#include "query/history/ancestry.h"
 #include "service/read/repository_reader.h"
 #include "service/repository_settings.h"
 

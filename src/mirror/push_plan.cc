@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::mirror {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "access/ssh_keys.h"
 #include "base/bytes.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::mirror {
 namespace {

@@ -6,13 +6,13 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "query/blob.h"
-#include "query/decoding.h"
-#include "query/glob.h"
-#include "query/mailmap.h"
-#include "query/object_text.h"
-#include "query/trailers.h"
-#include "query/tree.h"
+#include "query/common/glob.h"
+#include "query/files/blob.h"
+#include "query/files/decoding.h"
+#include "query/files/tree.h"
+#include "query/history/mailmap.h"
+#include "query/history/object_text.h"
+#include "query/history/trailers.h"
 
 namespace quorate::query {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/admission/admission.h"
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"

@@ -12,7 +12,7 @@
 #include "gitlab/copies/sources.h"
 #include "gitlab/handlers/messages.h"
 #include "gitlab/hooks/custom_hooks.h"
-#include "query/blob.h"
+#include "query/files/blob.h"
 #include "service/commands/repository_commands.h"
 #include "service/import/copy_refs.h"
 #include "service/import/snapshot_tar.h"

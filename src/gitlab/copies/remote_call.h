@@ -10,7 +10,7 @@
 #include "gitlab/internal/rpc.h"
 #include "grpc/call.h"
 #include "grpc/client_pool.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/blob.h"
-#include "query/generated.h"
-#include "query/object_lists.h"
-#include "query/revision.h"
-#include "query/tree.h"
+#include "query/browse/generated.h"
+#include "query/files/blob.h"
+#include "query/files/tree.h"
+#include "query/history/object_lists.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "gitlab/handlers/messages.h"
 #include "gitlab/signer.h"
-#include "query/ancestry.h"
-#include "query/listing.h"
-#include "query/object_lists.h"
-#include "query/revision.h"
+#include "query/common/listing.h"
+#include "query/history/ancestry.h"
+#include "query/history/object_lists.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/changes.h"
-#include "query/git_tools.h"
-#include "query/patch.h"
-#include "query/revision.h"
+#include "query/files/changes.h"
+#include "query/files/patch.h"
+#include "query/history/revision.h"
+#include "query/processes/git_tools.h"
 
 namespace quorate::gitlab {
 namespace {

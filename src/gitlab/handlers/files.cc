@@ -15,12 +15,12 @@
 
 #include "gitlab/handlers/messages.h"
 #include "gitlab/lfs_filter.h"
-#include "query/attributes.h"
-#include "query/git_tools.h"
-#include "query/languages.h"
-#include "query/license.h"
-#include "query/revision.h"
-#include "query/tree.h"
+#include "query/browse/languages.h"
+#include "query/browse/license.h"
+#include "query/files/attributes.h"
+#include "query/files/tree.h"
+#include "query/history/revision.h"
+#include "query/processes/git_tools.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -10,12 +10,12 @@
 
 #include "git/object/parsed_object.h"
 #include "gitlab/handlers/messages.h"
-#include "query/decorations.h"
-#include "query/last_commits.h"
-#include "query/pages.h"
-#include "query/revision.h"
-#include "query/tree.h"
-#include "query/walk.h"
+#include "query/browse/pages.h"
+#include "query/files/tree.h"
+#include "query/history/decorations.h"
+#include "query/history/last_commits.h"
+#include "query/history/revision.h"
+#include "query/history/walk.h"
 
 namespace quorate::gitlab {
 namespace {

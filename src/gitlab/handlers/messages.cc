@@ -19,8 +19,8 @@
 #include "base/bytes.h"
 #include "base/to_utf8.h"
 #include "base/utf8.h"
-#include "query/revision.h"
-#include "query/trailers.h"
+#include "query/history/revision.h"
+#include "query/history/trailers.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "gitlab/internal/rpc.h"
-#include "query/changes.h"
-#include "query/object_text.h"
-#include "query/ref_list.h"
-#include "query/repo.h"
-#include "query/tree.h"
+#include "query/common/repo.h"
+#include "query/files/changes.h"
+#include "query/files/tree.h"
+#include "query/history/object_text.h"
+#include "query/history/ref_list.h"
 
 namespace quorate::gitlab {
 

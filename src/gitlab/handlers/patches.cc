@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/patch.h"
-#include "query/revision.h"
-#include "query/tree.h"
+#include "query/files/patch.h"
+#include "query/files/tree.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

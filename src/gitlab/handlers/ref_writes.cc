@@ -12,7 +12,7 @@
 
 #include "git/ref_name.h"
 #include "gitlab/handlers/messages.h"
-#include "query/revision.h"
+#include "query/history/revision.h"
 #include "service/commands/import_bundle.h"
 #include "service/commands/move_refs.h"
 

@@ -14,8 +14,8 @@
 #include "base/bytes.h"
 #include "gitlab/checksum.h"
 #include "gitlab/handlers/messages.h"
-#include "query/ref_list.h"
-#include "query/revision.h"
+#include "query/history/ref_list.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

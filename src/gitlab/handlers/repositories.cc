@@ -13,7 +13,7 @@
 #include "gitlab/copies/pools.h"
 #include "gitlab/handlers/messages.h"
 #include "gitlab/housekeeping/fsck_answer.h"
-#include "query/git_tools.h"
+#include "query/processes/git_tools.h"
 #include "service/commands/repository_commands.h"
 #include "service/read/long_job.h"
 

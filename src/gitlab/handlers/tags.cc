@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/glob.h"
-#include "query/object_lists.h"
-#include "query/ref_list.h"
-#include "query/revision.h"
+#include "query/common/glob.h"
+#include "query/history/object_lists.h"
+#include "query/history/ref_list.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

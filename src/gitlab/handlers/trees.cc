@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/last_commits.h"
-#include "query/listing.h"
-#include "query/revision.h"
-#include "query/tree.h"
+#include "query/common/listing.h"
+#include "query/files/tree.h"
+#include "query/history/last_commits.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -14,7 +14,7 @@
 #include "gitlab/hooks/custom_hooks.h"
 #include "hooks/hook_files.h"
 #include "hooks/scripts.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "txn/blocking.h"
 
 namespace quorate::gitlab {

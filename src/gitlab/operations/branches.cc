@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "gitlab/operations/operation.h"
-#include "query/ancestry.h"
-#include "query/revision.h"
+#include "query/history/ancestry.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -11,8 +11,8 @@
 #include "git/object/parsed_object.h"
 #include "gitlab/operations/file_stream.h"
 #include "gitlab/operations/operation.h"
-#include "query/revision.h"
-#include "query/tree_editor.h"
+#include "query/history/revision.h"
+#include "query/write/tree_editor.h"
 #include "service/write/apply_patches.h"
 
 namespace quorate::gitlab {

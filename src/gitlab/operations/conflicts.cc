@@ -18,10 +18,10 @@
 
 #include "base/bytes.h"
 #include "gitlab/operations/operation.h"
-#include "query/conflict_markers.h"
-#include "query/merge.h"
-#include "query/revision.h"
-#include "query/tree_editor.h"
+#include "query/history/revision.h"
+#include "query/write/conflict_markers.h"
+#include "query/write/merge.h"
+#include "query/write/tree_editor.h"
 
 namespace quorate::gitlab {
 namespace {

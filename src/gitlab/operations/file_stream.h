@@ -4,14 +4,14 @@
 #include <vector>
 
 #include "gitlab/operations/operation.h"
-#include "query/file_actions.h"
+#include "query/write/file_actions.h"
 
 namespace quorate::gitlab {
 
 // Reads the messages after the header, and writes the contents into the draft as blobs. Memory does not grow with them.
 Result<std::vector<query::FileAction>> ReceiveActions(Context& context, service::Draft& draft);
 
-// Gives the errors of query/file_actions.h the statuses and texts of UserCommitFiles.
+// Gives the errors of query/write/file_actions.h the statuses and texts of UserCommitFiles.
 Error WordedFileFault(Error error);
 
 }  // namespace quorate::gitlab

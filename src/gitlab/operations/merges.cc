@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "gitlab/operations/operation.h"
-#include "query/glob.h"
-#include "query/merge.h"
-#include "query/revision.h"
+#include "query/common/glob.h"
+#include "query/history/revision.h"
+#include "query/write/merge.h"
 #include "service/write/push_draft.h"
 
 namespace quorate::gitlab {

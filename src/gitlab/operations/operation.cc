@@ -20,7 +20,7 @@
 #include "gitlab/copies/sources.h"
 #include "gitlab/signer.h"
 #include "gitlab/traffic/rails_gate.h"
-#include "query/revision.h"
+#include "query/history/revision.h"
 #include "service/config_overlay.h"
 #include "service/write/push_draft.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/new_objects.h"
+#include "query/write/new_objects.h"
 #include "service/write/draft.h"
 
 namespace quorate::gitlab {

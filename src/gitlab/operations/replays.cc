@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "gitlab/operations/operation.h"
-#include "query/ancestry.h"
-#include "query/merge.h"
-#include "query/revision.h"
+#include "query/history/ancestry.h"
+#include "query/history/revision.h"
+#include "query/write/merge.h"
 
 namespace quorate::gitlab {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "gitlab/operations/operation.h"
-#include "query/revision.h"
+#include "query/history/revision.h"
 
 namespace quorate::gitlab {
 namespace {

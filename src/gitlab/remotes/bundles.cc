@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/bundle.h"
+#include "query/processes/bundle.h"
 #include "service/remote/clone.h"
 
 namespace quorate::gitlab {

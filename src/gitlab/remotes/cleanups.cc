@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/ref_commits.h"
+#include "query/history/ref_commits.h"
 #include "service/commands/move_refs.h"
 #include "service/remote/rewrite_history.h"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "gitlab/handlers/messages.h"
-#include "query/range_diff.h"
+#include "query/processes/range_diff.h"
 
 namespace quorate::gitlab {
 namespace {

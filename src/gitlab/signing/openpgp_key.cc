@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "gitlab/signing/signing_key.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 namespace {

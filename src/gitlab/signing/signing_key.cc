@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::gitlab {
 

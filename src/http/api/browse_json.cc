@@ -7,8 +7,8 @@
 
 #include "git/object/lfs_pointer.h"
 #include "http/api/named_entry.h"
-#include "query/decoding.h"
-#include "query/entry_targets.h"
+#include "query/browse/entry_targets.h"
+#include "query/files/decoding.h"
 
 namespace quorate::http {
 namespace {

@@ -13,8 +13,8 @@
 #include "http/common/json_answers.h"
 #include "http/common/request.h"
 #include "http/transport/exchange.h"
-#include "query/growing_charge.h"
-#include "query/repo.h"
+#include "query/common/growing_charge.h"
+#include "query/common/repo.h"
 #include "service/read/visible_commit.h"
 #include "service/read/worker.h"
 

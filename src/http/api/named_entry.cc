@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "query/pages.h"
+#include "query/browse/pages.h"
 
 namespace quorate::http {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "http/api/browser.h"
-#include "query/tree.h"
+#include "query/files/tree.h"
 
 namespace quorate::http {
 

@@ -14,11 +14,11 @@
 #include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
 #include "http/transport/uri.h"
-#include "query/blob.h"
-#include "query/decoding.h"
-#include "query/entry_targets.h"
-#include "query/readme.h"
-#include "query/search.h"
+#include "query/browse/entry_targets.h"
+#include "query/browse/readme.h"
+#include "query/browse/search.h"
+#include "query/files/blob.h"
+#include "query/files/decoding.h"
 #include "service/read/markdown_process.h"
 
 namespace quorate::http {

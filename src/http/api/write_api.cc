@@ -19,7 +19,7 @@
 #include "http/common/forward.h"
 #include "http/common/json_answers.h"
 #include "net/fiber.h"
-#include "query/file_actions.h"
+#include "query/write/file_actions.h"
 #include "service/read/worker.h"
 #include "service/write/branch_changes.h"
 #include "service/write/branch_write.h"

@@ -15,7 +15,7 @@
 #include "base/percent.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
-#include "query/file_actions.h"
+#include "query/write/file_actions.h"
 #include "service/push/default_branch.h"
 
 namespace quorate::http {

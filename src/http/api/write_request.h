@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/protocol/push_request.h"
-#include "query/new_objects.h"
+#include "query/write/new_objects.h"
 #include "service/write/branch_changes.h"
 #include "service/write/branch_write.h"
 

@@ -8,7 +8,7 @@
 
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
-#include "query/safe_html.h"
+#include "query/browse/safe_html.h"
 
 namespace quorate::http {
 namespace {

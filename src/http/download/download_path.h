@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "query/git_tools.h"
+#include "query/processes/git_tools.h"
 
 namespace quorate::http {
 

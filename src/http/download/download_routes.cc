@@ -19,9 +19,9 @@
 #include "http/download/download_headers.h"
 #include "http/download/download_path.h"
 #include "http/download/url_revision.h"
-#include "query/archive_survey.h"
-#include "query/blob.h"
-#include "query/pages.h"
+#include "query/browse/pages.h"
+#include "query/files/blob.h"
+#include "query/processes/archive_survey.h"
 #include "service/download/commit_archive.h"
 
 namespace quorate::http {

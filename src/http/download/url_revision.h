@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/visible_commit.h"
 
 namespace quorate::http {

@@ -13,7 +13,7 @@
 
 #include "git/testing/git_repo.h"
 #include "objects/testing/memory_source.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::query {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/authorize.h"
 #include "service/push/pusher.h"
 #include "service/repository_settings.h"

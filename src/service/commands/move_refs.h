@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "objects/object_store.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "query/listing_cache.h"
+#include "query/common/listing_cache.h"
 #include "service/download/compressor.h"
 #include "service/download/git_tar.h"
 #include "service/download/zip_writer.h"

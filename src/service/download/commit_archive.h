@@ -7,8 +7,8 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "query/archive_survey.h"
-#include "query/git_tools.h"
+#include "query/processes/archive_survey.h"
+#include "query/processes/git_tools.h"
 #include "service/download/download_source.h"
 
 namespace quorate::service {

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "git/object/lfs_pointer.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/worker.h"
 #include "txn/snapshot.h"
 

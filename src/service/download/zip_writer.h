@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/download/member_sink.h"
 
 namespace quorate::service {

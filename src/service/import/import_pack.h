@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/commands/move_refs.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "git/object/object_id.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::service {
 

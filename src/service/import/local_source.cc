@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "query/revision.h"
+#include "query/history/revision.h"
 #include "service/read/repository_reader.h"
 
 namespace quorate::service {

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/protocol/pkt_line.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::service {
 

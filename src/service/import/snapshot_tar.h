@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 #include "git/object/object_id.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/worker.h"
 
 namespace quorate::service {

@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "git/object/lfs_pointer.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::service {

@@ -16,7 +16,7 @@
 #include "base/digest.h"
 #include "base/utf8.h"
 #include "env/wait.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "service/lfs/version.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"

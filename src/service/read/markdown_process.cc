@@ -11,9 +11,9 @@
 #include <sstream>
 
 #include "env/posix/child_limits.h"
-#include "query/listing.h"
-#include "query/markdown.h"
-#include "query/safe_html.h"
+#include "query/browse/markdown.h"
+#include "query/browse/safe_html.h"
+#include "query/common/listing.h"
 #include "service/read/query_child.h"
 #include "service/read/worker.h"
 

@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "env/child.h"
 #include "objects/query_source.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/worker.h"
 
 namespace quorate::service {

@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "git/rules/hidden_refs.h"
 #include "objects/quarantine_reader.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/admission/admission.h"
 #include "service/read/worker.h"
 #include "service/read_repository.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "query/ref_list.h"
-#include "query/revision.h"
+#include "query/history/ref_list.h"
+#include "query/history/revision.h"
 
 namespace quorate::service {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 
 namespace quorate::service {
 

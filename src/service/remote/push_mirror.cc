@@ -14,9 +14,9 @@
 
 #include "git/object/parsed_object.h"
 #include "git/ref_name.h"
-#include "query/ancestry.h"
-#include "query/glob.h"
-#include "query/revision.h"
+#include "query/common/glob.h"
+#include "query/history/ancestry.h"
+#include "query/history/revision.h"
 #include "service/read/repository_reader.h"
 #include "service/remote/remote_refs.h"
 #include "service/remote/scratch_repository.h"

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/admission/admission.h"
 #include "service/read/worker.h"
 #include "service/remote/remote.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/commands/move_refs.h"
 #include "service/remote/scratch_repository.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "query/tree.h"
+#include "query/files/tree.h"
 #include "service/lfs/transfers.h"
 #include "txn/lfs_records.h"
 

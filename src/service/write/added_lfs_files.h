@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "cluster/common/repository.h"
-#include "query/added_files.h"
+#include "query/write/added_files.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
 #include "service/write/branch_write.h"

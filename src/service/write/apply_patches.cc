@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "git/object/parsed_object.h"
-#include "query/git_tools.h"
-#include "query/revision.h"
-#include "query/tree.h"
+#include "query/files/tree.h"
+#include "query/history/revision.h"
+#include "query/processes/git_tools.h"
 
 namespace quorate::service {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "query/new_objects.h"
+#include "query/write/new_objects.h"
 #include "service/write/draft.h"
 
 namespace quorate::service {

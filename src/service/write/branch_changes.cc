@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "query/added_files.h"
-#include "query/ancestry.h"
-#include "query/merge.h"
+#include "query/history/ancestry.h"
+#include "query/write/added_files.h"
+#include "query/write/merge.h"
 #include "service/authorize.h"
 #include "service/push/default_branch.h"
 #include "service/read/visible_commit.h"

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/result.h"
-#include "query/file_actions.h"
-#include "query/new_objects.h"
+#include "query/write/file_actions.h"
+#include "query/write/new_objects.h"
 #include "service/request_context.h"
 #include "service/services.h"
 #include "service/write/branch_write.h"

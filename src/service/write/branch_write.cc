@@ -19,7 +19,7 @@
 #include "git/ref_name.h"
 #include "net/asio.h"
 #include "objects/draft_objects.h"
-#include "query/new_objects.h"
+#include "query/write/new_objects.h"
 #include "service/admission/concurrency_limiter.h"
 #include "service/authorize.h"
 #include "service/push/push.h"

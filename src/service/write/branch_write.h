@@ -19,7 +19,7 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/protocol/push_request.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
 #include "txn/snapshot.h"

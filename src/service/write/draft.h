@@ -13,7 +13,7 @@
 #include "objects/draft_objects.h"
 #include "objects/object_store.h"
 #include "objects/quarantine_reader.h"
-#include "query/repo.h"
+#include "query/common/repo.h"
 #include "service/import/import_source.h"
 #include "service/read/repository_reader.h"
 #include "service/read/worker.h"

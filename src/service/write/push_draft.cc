@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "net/hop.h"
-#include "query/new_objects.h"
+#include "query/write/new_objects.h"
 #include "service/admission/admission.h"
 #include "service/cancel_watch.h"
 

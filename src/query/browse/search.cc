@@ -1,0 +1,138 @@
+#include "query/browse/search.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <utility>
+
+#include "query/browse/text_finder.h"
+#include "query/files/decoding.h"
+
+namespace quorate::query {
+namespace {
+
+Result<std::vector<TextFinder>> FindersFor(const SearchOptions& options) {
+  std::vector<TextFinder> whole = {
+      QUORATE_TRY(TextFinder::For(options.wanted, options.match_case))};
+  std::vector<TextFinder> words;
+  for (std::string_view rest = options.wanted; options.in_names && !rest.empty();) {
+    if (const std::string_view word = TakeLine(rest, ' '); !word.empty()) {
+      words.push_back(QUORATE_TRY(TextFinder::For(word, options.match_case)));
+    }
+  }
+  return words.empty() ? whole : words;
+}
+
+FoundLine ExcerptOfLine(std::uint64_t number, std::string_view before, std::string_view match,
+                        std::string_view after) {
+  constexpr std::size_t kAroundBytes = 200;
+  after.remove_suffix(after.ends_with('\r') ? 1 : 0);
+  const std::size_t begin =
+      StartOfLetter(before, before.size() - std::min(before.size(), kAroundBytes));
+  const std::size_t end = StartOfLetter(after, kAroundBytes);
+  return {number, std::string(before.substr(begin)), std::string(match),
+          std::string(after.substr(0, end)), begin > 0 || end < after.size()};
+}
+
+class FileSearch {
+ public:
+  FileSearch(Repo& repo, const SearchOptions& options, std::vector<TextFinder> finders,
+             const Visit<FoundFile>& visit)
+      : repo_(repo), options_(options), finders_(std::move(finders)), visit_(visit) {}
+
+  Result<SearchEnd> Run(const Entry& within) {
+    const auto take = [this](const Entry& entry) -> Result<bool> {
+      QUORATE_TRY(Take(entry));
+      return true;
+    };
+    const Status walked =
+        within.is_folder() ? WalkTree(repo_, within.id, within.path, take) : Take(within);
+    QUORATE_TRY(UntilEnough(walked));
+    return SearchEnd{walked ? std::nullopt : std::optional(entries_ - 1), skipped_};
+  }
+
+ private:
+  Status Take(const Entry& entry) {
+    constexpr std::uint64_t kEntriesMax = 2'000'000;
+    if (++entries_ > kEntriesMax) {
+      return Error(Code::kResourceExhausted,
+                   "a search covers at most 2,000,000 paths; narrow it to a folder");
+    }
+    if (entries_ <= options_.offset) {
+      return Ok();
+    }
+    if (read_bytes_ >= options_.read_bytes_max) {
+      return Enough();
+    }
+    return options_.in_names ? SearchName(entry) : entry.is_blob() ? SearchContent(entry) : Ok();
+  }
+
+  Status SearchName(const Entry& entry) {
+    const std::string path = DecodeLine(entry.path);
+    read_bytes_ += path.size();
+    const auto finds = [&path](const TextFinder& one) { return one.FindIn(path).has_value(); };
+    return std::ranges::all_of(finders_, finds) ? visit_({.entry = entry}) : Ok();
+  }
+
+  Status SearchContent(const Entry& entry) {
+    constexpr std::uint64_t kFileBytesMax = 8 << 20;
+    constexpr std::uint64_t kCountedBytesMin = 4 << 10;
+    const std::uint64_t size = QUORATE_TRY(repo_.ReadInfo(entry.id)).size;
+    if (size > kFileBytesMax) {
+      skipped_ += 1;
+      return Ok();
+    }
+    read_bytes_ += std::max(size, kCountedBytesMin);
+    const FoundFile found = QUORATE_TRY(SearchBlob(entry, size));
+    return found.line_count > 0 ? visit_(found) : Ok();
+  }
+
+  Result<FoundFile> SearchBlob(const Entry& entry, std::uint64_t size) {
+    const MemoryCharge paid = QUORATE_TRY(repo_.Charge(2 * size));
+    const objects::SharedObject blob = QUORATE_TRY(repo_.Read(entry.id, ObjectType::kBlob, paid));
+    const bool is_utf16 = !Utf16EncodingOf(blob.content).empty();
+    const MemoryCharge more =
+        QUORATE_TRY(repo_.Charge(is_utf16 ? (kDecodingMemoryFactor - 2) * size : 0));
+    const DecodedText decoded = DecodeText(blob.content).value_or(DecodedText());
+    FoundFile found{.entry = entry};
+    QUORATE_TRY(SearchLines(decoded.text, found));
+    return found;
+  }
+
+  Status SearchLines(std::string_view rest, FoundFile& found) {
+    for (std::uint64_t number = 1; !rest.empty(); ++number) {
+      const std::optional<std::string_view> match = finders_.front().FindIn(rest);
+      if (!match) {
+        break;
+      }
+      const std::string_view passed(rest.data(), match->data());
+      rest.remove_prefix(passed.size() + match->size());
+      const std::string_view after = TakeLine(rest);
+      if (++found.line_count <= options_.lines_max) {
+        number += static_cast<std::uint64_t>(std::ranges::count(passed, '\n'));
+        found.lines.push_back(
+            ExcerptOfLine(number, passed.substr(passed.rfind('\n') + 1), *match, after));
+      }
+      QUORATE_TRY(repo_.Step());
+    }
+    return Ok();
+  }
+
+  Repo& repo_;
+  const SearchOptions& options_;
+  const std::vector<TextFinder> finders_;
+  const Visit<FoundFile>& visit_;
+  std::uint64_t entries_ = 0;
+  std::uint64_t read_bytes_ = 0;
+  std::uint64_t skipped_ = 0;
+};
+
+}  // namespace
+
+Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, const SearchOptions& options,
+                              const Visit<FoundFile>& visit) {
+  std::vector<TextFinder> finders = QUORATE_TRY(FindersFor(options));
+  return FileSearch(repo, options, std::move(finders), visit).Run(within);
+}
+
+}  // namespace quorate::query

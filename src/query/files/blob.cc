@@ -1,0 +1,79 @@
+#include "query/files/blob.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "git/object/parsed_object.h"
+
+namespace quorate::query {
+
+Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint64_t bytes,
+                  const Sink& sink) {
+  // For a larger one the start of a process does not matter. Git streams it unless it is a delta, and the server's memory stays small.
+  constexpr std::uint64_t kInProcessBytesMax = 8 << 20;
+  bytes = std::min(bytes, size);
+  if (bytes == 0) {
+    return Ok();
+  }
+  if (size <= kInProcessBytesMax) {
+    const objects::SharedObject blob = QUORATE_TRY(repo.Read(id, ObjectType::kBlob));
+    return sink(blob.content.substr(0, bytes));
+  }
+  const auto head = QUORATE_TRY(repo.objects().FindHead(id));
+  const GitCommand command{
+      .arguments = {"-c", "core.bigFileThreshold=1m", "-c", "core.packedGitWindowSize=4m", "-c",
+                    "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()},
+      .is_download = true,
+      .memory_bytes = head && head->deltas > 0 ? 2 * size : 0};
+  Status taken;
+  QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
+    piece = piece.substr(0, bytes);
+    bytes -= piece.size();
+    taken = sink(piece);
+    return bytes == 0 || !taken ? Enough() : Ok();
+  })));
+  return !taken || bytes == 0 ? taken
+                              : Error(Code::kInternal, "blob " + id.ToHex() + " ends too early");
+}
+
+Result<std::string> ReadBlobStart(Repo& repo, const ObjectId& id, std::uint64_t bytes_max) {
+  const std::uint64_t size = QUORATE_TRY(repo.ReadInfo(id)).size;
+  std::string start;
+  QUORATE_TRY(StreamBlob(repo, id, size, bytes_max, [&start](std::string_view piece) {
+    start += piece;
+    return Ok();
+  }));
+  return start;
+}
+
+bool LooksBinary(std::string_view content) {
+  constexpr std::size_t kLookedAt = 8000;
+  return content.substr(0, kLookedAt).find('\0') != std::string_view::npos;
+}
+
+std::optional<LfsPointer> ParseLfsPointer(std::string_view content) {
+  constexpr std::size_t kDigestDigits = 64;
+  if (!content.starts_with("version https://git-lfs.github.com/spec")) {
+    return std::nullopt;
+  }
+  LfsPointer pointer{.digest = {}, .size = -1};
+  while (!content.empty()) {
+    std::string_view line = TakeLine(content);
+    if (git::TakePrefix(line, "oid sha256:")) {
+      const bool fits = line.size() == kDigestDigits &&
+                        line.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+      pointer.digest = fits && pointer.digest.empty() ? line : pointer.digest;
+    } else if (git::TakePrefix(line, "size ") && pointer.size < 0 &&
+               line.find_first_not_of("0123456789") == std::string_view::npos) {
+      std::from_chars(line.data(), line.data() + line.size(), pointer.size);
+    }
+  }
+  return pointer.digest.empty() || pointer.size < 0 ? std::nullopt : std::optional(pointer);
+}
+
+}  // namespace quorate::query

@@ -24,9 +24,9 @@ class ManualTest(unittest.TestCase):
         return done.stderr
 
     def generate(self) -> None:
-        for folder in ("packaging", "src/server", "docs/operating"):
+        for folder in ("packaging", "src/server/config", "docs/operating"):
             (self.tree / folder).mkdir(parents=True)
-        for name in (SHIPPED, "src/server/config.cc", "src/server/config.h", "src/server/oidc_config.cc"):
+        for name in (SHIPPED, "src/server/config/config.cc", "src/server/config/config.h", "src/server/config/oidc_config.cc"):
             shutil.copyfile(ROOT / name, self.tree / name)
         (self.tree / "src/a.cc").write_text('kA = "quorate_a"; GetGauge(kA, "Two " "parts", labels); GetHistogram("quorate_b", "B.", {{"by", x}});')
         (self.tree / METRICS).write_text("Prose.\n| `quorate_a{peer}` | counter | Old. | A note. |\n")
@@ -41,8 +41,8 @@ class ManualTest(unittest.TestCase):
     def test_each_difference_fails_the_check(self) -> None:
         self.generate()
         for name, old, new, message in [
-            ("src/server/config.cc", '{"tls.key",', '{"tls.new", &Config::data}, {"tls.key",', "lacks tls.new"),
-            ("src/server/config.h", " views = ", " views = 2 * ", "the default of cache.views"),
+            ("src/server/config/config.cc", '{"tls.key",', '{"tls.new", &Config::data}, {"tls.key",', "lacks tls.new"),
+            ("src/server/config/config.h", " views = ", " views = 2 * ", "the default of cache.views"),
             (SHIPPED, "#views", "#viewz", "cache.viewz is not a key"),
             (SHIPPED, "#views", "\n#views", "cache.views has no comment"),
             (SHIPPED, "#views", "# More.\n#views", "out of date"),

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Rewrites the references of configuration keys and metrics in docs/operating. Run it at the top of the tree. It needs no build.
 
-Keys: src/server/config.cc has the names and ranges, config.h the defaults, and packaging/quorate.toml the descriptions.
+Keys: src/server/config/config.cc has the names and ranges, config.h the defaults, and packaging/quorate.toml the descriptions.
 Metrics: the calls below src/ have the names, types and help texts. The page keeps its order, prose and notes, and the labels that a call
 passes in a variable. A new metric is appended to the last table: move it to its section.
 """
@@ -83,18 +83,18 @@ def default_of(member: str, header: str) -> object:
 
 
 def keys_of_code() -> dict[str, Key]:
-    source = with_constants(read("src/server/config.cc"))
-    header = read("src/server/config.h")
+    source = with_constants(read("src/server/config/config.cc"))
+    header = read("src/server/config/config.h")
     rows = re.findall(r'\{"([\w.]+)",\s*&Config::(\w+)([^}]*)\}', source)
     if len(rows) != source.count("&Config::"):
-        raise SourceError('src/server/config.cc: a key does not have the form {"table.key", &Config::member}')
+        raise SourceError('src/server/config/config.cc: a key does not have the form {"table.key", &Config::member}')
     former = source.partition("kFormerKeys")[2].partition(";")[0]
     keys = {
         name: Key(default_of(member, header), [number(bound) for bound in bounds.split(",")[1:]])
         for name, member, bounds in rows
         if f'"{name}"' not in former
     }
-    issuers = read("src/server/oidc_config.cc")
+    issuers = read("src/server/config/oidc_config.cc")
     names = re.findall(r'\{"(\w+)", &issuer\.', issuers) + re.findall(r'"oidc\.(robots\.\w+)', issuers)
     return keys | {f"oidc.{name}": Key() for name in names}
 

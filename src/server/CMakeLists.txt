@@ -6,92 +6,98 @@ set(QUORATE_COMMIT_SUFFIX "")
 if(QUORATE_COMMIT)
   set(QUORATE_COMMIT_SUFFIX "+${QUORATE_COMMIT}")
 endif()
-configure_file(version.h.in ${PROJECT_BINARY_DIR}/generated/server/version.h @ONLY)
+configure_file(process/version.h.in ${PROJECT_BINARY_DIR}/generated/server/process/version.h @ONLY)
 
 # CLI11 takes long to compile, so the files that include it compile together.
-set_source_files_properties(command_line.cc data_command_line.cc serve_command_line.cc PROPERTIES UNITY_GROUP options)
+set_source_files_properties(command_line.cc commands/data_command_line.cc serve/serve_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(server COLD
   HEADERS
-    certificate_expiry.h
-    cluster_certificates.h
     command_line.h
-    config.h
-    memory_plan.h
-    config_error.h
-    data_command_line.h
-    executor.h
-    file_limit.h
-    first_process.h
-    gitlab_options.h
-    inspect.h
-    join_addresses.h
-    joining.h
-    listen_check.h
-    local_node.h
-    notify.h
-    oidc_config.h
-    part_options.h
-    private_directory.h
-    recover.h
-    recovery_text.h
-    repair.h
-    restart.h
-    restore_commands.h restore_mark.h archive_arguments.h backup_commands.h
-    scrape_metrics.h
-    secret_file.h
-    serve.h
-    serve_command_line.h
-    server.h
-    stop_notice.h
-    sign_in_options.h
-    stop_signals.h
-    stopped_node.h
-    trial_process.h
-    unused_directory.h
+    commands/archive_arguments.h
+    commands/backup_commands.h
+    commands/cluster_certificates.h
+    commands/data_command_line.h
+    commands/inspect.h
+    commands/recover.h
+    commands/recovery_text.h
+    commands/repair.h
+    commands/restore_commands.h
+    config/config.h
+    config/config_error.h
+    config/gitlab_options.h
+    config/memory_plan.h
+    config/oidc_config.h
+    config/secret_file.h
+    config/sign_in_options.h
+    data/local_node.h
+    data/private_directory.h
+    data/restore_mark.h
+    data/stopped_node.h
+    data/trial_process.h
+    data/unused_directory.h
+    process/executor.h
+    process/file_limit.h
+    process/first_process.h
+    process/notify.h
+    process/restart.h
+    process/stop_notice.h
+    process/stop_signals.h
+    serve/certificate_expiry.h
+    serve/join_addresses.h
+    serve/joining.h
+    serve/listen_check.h
+    serve/part_options.h
+    serve/scrape_metrics.h
+    serve/serve.h
+    serve/serve_command_line.h
+    serve/server.h
   SOURCES
-    certificate_expiry.cc
-    cluster_certificates.cc
     command_line.cc
-    config.cc
-    memory_plan.cc
-    data_command_line.cc
-    executor.cc
-    file_limit.cc
-    first_process.cc
-    gitlab_options.cc
-    inspect.cc
-    join_addresses.cc
-    joining.cc
-    listen_check.cc
-    local_node.cc
-    notify.cc
-    oidc_config.cc
-    part_options.cc
-    private_directory.cc
-    recover.cc
-    recovery_text.cc
-    repair.cc
-    restart.cc
-    restore_commands.cc restore_mark.cc archive_arguments.cc backup_commands.cc
-    scrape_metrics.cc
-    secret_file.cc
-    serve.cc
-    serve_command_line.cc
-    server.cc
-    sign_in_options.cc
-    stop_signals.cc
-    trial_process.cc
-    unused_directory.cc
+    commands/archive_arguments.cc
+    commands/backup_commands.cc
+    commands/cluster_certificates.cc
+    commands/data_command_line.cc
+    commands/inspect.cc
+    commands/recover.cc
+    commands/recovery_text.cc
+    commands/repair.cc
+    commands/restore_commands.cc
+    config/config.cc
+    config/gitlab_options.cc
+    config/memory_plan.cc
+    config/oidc_config.cc
+    config/secret_file.cc
+    config/sign_in_options.cc
+    data/local_node.cc
+    data/private_directory.cc
+    data/restore_mark.cc
+    data/trial_process.cc
+    data/unused_directory.cc
+    process/executor.cc
+    process/file_limit.cc
+    process/first_process.cc
+    process/notify.cc
+    process/restart.cc
+    process/stop_signals.cc
+    serve/certificate_expiry.cc
+    serve/join_addresses.cc
+    serve/joining.cc
+    serve/listen_check.cc
+    serve/part_options.cc
+    serve/scrape_metrics.cc
+    serve/serve.cc
+    serve/serve_command_line.cc
+    serve/server.cc
   TESTS
-    certificate_expiry_test.cc
-    cluster_certificates_test.cc
     command_line_test.cc
-    config_test.cc
-    executor_test.cc
-    memory_plan_test.cc
-    join_addresses_test.cc
-    server_test.cc
+    commands/cluster_certificates_test.cc
+    config/config_test.cc
+    config/memory_plan_test.cc
+    process/executor_test.cc
+    serve/certificate_expiry_test.cc
+    serve/join_addresses_test.cc
+    serve/server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
   DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive service mirror http gitlab cli

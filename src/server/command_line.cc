@@ -10,9 +10,9 @@
 #include "cli/mirror_command_line.h"
 #include "cli/quota_command_line.h"
 #include "cli/repo_command_line.h"
-#include "server/data_command_line.h"
-#include "server/serve_command_line.h"
-#include "server/version.h"
+#include "server/commands/data_command_line.h"
+#include "server/process/version.h"
+#include "server/serve/serve_command_line.h"
 
 namespace quorate::server {
 

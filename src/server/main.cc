@@ -1,8 +1,8 @@
 #include "git/rules/pattern_process.h"
 #include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
-#include "server/notify.h"
-#include "server/trial_process.h"
+#include "server/data/trial_process.h"
+#include "server/process/notify.h"
 #include "service/read/markdown_process.h"
 
 // Read by jemalloc, where it is linked in. Without this thread an idle server never gives freed memory back to the system.

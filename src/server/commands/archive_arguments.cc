@@ -1,0 +1,65 @@
+#include "server/commands/archive_arguments.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include "cli/answers.h"
+#include "cli/storage_commands.h"
+#include "cli/terminal.h"
+#include "env/posix/clock.h"
+
+namespace quorate::server {
+
+Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
+  archive::Until until{.now_unix_micros = NowInMicroseconds(),
+                       .is_approximate = arguments.approximate};
+  if (!arguments.until.empty()) {
+    until.unix_micros = QUORATE_TRY(cli::LastMicrosecondOf(arguments.until));
+  }
+  if (arguments.lsn > 0) {
+    until.lsn = Lsn{arguments.lsn};
+  }
+  return until;
+}
+
+Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
+                                          env::FileSystem& files) {
+  archive::ArchivePlace place = arguments.archive;
+  if (!archive::IsBucket(place.target)) {
+    place.target = std::filesystem::absolute(place.target).lexically_normal().string();
+  }
+  place.bucket.timeout = archive::kLongTimeout;
+  place.bucket.on_retry = [](const Error& error) {
+    fmt::print(stderr, "trying again: {}\n", cli::EscapeControls(error.message()));
+  };
+  archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
+  if (QUORATE_TRY(archived.ReadId()).empty()) {
+    return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));
+  }
+  return archived;
+}
+
+Result<std::string> MakeScratch(const ArchiveArguments& arguments) {
+  using std::filesystem::path;
+  const path parent =
+      arguments.data.empty() ? std::filesystem::temp_directory_path() : path(arguments.data);
+  std::string scratch = parent / "quorate-verify.XXXXXX";
+  if (::mkdtemp(scratch.data()) == nullptr) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("no directory can be made in {}", parent.string()));
+  }
+  return scratch;
+}
+
+std::int64_t NowInMicroseconds() {
+  return env::PosixClock().WallUnix().count();
+}
+
+std::string MomentText(std::int64_t unix_micros) {
+  return cli::TimeText(unix_micros / 1'000'000);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,26 @@
+#include "server/config/memory_plan.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate::server {
+namespace {
+
+TEST(MemoryPlanTest, FollowsTheMachineAndKeepsTheDefaultCaches) {
+  const MemoryPlan plan = PlanMemory(Config(), 16ULL << 30);
+  EXPECT_EQ(plan.budget, 12ULL << 30);
+  EXPECT_EQ(plan.object_cache, 192U << 20);
+  EXPECT_EQ(plan.advertisement_cache, 128U << 20);
+}
+
+TEST(MemoryPlanTest, ASmallBudgetShrinksOnlyCachesThatWereNotChosen) {
+  Config config;
+  config.memory_bytes = 512 << 20;
+  EXPECT_EQ(PlanMemory(config, 16ULL << 30).object_cache, 64U << 20);
+  EXPECT_EQ(PlanMemory(config, 16ULL << 30).requests, 256U << 20);
+  config.object_cache_bytes = 1 << 30;
+  EXPECT_EQ(PlanMemory(config, 16ULL << 30).object_cache, 1U << 30);
+  EXPECT_EQ(PlanMemory(config, 16ULL << 30).requests, 128U << 20);
+}
+
+}  // namespace
+}  // namespace quorate::server

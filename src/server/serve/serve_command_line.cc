@@ -1,0 +1,192 @@
+#include "server/serve/serve_command_line.h"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <system_error>
+
+#include "base/host_port.h"
+#include "server/config/config.h"
+#include "server/serve/serve.h"
+
+namespace quorate::server {
+namespace {
+
+struct ServeArguments {
+  std::string config_file;
+  Config overrides;  // Of the options that are given.
+};
+
+Result<std::string> ReadWholeFile(const std::string& path) {
+  std::error_code unknown;  // Opening the file reports it.
+  if (std::filesystem::is_directory(path, unknown)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} is a directory; --config needs a TOML file", path));
+  }
+  std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return Error(Code::kNotFound, fmt::format("cannot read the configuration file {}: {}", path,
+                                              std::generic_category().message(errno)));
+  }
+  return std::string(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
+}
+
+// Starts with the defaults, then applies the configuration file, then the command line.
+Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& arguments) {
+  Config config;
+  if (!arguments.config_file.empty()) {
+    const std::string toml = QUORATE_TRY(ReadWholeFile(arguments.config_file));
+    QUORATE_TRY(ReadConfig(toml, arguments.config_file, config));
+  }
+  const auto given = [&](const char* option) { return serve.count(option) > 0; };
+  const Config& override = arguments.overrides;
+  if (given("--data")) {
+    config.data = override.data;
+  }
+  if (given("--http")) {
+    config.http = override.http;
+  }
+  if (given("--peer")) {
+    config.peer = override.peer;
+  }
+  if (given("--advertise")) {
+    config.advertise = override.advertise;
+  }
+  if (given("--advertise-http")) {
+    config.advertise_http = override.advertise_http;
+  }
+  if (given("--zone")) {
+    config.zone = override.zone;
+  }
+  if (given("--read-replica")) {
+    config.read_replica = override.read_replica;
+  }
+  if (given("--join")) {
+    config.join = override.join;
+  }
+  if (given("--peer-ca")) {
+    config.peer_ca = override.peer_ca;
+  }
+  if (given("--peer-cert")) {
+    config.peer_cert = override.peer_cert;
+  }
+  if (given("--peer-key")) {
+    config.peer_key = override.peer_key;
+  }
+  if (given("--tls-cert")) {
+    config.tls_certificate = override.tls_certificate;
+  }
+  if (given("--tls-key")) {
+    config.tls_key = override.tls_key;
+  }
+  if (given("--socket")) {
+    config.socket = override.socket;
+  }
+  if (given("--insecure")) {
+    config.insecure = override.insecure;
+  }
+  config.accept_damaged_wal = override.accept_damaged_wal;
+  if (given("--log-mode")) {
+    config.log_mode = override.log_mode;
+  }
+  if (given("--create-on-push")) {
+    config.create_on_push = override.create_on_push;
+    config.create_on_push_given = true;
+  }
+  const Config defaults;
+  config.peer_given = config.peer != defaults.peer || !config.join.empty() || given("--peer");
+  QUORATE_TRY(CheckConfig(config));
+  if (!config.create_on_push_given) {
+    // With TLS, users need a grant to create repositories.
+    const bool needs_grant = !config.tls_certificate.empty() && !config.insecure;
+    config.create_on_push = needs_grant || ParseHostPort(config.http).value().IsLoopback();
+  }
+  return config;
+}
+
+CLI::Validator HostAndPort() {
+  return {[](const std::string& text) {
+            const Result<HostPort> address = ParseHostPort(text);
+            return address ? std::string() : address.error().message();
+          },
+          ""};
+}
+void AddCertificates(CLI::App& serve, Config& overrides) {
+  serve.add_option(
+      "--peer-ca", overrides.peer_ca,
+      "PEM file: the authority that signs the certificates of all nodes. With this and the next "
+      "two files, nodes authenticate each other; `quorate cluster certificates` makes the files.");
+  serve.add_option("--peer-cert", overrides.peer_cert, "PEM file: this node's certificate.");
+  serve.add_option("--peer-key", overrides.peer_key, "PEM file: its key, not encrypted.");
+}
+
+}  // namespace
+
+void AddServe(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<ServeArguments>();
+  Config& overrides = arguments.overrides;
+  CLI::App* serve = line.app().add_subcommand("serve", "Run one node in the foreground.");
+  serve->add_option("--data", overrides.data, "Data directory. Created if it does not exist.");
+  serve
+      ->add_option("--http", overrides.http,
+                   "Listen address for Git and the API (default 127.0.0.1:7080; port 0 picks one).")
+      ->check(HostAndPort());
+  serve
+      ->add_option("--peer", overrides.peer,
+                   "Listen address for other nodes (default 127.0.0.1:7081).")
+      ->check(HostAndPort());
+  serve->add_option("--join", overrides.join,
+                    "Peer addresses, separated by commas; all nodes may have the same list. A new "
+                    "or unused data directory joins their cluster, or waits for `cluster init`.");
+  serve
+      ->add_option("--advertise", overrides.advertise,
+                   "The address that other nodes connect to, if it differs from --peer.")
+      ->check(HostAndPort());
+  serve
+      ->add_option("--advertise-http", overrides.advertise_http,
+                   "The address to which other nodes forward requests, if it differs from --http.")
+      ->check(HostAndPort());
+  serve->add_option("--tls-cert", overrides.tls_certificate,
+                    "PEM file: the certificate for HTTPS, with its intermediate ones.");
+  serve->add_option("--tls-key", overrides.tls_key, "PEM file: its key, not encrypted.");
+  serve->add_option("--socket", overrides.socket,
+                    "Unix socket with full access for root and this account (default: admin.sock "
+                    "in the data directory), or none.");
+  AddCertificates(*serve, overrides);
+  serve->add_option("--zone", overrides.zone,
+                    "The failure domain of this node, such as a building. The replicas of a "
+                    "repository are in different zones if there are enough.");
+  serve->add_flag("--read-replica", overrides.read_replica,
+                  "Join as a node that serves clients from its own copies, and never votes or "
+                  "leads. cluster.hold chooses the repositories.");
+  serve->add_option("--config", arguments.config_file, "TOML configuration file.");
+  serve->add_option("--log-mode", overrides.log_mode, "raft (default) or local.")
+      ->check(CLI::IsMember({"raft", "local"}));
+  serve->add_option(
+      "--create-on-push", overrides.create_on_push,
+      "true or false: a first push creates its repository (default: on loopback, and with TLS).");
+  serve->add_flag("--insecure", overrides.insecure,
+                  "Listen beyond this machine without TLS for clients, and without certificates "
+                  "for other nodes.");
+  serve->add_flag("--accept-damaged-wal", overrides.accept_damaged_wal,
+                  "Open a data directory whose write-ahead log is damaged. Writes after the damage "
+                  "are lost, acknowledged or not.");
+  serve->callback([&line, &arguments, serve] {
+    const auto check = [serve]() -> Status {
+      if (serve->count("--data") == 0 && serve->count("--config") == 0) {
+        return Error(Code::kInvalidArgument, "no data directory: give --data DIR");
+      }
+      return Ok();
+    };
+    const auto action = [&arguments, serve]() -> Status {
+      return Serve(QUORATE_TRY(EffectiveConfig(*serve, arguments)));
+    };
+    line.Choose(action, check);
+  });
+}
+
+}  // namespace quorate::server

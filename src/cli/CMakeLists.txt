@@ -2,33 +2,28 @@ find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
-set_source_files_properties(access_command_line.cc cluster_command_line.cc command_line.cc gitlab_command_line.cc
-  help_command_line.cc hook_command_line.cc lfs_command_line.cc manual.cc mirror_command_line.cc
-  quota_command_line.cc repo_command_line.cc PROPERTIES UNITY_GROUP options)
+set_source_files_properties(access/access_command_line.cc cluster/cluster_command_line.cc common/command_line.cc integrations/gitlab_command_line.cc
+  help/help_command_line.cc integrations/hook_command_line.cc lfs/lfs_command_line.cc help/manual.cc integrations/mirror_command_line.cc
+  repo/quota_command_line.cc repo/repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
 quorate_module(cli
   HEADERS
-    access_command_line.h
-    access_commands.h
-    admin_commands.h
-    answers.h
-    api_client.h
-    cluster_command_line.h
-    cluster_commands.h
-    cluster_health.h
-    cluster_status.h
-    cluster_top.h
-    command_line.h
-    completion.h
-    config_commands.h
-    consumer_commands.h
-    credentials.h
-    git_process.h
-    gitlab_check.h
-    gitlab_command_line.h
-    help_command_line.h
-    hook_command_line.h
-    hook_commands.h
+    access/access_command_line.h
+    access/access_commands.h
+    cluster/cluster_command_line.h
+    cluster/cluster_commands.h
+    cluster/cluster_health.h
+    cluster/cluster_status.h
+    cluster/cluster_top.h
+    common/answers.h
+    common/api_client.h
+    common/command_line.h
+    common/credentials.h
+    common/git_process.h
+    common/terminal.h
+    help/completion.h
+    help/help_command_line.h
+    help/manual.h
     import/address.h
     import/broken_tips.h
     import/destination.h
@@ -47,41 +42,41 @@ quorate_module(cli
     import/scratch_folder.h
     import/source.h
     import/tasks.h
-    lfs_command_line.h
-    lfs_commands.h
-    manual.h
-    mirror_command_line.h
-    mirror_commands.h
-    protect_commands.h
-    quota_command_line.h
-    quota_commands.h
-    rename_command.h
-    repo_command_line.h
-    storage_commands.h
-    terminal.h
-    webhook_commands.h
+    integrations/gitlab_check.h
+    integrations/gitlab_command_line.h
+    integrations/hook_command_line.h
+    integrations/hook_commands.h
+    integrations/mirror_command_line.h
+    integrations/mirror_commands.h
+    integrations/webhook_commands.h
+    lfs/lfs_command_line.h
+    lfs/lfs_commands.h
+    repo/admin_commands.h
+    repo/config_commands.h
+    repo/consumer_commands.h
+    repo/protect_commands.h
+    repo/quota_command_line.h
+    repo/quota_commands.h
+    repo/rename_command.h
+    repo/repo_command_line.h
+    repo/storage_commands.h
   SOURCES
-    access_command_line.cc
-    access_commands.cc
-    admin_commands.cc
-    answers.cc
-    api_client.cc
-    cluster_command_line.cc
-    cluster_commands.cc
-    cluster_health.cc
-    cluster_status.cc
-    cluster_top.cc
-    command_line.cc
-    completion.cc
-    config_commands.cc
-    consumer_commands.cc
-    credentials.cc
-    git_process.cc
-    gitlab_check.cc
-    gitlab_command_line.cc
-    help_command_line.cc
-    hook_command_line.cc
-    hook_commands.cc
+    access/access_command_line.cc
+    access/access_commands.cc
+    cluster/cluster_command_line.cc
+    cluster/cluster_commands.cc
+    cluster/cluster_health.cc
+    cluster/cluster_status.cc
+    cluster/cluster_top.cc
+    common/answers.cc
+    common/api_client.cc
+    common/command_line.cc
+    common/credentials.cc
+    common/git_process.cc
+    common/terminal.cc
+    help/completion.cc
+    help/help_command_line.cc
+    help/manual.cc
     import/address.cc
     import/broken_tips.cc
     import/destination.cc
@@ -100,22 +95,27 @@ quorate_module(cli
     import/scratch_folder.cc
     import/source.cc
     import/tasks.cc
-    lfs_command_line.cc
-    lfs_commands.cc
-    manual.cc
-    mirror_command_line.cc
-    mirror_commands.cc
-    protect_commands.cc
-    quota_command_line.cc
-    quota_commands.cc
-    rename_command.cc
-    repo_command_line.cc
-    storage_commands.cc
-    terminal.cc
-    webhook_commands.cc
+    integrations/gitlab_check.cc
+    integrations/gitlab_command_line.cc
+    integrations/hook_command_line.cc
+    integrations/hook_commands.cc
+    integrations/mirror_command_line.cc
+    integrations/mirror_commands.cc
+    integrations/webhook_commands.cc
+    lfs/lfs_command_line.cc
+    lfs/lfs_commands.cc
+    repo/admin_commands.cc
+    repo/config_commands.cc
+    repo/consumer_commands.cc
+    repo/protect_commands.cc
+    repo/quota_command_line.cc
+    repo/quota_commands.cc
+    repo/rename_command.cc
+    repo/repo_command_line.cc
+    repo/storage_commands.cc
   TESTS
-    cluster_commands_test.cc
-    cluster_health_test.cc
+    cluster/cluster_commands_test.cc
+    cluster/cluster_health_test.cc
     commands_test.cc
     import/lfs_complaints_test.cc
     import/plan_test.cc

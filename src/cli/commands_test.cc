@@ -7,13 +7,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/access_command_line.h"
-#include "cli/answers.h"
-#include "cli/cluster_command_line.h"
-#include "cli/command_line.h"
-#include "cli/hook_command_line.h"
-#include "cli/lfs_command_line.h"
-#include "cli/repo_command_line.h"
+#include "cli/access/access_command_line.h"
+#include "cli/cluster/cluster_command_line.h"
+#include "cli/common/answers.h"
+#include "cli/common/command_line.h"
+#include "cli/integrations/hook_command_line.h"
+#include "cli/lfs/lfs_command_line.h"
+#include "cli/repo/repo_command_line.h"
 #include "env/testing/scripted_http_server.h"
 #include "env/testing/temporary_folder.h"
 

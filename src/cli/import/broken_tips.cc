@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 
 namespace quorate::cli {
 namespace {

@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "cli/answers.h"
-#include "cli/git_process.h"
+#include "cli/common/answers.h"
+#include "cli/common/git_process.h"
 #include "cli/import/address.h"
 #include "cli/import/push_messages.h"
-#include "cli/lfs_commands.h"
+#include "cli/lfs/lfs_commands.h"
 #include "git/config/import_marks.h"
 
 namespace quorate::cli {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/api_client.h"
+#include "cli/common/api_client.h"
 #include "cli/import/history_scan.h"
 #include "cli/import/plan.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "cli/import/address.h"
 
 namespace quorate::cli {

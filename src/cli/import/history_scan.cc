@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "cli/import/broken_tips.h"
 #include "git/object/lfs_pointer.h"
 #include "git/object/small_blobs.h"

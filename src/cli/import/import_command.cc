@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "cli/answers.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
 #include "cli/import/report.h"
 #include "cli/import/scratch_folder.h"
 #include "cli/import/tasks.h"
-#include "cli/terminal.h"
 #include "env/thread.h"
 #include "env/wait.h"
 #include "git/object/fsck_levels.h"

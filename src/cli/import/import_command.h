@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/api_client.h"
+#include "cli/common/api_client.h"
 #include "cli/import/repository_import.h"
 
 namespace quorate::cli {

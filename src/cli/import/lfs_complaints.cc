@@ -9,7 +9,7 @@
 #include <iterator>
 #include <utility>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 
 namespace quorate::cli {
 namespace {

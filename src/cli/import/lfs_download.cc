@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "cli/import/lfs_complaints.h"
 #include "git/object/lfs_pointer.h"
 

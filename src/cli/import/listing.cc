@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "git/ref_name.h"
 
 namespace quorate::cli {

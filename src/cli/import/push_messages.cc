@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "git/config/import_marks.h"
 #include "git/object/fsck_levels.h"
 #include "git/object/object_id.h"

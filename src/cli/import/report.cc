@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "cli/answers.h"
-#include "cli/terminal.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
 
 namespace quorate::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/api_client.h"
+#include "cli/common/api_client.h"
 #include "cli/import/report.h"
 #include "cli/import/tasks.h"
 

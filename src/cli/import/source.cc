@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 
 namespace quorate::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/git_process.h"
+#include "cli/common/git_process.h"
 #include "cli/import/git_folder.h"
 #include "git/repository_name.h"
 

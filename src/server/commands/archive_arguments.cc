@@ -6,9 +6,9 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cli/answers.h"
-#include "cli/storage_commands.h"
-#include "cli/terminal.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+#include "cli/repo/storage_commands.h"
 #include "env/posix/clock.h"
 
 namespace quorate::server {

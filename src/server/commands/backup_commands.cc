@@ -11,7 +11,7 @@
 
 #include "archive/format/inventory.h"
 #include "archive/write/expiry.h"
-#include "cli/terminal.h"
+#include "cli/common/terminal.h"
 #include "env/posix/file_system.h"
 #include "server/config/config.h"
 #include "server/data/trial_process.h"

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "cli/repo_command_line.h"
+#include "cli/repo/repo_command_line.h"
 #include "cluster/recovery/recovery.h"
 #include "server/commands/backup_commands.h"
 #include "server/commands/cluster_certificates.h"

@@ -2,7 +2,7 @@
 // certificates.
 #pragma once
 
-#include "cli/command_line.h"
+#include "cli/common/command_line.h"
 
 namespace quorate::server {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cli/terminal.h"
+#include "cli/common/terminal.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cli/answers.h"
-#include "cli/terminal.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/recovery/recovery.h"
 #include "cluster/recovery/recovery_file.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/api_client.h"
+#include "cli/common/api_client.h"
 #include "env/logger.h"
 
 namespace quorate::server {

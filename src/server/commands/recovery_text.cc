@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "cli/answers.h"
-#include "cli/terminal.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
 
 namespace quorate::server {
 namespace {

@@ -1,7 +1,7 @@
 #include "server/commands/repair.h"
 
 #include "base/host_port.h"
-#include "cli/terminal.h"
+#include "cli/common/terminal.h"
 #include "cluster/recovery/disk_repair.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"

@@ -14,7 +14,7 @@
 
 #include "archive/restore/check_files.h"
 #include "archive/restore/server_restore.h"
-#include "cli/terminal.h"
+#include "cli/common/terminal.h"
 #include "server/data/local_node.h"
 #include "server/data/restore_mark.h"
 

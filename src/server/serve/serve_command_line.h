@@ -1,7 +1,7 @@
 // The options of `quorate serve`, and the configuration that follows from them.
 #pragma once
 
-#include "cli/command_line.h"
+#include "cli/common/command_line.h"
 
 namespace quorate::server {
 

@@ -1,0 +1,314 @@
+#include "cli/access/access_commands.h"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <fstream>
+#include <iterator>
+#include <string_view>
+
+#include "access/ssh_keys.h"
+#include "base/time_span.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+
+namespace quorate::cli {
+namespace {
+
+std::string UserPath(const std::string& user) {
+  return "/api/v1/users/" + PercentEncode(user);
+}
+std::string GroupPath(const std::string& group) {
+  return "/api/v1/groups/" + PercentEncode(group);
+}
+
+// When that time has passed, in seconds since 1970. "" is 0.
+Result<std::int64_t> ExpiryOf(const std::string& text) {
+  if (text.empty()) {
+    return 0;
+  }
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return (now + QUORATE_TRY(ParseTimeSpan(text))) / std::chrono::seconds(1);
+}
+
+// Nodes that were away still accept what was taken back.
+void WarnOfOthers(const Json& answer) {
+  for (const Json& node : answer.value("nodes_not_told", Json::array())) {
+    Print(
+        "Node {} does not answer. If it runs, it learns of this within five minutes, or refuses "
+        "all tokens. With cluster.stale_reads it accepts them for reads until that time has "
+        "passed, unless you stop it.\n",
+        node.dump());
+  }
+}
+
+void PrintToken(const std::string& token) {
+  Print(
+      "token: {}\nIt is not shown again. Git asks for a password: give it the token, with any user "
+      "name.\n",
+      token);
+}
+
+// `wanted` is the expiry that was asked for; 0: none.
+void PrintEarlierExpiry(const Json& token, std::int64_t wanted) {
+  if (const Json granted = token.value("expires_unix", Json());
+      granted.is_number_integer() && granted > 0 && granted != wanted) {
+    Print("It expires at {} UTC, because a token cannot outlive the one that created it.\n",
+          TimeText(granted.get<std::int64_t>()));
+  }
+}
+
+void ExplainFirstUser(const std::string& name) {
+  Print(
+      "\nFrom now on every clone, push and command needs a token; until now, all access was "
+      "anonymous.\nTo allow anonymous reads:\n  quorate grant set anonymous read '*'\nTo let all "
+      "users write:\n  quorate grant set authenticated write '*'\nThe command `quorate` asks Git "
+      "for a credential, and takes the environment variable QUORATE_TOKEN instead if it is set. {} "
+      "can create the other users.\n",
+      name);
+}
+
+Result<std::string> OwnName(ApiClient& client, const AccessArguments& arguments) {
+  if (!arguments.user.empty()) {
+    return arguments.user;
+  }
+  const Json caller = QUORATE_TRY(Ask(client, "GET", "/api/v1/whoami"));
+  const Json user = caller.value("user", Json());
+  if (!user.is_string()) {
+    return Error(Code::kInvalidArgument, "you are not authenticated as a user: give --user NAME");
+  }
+  return user.get<std::string>();
+}
+
+}  // namespace
+
+Status UserCreate(ApiClient& client, const AccessArguments& arguments) {
+  Json request = {{"name", arguments.user},
+                  {"administrator", arguments.administrator},
+                  {"robot", arguments.robot}};
+  if (!arguments.no_token) {
+    request["token"] = arguments.token;
+  }
+  const Json user = QUORATE_TRY(Ask(client, "POST", "/api/v1/users", request.dump()));
+  Print("created {}\n", Text(user, "name"));
+  if (user.value("token", Json()).is_string()) {
+    PrintToken(Text(user, "token"));
+    PrintEarlierExpiry(user, 0);
+  }
+  if (user.value("first", false)) {
+    ExplainFirstUser(Text(user, "name"));
+  }
+  return Ok();
+}
+
+Status UserList(ApiClient& client, const AccessArguments& arguments) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/users"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  Print("{:<24} {:<14} {}\n", "USER", "KIND", "GROUPS");
+  for (const Json& user : document.value("users", Json::array())) {
+    const std::string kind = user.value("administrator", false) ? "administrator"
+                             : user.value("robot", false)       ? "robot"
+                                                                : "user";
+    Print("{:<24} {:<14} {}\n", Text(user, "name"), kind, List(user, "groups"));
+  }
+  return Ok();
+}
+
+Status UserSetAdministrator(ApiClient& client, const AccessArguments& arguments) {
+  const Json request = {{"administrator", arguments.administrator}};
+  const Json answer = QUORATE_TRY(Ask(client, "PATCH", UserPath(arguments.user), request.dump()));
+  Print("{} is {} administrator\n", arguments.user, arguments.administrator ? "an" : "no");
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
+  const Json answer = QUORATE_TRY(Ask(client, "DELETE", UserPath(arguments.user)));
+  Print(
+      "deleted {}, with its tokens and grants. Rules of branches (`quorate repo protect`) keep the "
+      "name\n",
+      arguments.user);
+  for (const Json& webhook : answer.value("webhooks", Json::array())) {
+    Print(
+        "webhook {0}, which {1} added, still reports pushes to {2}. To end that: quorate webhook "
+        "remove {0}\n",
+        Text(webhook, "name"), arguments.user, Text(webhook, "scope"));
+  }
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status GroupCreate(ApiClient& client, const AccessArguments& arguments) {
+  const Json request = {{"name", arguments.group}};
+  QUORATE_TRY(Ask(client, "POST", "/api/v1/groups", request.dump()));
+  Print("created group {}\n", arguments.group);
+  return Ok();
+}
+
+Status GroupList(ApiClient& client, const AccessArguments& arguments) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/groups"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  Print("{:<24} {}\n", "GROUP", "MEMBERS");
+  for (const Json& group : document.value("groups", Json::array())) {
+    Print("{:<24} {}\n", Text(group, "name"), List(group, "members"));
+  }
+  return Ok();
+}
+
+Status GroupDelete(ApiClient& client, const AccessArguments& arguments) {
+  const Json answer = QUORATE_TRY(Ask(client, "DELETE", GroupPath(arguments.group)));
+  Print("deleted group {}, with its grants\n", arguments.group);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status GroupAdd(ApiClient& client, const AccessArguments& arguments) {
+  QUORATE_TRY(
+      Ask(client, "PUT", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
+  Print("{} is in {}\n", arguments.user, arguments.group);
+  return Ok();
+}
+
+Status GroupRemove(ApiClient& client, const AccessArguments& arguments) {
+  const Json answer = QUORATE_TRY(Ask(
+      client, "DELETE", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
+  Print("{} is no longer in {}\n", arguments.user, arguments.group);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status GrantSet(ApiClient& client, const AccessArguments& arguments) {
+  const Json request = {
+      {"subject", arguments.subject}, {"level", arguments.level}, {"scope", arguments.scope}};
+  const Json answer = QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
+  Print("{} may {} {}\n", arguments.subject, arguments.level, arguments.scope);
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status GrantList(ApiClient& client, const AccessArguments& arguments) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/grants"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  Print("{:<24} {:<6} {}\n", "WHO", "MAY", "WHERE");
+  for (const Json& grant : document.value("grants", Json::array())) {
+    Print("{:<24} {:<6} {}\n", Text(grant, "subject"), Text(grant, "level"), Text(grant, "scope"));
+  }
+  return Ok();
+}
+
+Status GrantRemove(ApiClient& client, const AccessArguments& arguments) {
+  const Json request = {
+      {"subject", arguments.subject}, {"level", "none"}, {"scope", arguments.scope}};
+  const Json answer = QUORATE_TRY(Ask(client, "PUT", "/api/v1/grants", request.dump()));
+  Print("{} has no grant on {} any more\n", arguments.subject, arguments.scope);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status TokenCreate(ApiClient& client, const AccessArguments& arguments) {
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  Json request = {{"name", arguments.token}};
+  if (!arguments.level.empty()) {
+    request["level"] = arguments.level;
+  }
+  if (!arguments.scope.empty()) {
+    request["scope"] = arguments.scope;
+  }
+  const std::int64_t expires = QUORATE_TRY(ExpiryOf(arguments.expires));
+  if (expires > 0) {
+    request["expires_unix"] = expires;
+  }
+  const Json token = QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/tokens", request.dump()));
+  PrintToken(Text(token, "token"));
+  PrintEarlierExpiry(token, expires);
+  return Ok();
+}
+
+Status TokenList(ApiClient& client, const AccessArguments& arguments) {
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  const Json document = QUORATE_TRY(Ask(client, "GET", UserPath(user) + "/tokens"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  const auto day = [](const Json& token, const char* field) {
+    const Json time = token.value(field, Json());
+    return time.is_number_integer() ? TimeText(time.get<std::int64_t>()).substr(0, 10) : "never";
+  };
+  Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "MAY", "WHERE", "EXPIRES", "LAST USED");
+  for (const Json& token : document.value("tokens", Json::array())) {
+    Print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), Text(token, "level"),
+          Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"));
+  }
+  return Ok();
+}
+
+Status TokenRevoke(ApiClient& client, const AccessArguments& arguments) {
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  const Json answer = QUORATE_TRY(
+      Ask(client, "DELETE", UserPath(user) + "/tokens/" + PercentEncode(arguments.token)));
+  Print("revoked {} of {}\n", arguments.token, user);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
+  std::ifstream file(arguments.key_file, std::ios::binary);
+  const std::string key((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  if (!file) {
+    return Error(Code::kNotFound, "cannot read " + arguments.key_file);
+  }
+  // A private key must not leave this machine.
+  const access::PublicKey parsed = QUORATE_TRY(access::ParsePublicKey(key));
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  const Json request = {{"name", arguments.key}, {"key", parsed.type + " " + parsed.blob}};
+  QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
+  Print("{} may use the key {} for SSH: {}\n", user, arguments.key, parsed.Fingerprint());
+  return Ok();
+}
+
+Status KeyList(ApiClient& client, const AccessArguments& arguments) {
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  const Json document = QUORATE_TRY(Ask(client, "GET", UserPath(user) + "/keys"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  for (const Json& key : document.value("keys", Json::array())) {
+    Print("{:<24} {}\n", Text(key, "name"), Text(key, "key"));
+  }
+  return Ok();
+}
+
+Status KeyRemove(ApiClient& client, const AccessArguments& arguments) {
+  const std::string user = QUORATE_TRY(OwnName(client, arguments));
+  const Json answer =
+      QUORATE_TRY(Ask(client, "DELETE", UserPath(user) + "/keys/" + PercentEncode(arguments.key)));
+  Print("removed {} of {}\n", arguments.key, user);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status WhoAmI(ApiClient& client, const AccessArguments& arguments) {
+  const Json caller = QUORATE_TRY(Ask(client, "GET", "/api/v1/whoami"));
+  if (arguments.json) {
+    PrintJson(caller);
+  } else if (caller.value("user", Json()).is_null()) {
+    Print("nobody: no token was given\n");
+  } else {
+    Print("{}, with token {}{}\n", Text(caller, "user"), Text(caller, "token"),
+          caller.value("administrator", false) ? ", an administrator" : "");
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,361 @@
+#include "cli/cluster/cluster_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "cli/cluster/cluster_health.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+#include "env/wait.h"
+
+namespace quorate::cli {
+namespace {
+
+// So often in a row a status says that a move does not continue. A node may lag for a moment, or restart.
+constexpr int kStoppedMax = 15;
+
+Result<Json> FetchCluster(ApiClient& client) {
+  return Ask(client, "GET", "/api/v1/cluster");
+}
+
+std::string NodePath(std::uint64_t node) {
+  return "/api/v1/cluster/nodes/" + std::to_string(node);
+}
+
+// Null if the answer to GET /api/v1/cluster does not list it.
+const Json* FindNode(const Json& status, std::uint64_t node) {
+  const auto nodes = status.find("nodes");
+  if (nodes == status.end()) {
+    return nullptr;
+  }
+  const auto found = std::ranges::find_if(
+      *nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
+  return found == nodes->end() ? nullptr : &*found;
+}
+
+Status CheckStillDrained(ApiClient& client, std::uint64_t node) {
+  const Json status = QUORATE_TRY(FetchCluster(client));
+  const Json* const listed = FindNode(status, node);
+  if (listed != nullptr && !listed->value("drained", true) && !listed->value("leaving", true)) {
+    return Error(Code::kCancelled, fmt::format("the drain of node {} was cancelled", node));
+  }
+  return Ok();
+}
+
+enum class Emptying : std::uint8_t { kDrain, kReplacement };
+
+// Returns when it has no replica left, or keeps those that have no other place, and leads nothing.
+Result<Json> WaitUntilEmpty(ApiClient& client, std::uint64_t node, Emptying emptying) {
+  constexpr int kPollsPerCheck = 10;
+  for (int polls = 1;; ++polls) {
+    Json load = QUORATE_TRY(Ask(client, "GET", NodePath(node)));
+    const bool stay = !load.value("replicas_can_move", false);
+    if (load.value("leads", 0) == 0 && (stay || load.value("replicas", 0) == 0)) {
+      return load;
+    }
+    if (emptying == Emptying::kDrain && polls % kPollsPerCheck == 0) {
+      QUORATE_TRY(CheckStillDrained(client, node));
+    }
+    env::Sleep(std::chrono::milliseconds(500));
+  }
+}
+
+void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
+  if (const Json* const node = FindNode(status, leaving);
+      node != nullptr && node->value("read_replica", false)) {
+    return;
+  }
+  const auto stays = [leaving](const Json& one) {
+    return one.value("id", std::uint64_t{0}) != leaving && !one.value("leaving", false) &&
+           !one.value("read_replica", false);
+  };
+  if (std::ranges::count_if(status.value("nodes", Json::array()), stays) < 3) {
+    Print(
+        "fewer than three nodes remain: one disk will acknowledge pushes, and its node must not "
+        "fail\n");
+  }
+}
+
+// A node that does not answer must still be removable.
+void WarnOfSetAside(ApiClient& client, std::uint64_t leaving) {
+  const Result<Json> result = Ask(client, "GET", "/api/v1/cluster/recovery/result");
+  const Json* const node = result ? FindNode(*result, leaving) : nullptr;
+  const Json set_aside = node != nullptr ? node->value("set_aside", Json()) : Json();
+  if (set_aside.empty()) {
+    return;
+  }
+  Print(
+      "node {} has set aside data that does not move, and may be the only copy. Keep its data "
+      "directory until you have what you need:\n",
+      leaving);
+  for (const Json& one : set_aside) {
+    const std::string path = one.value("path", "");
+    Print("  {}{}\n", Text(one, "repository"), path.empty() ? "" : " in " + path);
+  }
+}
+
+}  // namespace
+
+Status ClusterInit(ApiClient& client) {
+  const Result<Json> answer = Ask(client, "POST", "/api/v1/cluster/init");
+  if (!answer && answer.error().code() == Code::kNotFound) {
+    return Error(Code::kUnavailable, "the node runs an earlier release, and has a cluster already");
+  }
+  const std::size_t expected = QUORATE_TRY(answer).value("nodes", std::size_t{0});
+  if (expected == 0) {
+    Print("the cluster exists already\n");
+    return Ok();
+  }
+  // Otherwise the next command would meet a cluster of one, or nodes that do not vote yet.
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(30)});
+  std::size_t nodes = 0;
+  for (bool formed = false; !formed && retry.Pause();) {
+    if (const Result<Json> status = FetchCluster(client); status) {
+      nodes = status->value("nodes", Json::array()).size();
+      formed = nodes >= expected && FindTroubles(*status).empty();
+    }
+  }
+  if (nodes < expected) {
+    return Error(Code::kUnavailable,
+                 fmt::format("founded the cluster, but only {} of {} nodes are in it so far: see "
+                             "their logs, and check that their `join` names this node",
+                             nodes, expected));
+  }
+  Print("founded the cluster; nodes: {}\n", nodes);
+  return Ok();
+}
+
+Status ClusterFinalize(ApiClient& client) {
+  const Result<Json> done = Ask(client, "POST", "/api/v1/cluster/finalize");
+  if (!done && done.error().code() == Code::kNotFound) {
+    return Error(Code::kUnavailable,
+                 "the node that was asked runs an earlier release: upgrade all nodes first");
+  }
+  if (!done) {
+    return done.error();
+  }
+  const std::string version = Text(*done, "version");
+  if (Text(*done, "before") == version) {
+    fmt::print("the cluster version is {} already\n", version);
+  } else {
+    fmt::print("the cluster version is {} now; earlier releases are refused\n", version);
+  }
+  return Ok();
+}
+
+std::string DescribeRemoval(const Json& status, std::uint64_t node) {
+  std::size_t held = 0;
+  std::string stuck;
+  for (const Json& partition : status.value("partitions", Json::array())) {
+    const auto has_node = [&](const char* list) {
+      return std::ranges::count(partition.value(list, Json::array()), Json(node)) > 0;
+    };
+    if (has_node("voters") || has_node("learners")) {
+      held += 1;
+      if (stuck.empty() && !partition.value("available", true)) {
+        stuck = fmt::format("; partition {} has no majority", Text(partition, "id"));
+      }
+    }
+  }
+  for (const Json& other : status.value("nodes", Json::array())) {
+    if (!other.value("alive", false)) {
+      stuck += fmt::format("; node {} cannot be reached", Text(other, "id"));
+    }
+    for (const Json& damaged : other.value("damaged_partitions", Json())) {
+      stuck +=
+          fmt::format("; partition {} is damaged on node {}", damaged.dump(), Text(other, "id"));
+    }
+  }
+  if (held == 0) {
+    return fmt::format("node {} has no replica left, and is not marked as removed yet{}", node,
+                       stuck);
+  }
+  return fmt::format(
+      "node {} is still a member of {} partitions{}. `quorate cluster remove-node {} --undo` keeps "
+      "it",
+      node, held, stuck, node);
+}
+
+Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
+  constexpr int kPollsPerReport = 20;
+  WarnOfSetAside(client, node);  // A removed node answers no more.
+  QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
+  Json status = QUORATE_TRY(FetchCluster(client));
+  std::string reported;
+  for (int polls = 0; FindNode(status, node) != nullptr; ++polls) {
+    if (polls == 0) {
+      Print("node {} leaves; its replicas {}\n", node,
+            FindNode(status, node)->value("read_replica", false) ? "are deleted"
+                                                                 : "move to other nodes");
+      WarnOfFewNodes(status, node);
+    } else if (polls % kPollsPerReport == 0 && !FindNode(status, node)->value("leaving", true)) {
+      return Error(Code::kCancelled, fmt::format("the removal of node {} was cancelled", node));
+    } else if (polls % kPollsPerReport == 0 && reported != DescribeRemoval(status, node)) {
+      reported = DescribeRemoval(status, node);
+      Print("{}\n", reported);
+    }
+    std::fflush(stdout);
+    env::Sleep(std::chrono::milliseconds(500));
+    status = QUORATE_TRY(FetchCluster(client));
+  }
+  Print("node {} is removed\n", node);
+  return Ok();
+}
+
+Status ClusterKeepNode(ApiClient& client, std::uint64_t node) {
+  QUORATE_TRY(client.Request("POST", NodePath(node) + "/keep", ""));
+  Print("node {} stays in the cluster\n", node);
+  return Ok();
+}
+
+std::string WarnOfStop(const Json& status, std::uint64_t node) {
+  std::size_t needing = 0;
+  std::set<std::uint64_t> missed;
+  for (const Json& partition : status.value("partitions", Json::array())) {
+    auto others = partition.value("voters", std::vector<std::uint64_t>());
+    const std::size_t voters = others.size();
+    if (std::erase(others, node) == 0) {
+      continue;
+    }
+    const std::size_t running = std::erase_if(others, [&status](std::uint64_t other) {
+      const Json* const listed = FindNode(status, other);
+      return listed != nullptr && listed->value("alive", false);
+    });
+    if (running <= voters / 2) {
+      needing += 1;
+      missed.insert(others.begin(), others.end());
+    }
+  }
+  if (needing == 0) {
+    return "";
+  }
+  std::string warning = fmt::format(
+      "do not stop node {} yet: {} of its partitions would have no majority", node, needing);
+  for (const std::uint64_t other : missed) {
+    warning += fmt::format("; node {} cannot be reached", other);
+  }
+  return warning;
+}
+
+Status ClusterDrain(ApiClient& client, std::uint64_t node) {
+  QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
+  const Json load = QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kDrain));
+  if (load.value("replicas", 0) > 0) {
+    Print(
+        "node {} leads no partition. Its replicas stay unless another node is free to take them\n",
+        node);
+    const std::string warning = WarnOfStop(QUORATE_TRY(FetchCluster(client)), node);
+    if (!warning.empty()) {
+      Print("{}\n", warning);
+    }
+  } else {
+    Print("node {} is drained\n", node);
+  }
+  return Ok();
+}
+
+Status ClusterEndDrain(ApiClient& client, std::uint64_t node) {
+  QUORATE_TRY(client.Request("DELETE", NodePath(node) + "/drain", ""));
+  Print("node {} may have replicas and lead again\n", node);
+  return Ok();
+}
+
+Status ClusterDiscard(ApiClient& client, std::uint64_t node) {
+  const Json answer = QUORATE_TRY(Ask(client, "POST", NodePath(node) + "/discard"));
+  Print("former replicas that node {} deletes: {}\n", node, Text(answer, "replicas"));
+  return Ok();
+}
+
+Status ClusterReplace(ApiClient& client, std::uint64_t node) {
+  QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
+  // Replicas stay while fewer than three other nodes run, which may last only for a moment.
+  for (int stopped = 0;; ++stopped) {
+    const int left =
+        QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kReplacement)).value("replicas", 0);
+    if (left == 0) {
+      break;
+    }
+    if (stopped == kStoppedMax) {
+      return Error(
+          Code::kUnavailable,
+          fmt::format("node {} still has {} replicas, because fewer than three other nodes "
+                      "can take them. They move as soon as three can",
+                      node, left));
+    }
+    env::Sleep(std::chrono::seconds(1));
+  }
+  Print("other nodes have the replicas of node {}\n", node);
+  return Ok();
+}
+
+Result<bool> HasMoved(const Json& status, const OrderedReplica& order) {
+  const Json nodes = status.value("nodes", Json::array());
+  const Json partitions = status.value("partitions", Json::array());
+  const auto has_id = [](std::uint64_t id) {
+    return [id](const Json& one) { return one.value("id", std::uint64_t{0}) == id; };
+  };
+  const auto partition = std::ranges::find_if(partitions, has_id(order.partition));
+  if (partition == partitions.end()) {
+    return true;  // It was deleted.
+  }
+  const Json voters = partition->value("voters", Json::array());
+  if (std::ranges::count(voters, Json(order.to)) > 0 &&
+      std::ranges::count(voters, Json(order.from)) == 0) {
+    return true;
+  }
+  const auto node = std::ranges::find_if(nodes, has_id(order.to));
+  if (node == nodes.end() || !node->value("alive", false)) {
+    return Error(Code::kUnavailable,
+                 fmt::format("node {} cannot be reached. The replica of partition {} moves if the "
+                             "node is back within a day of the command",
+                             order.to, order.partition));
+  }
+  const auto move = partition->find("move");  // Earlier releases do not have it.
+  if (move != partition->end() && *move != Json({{"from", order.from}, {"to", order.to}})) {
+    return Error(
+        Code::kConflict,
+        fmt::format("the replica of partition {} does not move from node {} to node {} any "
+                    "more: a later command replaced this one, node {} lost the replica "
+                    "otherwise, or a day has passed",
+                    order.partition, order.from, order.to, order.from));
+  }
+  return false;
+}
+
+Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
+                         std::uint64_t to) {
+  const Json request = {{"partition", partition}, {"from", from}, {"to", to}};
+  QUORATE_TRY(client.Request("POST", "/api/v1/cluster/move", request.dump()));
+  int stopped = 0;
+  for (;;) {
+    const Result<bool> moved = HasMoved(QUORATE_TRY(FetchCluster(client)),
+                                        {.partition = partition, .from = from, .to = to});
+    if (moved && *moved) {
+      break;
+    }
+    stopped = moved ? 0 : stopped + 1;
+    if (stopped == kStoppedMax) {
+      return moved.error();
+    }
+    env::Sleep(std::chrono::seconds(1));
+  }
+  Print("node {} has the replica of partition {} that node {} had\n", to, partition, from);
+  return Ok();
+}
+
+Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node) {
+  const Json request = {{"partition", partition}, {"node", node}};
+  QUORATE_TRY(client.Request("POST", "/api/v1/cluster/leader", request.dump()));
+  Print("node {} takes over partition {}\n", node, partition);
+  return Ok();
+}
+
+}  // namespace quorate::cli

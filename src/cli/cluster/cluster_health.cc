@@ -1,0 +1,317 @@
+#include "cli/cluster/cluster_health.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "cli/common/terminal.h"
+#include "env/wait.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
+constexpr std::size_t kFullVoters = 3;
+constexpr std::uint64_t kWorkingSyncMicrosMax =
+    3'000'000;  // A sync that hangs counts with its age.
+
+// The member of an object, without a copy. Null counts as an empty list.
+const Json& MemberOf(const Json& object, const char* name) {
+  static const Json none;
+  const auto found = object.find(name);
+  return found == object.end() ? none : *found;
+}
+
+std::uint64_t NumberOf(const Json& object, const char* name) {
+  const Json& number = MemberOf(object, name);
+  return number.is_number_integer() ? number.get<std::uint64_t>() : 0;
+}
+
+bool Lags(const Json& replica) {
+  return replica.contains("copy") || NumberOf(replica, "behind") > kBehindNormally;
+}
+
+// A node that is connected may still be starting.
+bool Answers(const Json& node) {
+  return node.value("alive", false) && !MemberOf(node, "join").is_null();
+}
+
+std::string NameOf(const Json& partition) {
+  return NumberOf(partition, "id") == 1 ? "the directory" : List(partition, "repositories");
+}
+
+// By node that answers: its partitions that are fenced or damaged.
+std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status) {
+  std::map<std::uint64_t, std::set<std::uint64_t>> broken;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (Answers(node)) {
+      std::set<std::uint64_t>& partitions = broken[NumberOf(node, "id")];
+      for (const char* list : {"fenced_partitions", "damaged_partitions"}) {
+        for (const Json& partition : MemberOf(node, list)) {
+          partitions.insert(partition.get<std::uint64_t>());
+        }
+      }
+    }
+  }
+  return broken;
+}
+
+// Why a node that answers cannot be counted on for the next push, or nothing.
+std::string HindranceOf(const Json& node) {
+  if (node.value("stopping", false)) {
+    return "is stopping";
+  }
+  if (!MemberOf(node, "unanswered").empty()) {
+    return "has not reported on: " + List(node, "unanswered");
+  }
+  return MemberOf(node, "spare_bytes") == 0 ? "has a full disk" : "";
+}
+
+// By node: those that it reaches and that reach it, itself included. Only nodes that take pushes.
+std::map<std::uint64_t, std::set<std::uint64_t>> FindLinks(const Json& status) {
+  std::set<std::uint64_t> usable;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (Answers(node) && HindranceOf(node).empty() &&
+        NumberOf(node, "sync_micros") <= kWorkingSyncMicrosMax) {
+      usable.insert(NumberOf(node, "id"));
+    }
+  }
+  std::map<std::uint64_t, std::set<std::uint64_t>> links;
+  for (const std::uint64_t node : usable) {
+    links.emplace(node, usable);
+  }
+  for (const Json& node : MemberOf(status, "nodes")) {
+    for (const Json& other : MemberOf(node, "unreachable")) {
+      links[NumberOf(node, "id")].erase(other.get<std::uint64_t>());
+      links[other.get<std::uint64_t>()].erase(NumberOf(node, "id"));
+    }
+  }
+  return links;
+}
+
+std::string DescribeStops(const Json& status) {
+  std::vector<std::uint64_t> may_stop;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (CheckMayStop(status, NumberOf(node, "id"))) {
+      may_stop.push_back(NumberOf(node, "id"));
+    }
+  }
+  return may_stop.empty()
+             ? "no node may be stopped without an outage"
+             : fmt::format("one of these nodes may be stopped now: {}", fmt::join(may_stop, ", "));
+}
+
+Result<std::vector<std::string>> AskForRecoveryTroubles(ApiClient& client) {
+  std::vector<std::string> troubles;
+  const Result<Json> result = Ask(client, "GET", "/api/v1/cluster/recovery/result");
+  if (client.last_status() == 404) {
+    return troubles;  // An earlier release.
+  }
+  if (!result) {
+    return result.error();
+  }
+  for (const Json& node : MemberOf(*result, "nodes")) {
+    if (node.contains("error") && !node.value("earlier_release", false)) {
+      troubles.push_back(fmt::format("node {} has not reported on: recovery", Text(node, "id")));
+    } else if (const Json& differences = MemberOf(node, "differences"); !differences.empty()) {
+      troubles.push_back(
+          fmt::format("node {} finds that the result of the recovery differs from its plan: {} {}",
+                      Text(node, "id"), Text(differences.front(), "repository"),
+                      Text(differences.front(), "what")));
+    }
+  }
+  return troubles;
+}
+
+Status Validate(ApiClient& client, const Json& status, std::uint64_t stop) {
+  if (stop != 0) {
+    return CheckMayStop(status, stop);
+  }
+  std::vector<std::string> troubles = FindTroubles(status);
+  if (troubles.empty()) {  // Otherwise a node that hangs would delay the verdict a second time.
+    troubles = QUORATE_TRY(AskForRecoveryTroubles(client));
+  }
+  if (troubles.empty()) {
+    return Ok();
+  }
+  return Error(Code::kUnavailable,
+               fmt::format("the cluster is not healthy: {}", fmt::join(troubles, "; ")));
+}
+
+void AddFailedTrials(const Json& archive, std::vector<std::string>& troubles) {
+  if (const Json& failing = MemberOf(MemberOf(archive, "rehearsals"), "failing");
+      !failing.empty()) {
+    troubles.push_back(
+        fmt::format("{}{} cannot be restored from the archive ({})", Text(failing.front(), "what"),
+                    failing.size() > 1 ? fmt::format(" and {} more", failing.size() - 1) : "",
+                    Text(failing.front(), "reason")));
+  }
+  if (MemberOf(archive, "not_expired").is_string()) {
+    troubles.push_back(
+        fmt::format("old files of the archive do not expire ({})", Text(archive, "not_expired")));
+  }
+}
+
+void AddBadLinks(const Json& node, std::vector<std::string>& troubles) {
+  for (const Json& link : MemberOf(node, "links")) {
+    if (link.value("flapping", false)) {
+      troubles.push_back(
+          fmt::format("node {} keeps losing contact with node {} ({} times in five minutes)",
+                      Text(node, "id"), Text(link, "node"), Text(link, "losses")));
+    }
+    for (const Json& port : MemberOf(link, "ports")) {
+      if (!port.value("reachable", true)) {
+        troubles.push_back(fmt::format("node {} does not reach the {} port {} of node {}",
+                                       Text(node, "id"), Text(port, "protocol"),
+                                       Text(port, "address"), Text(link, "node")));
+      }
+    }
+  }
+}
+
+// A node that starts, or waits for `cluster init`, may answer later. A wrong token or node stays wrong.
+bool MayPass(const Error& error) {
+  return error.code() == Code::kUnavailable || error.code() == Code::kInternal;
+}
+
+}  // namespace
+
+std::string TroubleOf(const Json& partition) {
+  if (!partition.value("available", true)) {
+    return "no majority";
+  }
+  if (NumberOf(partition, "leader") == 0) {
+    return "no leader";
+  }
+  if (NumberOf(partition, "replicas_missing") > 0) {
+    return "too few replicas";
+  }
+  if (partition.value("fenced", false)) {
+    return "a fenced replica";
+  }
+  const Json& replicas = MemberOf(partition, "replicas");
+  const auto lags = [](const Json& replica) {
+    return replica.value("votes", false) && Lags(replica);
+  };
+  return std::any_of(replicas.begin(), replicas.end(), lags) ? "a replica that is behind" : "";
+}
+
+std::vector<std::string> FindTroubles(const Json& status) {
+  std::vector<std::string> troubles;
+  const auto broken = FindBroken(status);
+  for (const Json& node : MemberOf(status, "nodes")) {
+    const auto found = broken.find(NumberOf(node, "id"));
+    const std::string name = "node " + Text(node, "id");
+    if (found == broken.end()) {
+      troubles.push_back(name + " does not answer");
+    } else if (const std::string hindrance = HindranceOf(node); !hindrance.empty()) {
+      troubles.push_back(fmt::format("{} {}", name, hindrance));
+    } else if (!found->second.empty()) {
+      troubles.push_back(
+          fmt::format("{} has {} fenced or damaged replicas", name, found->second.size()));
+    } else if (!MemberOf(node, "unreachable").empty()) {
+      troubles.push_back(fmt::format("{} does not reach node {}", name, List(node, "unreachable")));
+    }
+    if (!MemberOf(node, "disputed_partitions").empty()) {
+      troubles.push_back(
+          fmt::format("{} cannot prune partition {}: a second check contradicts its plan", name,
+                      List(node, "disputed_partitions")));
+    }
+    for (const Json& problem : MemberOf(node, "problems")) {
+      troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
+    }
+    AddBadLinks(node, troubles);
+  }
+  if (const Json& failing = MemberOf(MemberOf(status, "archive"), "failing"); !failing.empty()) {
+    troubles.push_back(fmt::format("not archived: {} ({})", Text(failing.front(), "what"),
+                                   Text(failing.front(), "reason")));
+  }
+  AddFailedTrials(MemberOf(status, "archive"), troubles);
+  std::map<std::string, std::vector<const Json*>> by_trouble;
+  for (const Json& partition : MemberOf(status, "partitions")) {
+    if (std::string trouble = TroubleOf(partition); !trouble.empty()) {
+      by_trouble[std::move(trouble)].push_back(&partition);
+    }
+  }
+  for (const auto& [trouble, partitions] : by_trouble) {
+    const std::string first = NameOf(*partitions.front());
+    troubles.push_back(partitions.size() == 1 ? fmt::format("{} has {}", first, trouble)
+                                              : fmt::format("{} and {} more have {}", first,
+                                                            partitions.size() - 1, trouble));
+  }
+  return troubles;
+}
+
+Status CheckMayStop(const Json& status, std::uint64_t node) {
+  const Json& nodes = MemberOf(status, "nodes");
+  if (std::none_of(nodes.begin(), nodes.end(),
+                   [node](const Json& one) { return NumberOf(one, "id") == node; })) {
+    return Error(Code::kNotFound, fmt::format("there is no node {}", node));
+  }
+  const auto broken = FindBroken(status);
+  auto links = FindLinks(status);
+  for (const Json& partition : MemberOf(status, "partitions")) {
+    std::size_t voters = 0;
+    std::vector<std::uint64_t> remaining;
+    bool has_vote = false;
+    for (const Json& replica : MemberOf(partition, "replicas")) {
+      if (replica.value("votes", false)) {
+        const auto there = broken.find(NumberOf(replica, "node"));
+        const bool is_sound = there != broken.end() &&
+                              !there->second.contains(NumberOf(partition, "id")) && !Lags(replica);
+        const bool is_it = NumberOf(replica, "node") == node;
+        voters += 1;
+        if (is_sound && !is_it) {
+          remaining.push_back(NumberOf(replica, "node"));
+        }
+        has_vote = has_vote || is_it;
+      }
+    }
+    // The status leaves out a voter whose node was removed, but its group still counts it.
+    voters = NumberOf(partition, "replicas_missing") > 0 ? std::max(voters, kFullVoters) : voters;
+    const auto can_lead = [&](std::uint64_t leader) {
+      const auto reached = std::ranges::count_if(
+          remaining, [&](std::uint64_t voter) { return links[leader].contains(voter); });
+      return 2 * static_cast<std::size_t>(reached) > voters;
+    };
+    if (has_vote && std::ranges::none_of(remaining, can_lead)) {
+      return Error(Code::kUnavailable,
+                   fmt::format("node {} may not be stopped now: {} would have no majority", node,
+                               NameOf(partition)));
+    }
+  }
+  return Ok();
+}
+
+Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
+  const auto deadline = std::chrono::steady_clock::now() + arguments.wait;
+  std::string reported;
+  for (;;) {
+    const Result<Json> status = Ask(client, "GET", "/api/v1/cluster");
+    Status verdict = status ? Validate(client, *status, arguments.stop) : status.error();
+    if (!verdict && MayPass(verdict.error()) && std::chrono::steady_clock::now() < deadline) {
+      if (std::exchange(reported, verdict.error().message()) != verdict.error().message()) {
+        Print("waiting: {}\n", reported);
+        std::fflush(stdout);
+      }
+      env::Sleep(std::chrono::milliseconds(500));
+      continue;
+    }
+    if (status && arguments.stop == 0) {
+      Print("{}{}\n", verdict ? "the cluster is healthy; " : "", DescribeStops(*status));
+      for (const Json& advice : MemberOf(*status, "advice")) {
+        Print("{}\n", advice.get<std::string>());
+      }
+    } else if (verdict) {
+      Print("node {} may be stopped now\n", arguments.stop);
+    }
+    return verdict;
+  }
+}
+
+}  // namespace quorate::cli

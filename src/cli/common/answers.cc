@@ -1,0 +1,91 @@
+#include "cli/common/answers.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <cstdint>
+#include <cstdio>
+#include <ctime>
+
+#include "cli/common/terminal.h"
+
+namespace quorate::cli {
+
+Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view target,
+                 std::string_view body) {
+  const std::string answer = QUORATE_TRY(client.Request(method, target, body));
+  Json document = Json::parse(answer, nullptr, /*allow_exceptions=*/false);
+  if (!document.is_object()) {
+    return Error(Code::kInternal, "the server's answer is not JSON; is it a quorate server?");
+  }
+  return document;
+}
+
+void PrintJson(const Json& document) {
+  fmt::print("{}\n", EscapeControlsInJson(document.dump(2)));
+}
+
+void PrintWarning(const Json& answer) {
+  if (answer.contains("warning")) {
+    Print("warning: {}\n", Text(answer, "warning"));
+  }
+}
+
+std::string Text(const Json& object, const char* field) {
+  const auto found = object.find(field);
+  if (found == object.end() || found->is_null()) {
+    return "-";
+  }
+  return found->is_string() ? found->get<std::string>() : found->dump();
+}
+
+std::string List(const Json& object, const char* field) {
+  std::string text;
+  for (const Json& item : object.value(field, Json::array())) {
+    text += text.empty() ? "" : ",";
+    text += item.is_string() ? item.get<std::string>() : item.dump();
+  }
+  return text.empty() ? "-" : text;
+}
+
+std::string TimeText(std::int64_t unix_seconds) {
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(unix_seconds)));
+}
+
+Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view job, bool quiet,
+                    std::string_view body) {
+  const std::string target = fmt::format("/api/v1/repositories/{}/{}", PercentEncode(name), job);
+  return FollowJob(client, "POST", target, quiet, body);
+}
+
+Result<Json> FollowJob(ApiClient& client, std::string_view method, std::string_view target,
+                       bool quiet, std::string_view body) {
+  std::string last;
+  std::string shown;
+  const auto on_line = [&](std::string_view line) {
+    last = line;
+    const Json document = Json::parse(line, nullptr, false);
+    const std::string step = document.is_object() ? document.value("progress", "") : "";
+    if (!quiet && !step.empty() && step != shown) {
+      Print("{}\n", step);
+      std::fflush(stdout);
+      shown = step;
+    }
+  };
+  QUORATE_TRY(client.ReadLines(method, target, body, on_line));
+  if (std::optional<Error> error = ErrorIn(last)) {
+    return *std::move(error);
+  }
+  const Json document = Json::parse(last, nullptr, false);
+  if (!document.is_object() || !document.contains("result")) {
+    return Error(Code::kInternal, "the server's answer has no result; is it a quorate server?");
+  }
+  return document["result"];
+}
+
+std::string EventTime(const Json& event, const char* field) {
+  constexpr std::int64_t kMicros = 1'000'000;
+  return TimeText(event.value(field, std::int64_t{0}) / kMicros);
+}
+
+}  // namespace quorate::cli

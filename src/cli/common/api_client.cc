@@ -1,0 +1,262 @@
+#include "cli/common/api_client.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/host_port.h"
+#include "base/stale_answer.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::size_t kAnswerBytesMax = 256 << 20;
+constexpr const char* kInstalledSocket = "/run/quorate/admin.sock";
+
+Code CodeByName(std::string_view name) {
+  for (int i = 0; i <= static_cast<int>(Code::kInternal); ++i) {
+    if (CodeName(static_cast<Code>(i)) == name) {
+      return static_cast<Code>(i);
+    }
+  }
+  return Code::kInternal;
+}
+
+std::string Variable(const char* name) {
+  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+  return value == nullptr ? "" : value;
+}
+
+// Empty if the user has no such file.
+std::string ServerOfUser() {
+  const std::string folder = Variable("XDG_CONFIG_HOME");
+  std::ifstream file((folder.empty() ? Variable("HOME") + "/.config" : folder) + "/quorate/server");
+  std::string server;
+  std::getline(file >> std::ws, server);
+  return server.substr(0, server.find_last_not_of(" \t\r") + 1);
+}
+
+// The file of a certificate authority that this machine does not know, or nothing. As in Git, its
+// variable overrides its setting.
+std::string AuthorityFor(const std::string& url) {
+  std::string file = Variable("GIT_SSL_CAINFO");
+  if (file.empty()) {
+    file = AuthorityOfGit(url);
+  }
+  return file;
+}
+
+// A token that was read from a file has its line end. Any other control character would begin a new header.
+Result<std::string> TokenOfEnvironment() {
+  constexpr const char* kBlanks = " \t\r\n";
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  std::string token = Variable("QUORATE_TOKEN");
+  token.erase(0, token.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  token.erase(token.find_last_not_of(kBlanks) + 1);
+  token.erase(0, token.find_first_not_of(kBlanks));
+  if (std::ranges::any_of(token, [](unsigned char c) { return c < ' ' || c > '~'; })) {
+    return Error(Code::kInvalidArgument,
+                 "QUORATE_TOKEN has several lines, or characters that no token has");
+  }
+  return token;
+}
+
+// The LFS API has the text of an error in a member.
+std::string MessageIn(const std::string& body) {
+  const auto json = nlohmann::json::parse(body, nullptr, false);
+  return json.is_object() && json.contains("message") && json["message"].is_string()
+             ? json["message"].get<std::string>()
+             : body;
+}
+
+}  // namespace
+
+std::string DefaultServer() {
+  if (std::string server = Variable("QUORATE_SERVER"); !server.empty()) {
+    return server;
+  }
+  if (std::string server = ServerOfUser(); !server.empty()) {
+    return server;
+  }
+  return ::access(kInstalledSocket, W_OK) == 0 ? std::string("unix:") + kInstalledSocket
+                                               : "http://127.0.0.1:7080";
+}
+
+std::optional<Error> ErrorIn(std::string_view document) {
+  const auto json = nlohmann::json::parse(document, nullptr, false);
+  if (!json.is_object() || !json.contains("error") || !json["error"].is_object()) {
+    return std::nullopt;
+  }
+  const auto& error = json["error"];
+  return Error(CodeByName(error.value("code", "internal")),
+               error.value("message", std::string(document)));
+}
+
+Result<ApiClient> ApiClient::Make(std::string_view url, std::chrono::seconds timeout) {
+  constexpr std::string_view kSocket = "unix:";
+  if (url.starts_with(kSocket) && url.size() > kSocket.size()) {
+    return ApiClient("http://localhost", std::string(url.substr(kSocket.size())), timeout);
+  }
+  std::string_view rest = url;
+  if (rest.ends_with('/')) {
+    rest.remove_suffix(1);
+  }
+  const std::string whole(rest);
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (rest.starts_with(scheme)) {
+      rest.remove_prefix(scheme.size());
+      rest = rest.substr(0, rest.find('/'));
+      const bool has_port = rest.find(':') != std::string_view::npos && !rest.ends_with(']');
+      QUORATE_TRY(ParseHostPort(has_port ? std::string(rest) : std::string(rest) + ":443"));
+      return ApiClient(whole, "", timeout);
+    }
+  }
+  return Error(Code::kInvalidArgument,
+               fmt::format("'{}' does not begin with http://, https:// or unix:", url));
+}
+
+Result<std::string> ApiClient::Request(std::string_view method, std::string_view target,
+                                       std::string_view body) {
+  return Call(method, target, body, nullptr);
+}
+
+Status ApiClient::ReadLines(std::string_view method, std::string_view target, std::string_view body,
+                            const OnLine& on_line) {
+  std::string arrived;
+  QUORATE_TRY(Call(method, target, body, [&](std::string_view bytes) -> Status {
+    arrived += bytes;
+    std::size_t begin = 0;
+    for (std::size_t end = arrived.find('\n'); end != std::string::npos;
+         end = arrived.find('\n', begin)) {
+      on_line(std::string_view(arrived).substr(begin, end - begin));
+      begin = end + 1;
+    }
+    arrived.erase(0, begin);
+    return arrived.size() > kAnswerBytesMax
+               ? Error(Code::kResourceExhausted, "a line of the answer is too long")
+               : Ok();
+  }));
+  return Ok();
+}
+
+Result<std::string> ApiClient::Call(std::string_view method, std::string_view target,
+                                    std::string_view body, const OnBody& on_body) {
+  constexpr long kUnauthorized = 401;
+  const std::size_t host = url_.find("://") + 3;
+  const Credential wanted{.protocol = url_.substr(0, host - 3),
+                          .host = url_.substr(host, url_.find('/', host) - host)};
+  if (!std::exchange(looked_, true)) {
+    authority_ = wanted.protocol == "https" ? AuthorityFor(url_) : "";
+    if (std::string token = QUORATE_TRY(TokenOfEnvironment()); !token.empty()) {
+      credential_ = Credential{.protocol = "", .host = "", .password = std::move(token)};
+    } else if (socket_.empty()) {
+      credential_ = AskGit(wanted, /*may_prompt=*/false);
+    }
+  }
+  last_status_ = 0;
+  Answer answer = QUORATE_TRY(Send(method, target, body, on_body));
+  const bool from_environment = credential_ && credential_->host.empty();
+  if (answer.status == kUnauthorized && !from_environment && socket_.empty()) {
+    if (credential_) {
+      TellGit(*credential_, /*works=*/false);
+    }
+    credential_ = AskGit(wanted, /*may_prompt=*/true);
+    if (credential_) {
+      answer = QUORATE_TRY(Send(method, target, body, on_body));
+      TellGit(*credential_, answer.status != kUnauthorized);
+    }
+  }
+  if (answer.status == kUnauthorized && from_environment) {
+    // A retry without the token would run the command with more rights than the user chose.
+    const Error refusal = BodyOf(std::move(answer)).error();
+    return Error(
+        refusal.code(),
+        fmt::format(
+            "{}; the token is from QUORATE_TOKEN{}", refusal.message(),
+            socket_.empty() ? "" : ", which the administrator's socket does not need: unset it"));
+  }
+  return BodyOf(std::move(answer));
+}
+
+Result<std::string> ApiClient::Transfer(std::string_view method, std::string_view target,
+                                        const Upload& body) {
+  last_status_ = 0;
+  return BodyOf(QUORATE_TRY(Send(method, target, "", nullptr, &body)));
+}
+
+ApiClient ApiClient::ForThread() const {
+  ApiClient client = *this;
+  client.keeps_connection_ = true;
+  client.kept_.reset();
+  return client;
+}
+
+Result<std::string> ApiClient::BodyOf(Answer answer) {
+  last_status_ = answer.status;
+  if (answer.status / 100 != 2) {
+    // What is no answer of the API comes from a proxy, or from a port that speaks HTTPS.
+    constexpr std::size_t kShownBytes = 200;
+    const std::string text = MessageIn(answer.body).substr(0, kShownBytes);
+    return ErrorIn(answer.body)
+        .value_or(Error(Code::kInternal,
+                        fmt::format("the server answered with status {}: {}", answer.status,
+                                    Printable(text.substr(0, text.find('\n'))))));
+  }
+  if (answer.stale_age && !std::exchange(warned_of_age_, true)) {
+    fmt::print(stderr, "{}", StaleWarning(*answer.stale_age));
+  }
+  return std::move(answer.body);
+}
+
+Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,
+                                          std::string_view body, const OnBody& on_body,
+                                          const Upload* upload) {
+  http_client::Request request{
+      .method = std::string(method), .url = url_ + std::string(target), .sink = on_body};
+  Status read;
+  // The server may copy a large file before it answers.
+  http_client::BodySource source{.next = {}, .silence_max = 5 * timeout_};
+  if (upload != nullptr) {
+    source.size = upload->size;
+    source.next = [&] {
+      Result<std::string> piece = upload->next();
+      read = piece ? Ok() : piece.error();
+      return piece;
+    };
+    request.source = &source;
+    request.headers = {"Expect:", "Content-Type: " + upload->type};
+  } else if (!body.empty()) {
+    request.body = body;
+    request.headers = {"Content-Type: application/json"};
+  }
+  if (credential_) {
+    request.headers.push_back("Authorization: Bearer " + credential_->password);
+  }
+  const http_client::ClientOptions options{.connect_timeout = timeout_,
+                                           .idle_timeout = timeout_,
+                                           .body_bytes_max = kAnswerBytesMax,
+                                           .ca_file = authority_,
+                                           .unix_socket = socket_};
+  const auto client = kept_ ? kept_ : std::make_shared<http_client::HttpClient>(options);
+  kept_ = keeps_connection_ ? client : nullptr;
+  Result<Answer> answer = client->Send(request);
+  if (answer || !read) {
+    return answer;
+  }
+  const bool is_down =
+      dynamic_cast<const http_client::ConnectFailure*>(answer.error().detail()) != nullptr;
+  return Error(
+      answer.error().code(),
+      fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_, answer.error().message(),
+                  is_down ? "; check that the server runs, or name it with --server" : ""));
+}
+
+}  // namespace quorate::cli

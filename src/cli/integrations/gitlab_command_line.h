@@ -1,0 +1,10 @@
+// The options of `quorate gitlab`.
+#pragma once
+
+#include "cli/common/command_line.h"
+
+namespace quorate::cli {
+
+void AddGitLabCommands(CommandLine& line);
+
+}  // namespace quorate::cli

@@ -1,0 +1,76 @@
+#include "cli/integrations/mirror_command_line.h"
+
+#include "base/time_span.h"
+#include "cli/integrations/mirror_commands.h"
+
+namespace quorate::cli {
+namespace {
+
+void AddOptionsOfNewMirror(CLI::App& add, MirrorArguments& arguments) {
+  CLI::Option* from = add.add_option("--from", arguments.from,
+                                     "Pull from this repository, over HTTP, HTTPS or SSH.")
+                          ->type_name("URL");
+  add.add_option("--to", arguments.to, "Push to this repository after each change.")
+      ->type_name("URL")
+      ->excludes(from);
+  add.add_option("--refs", arguments.refs,
+                 "Such as 'refs/heads/main,refs/tags/v*'. Default: all branches and tags.")
+      ->type_name("PATTERNS")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  add.add_option("--every", arguments.every,
+                 "How often to compare both sides, such as 30s or 12h. Default: 5m.")
+      ->type_name("TIME")
+      ->check([](const std::string& text) -> std::string {
+        const auto span = ParseShortTimeSpan(text);
+        return span ? "" : span.error().message();
+      });
+  add.add_option("--credential-file", arguments.credential_file,
+                 "For HTTP: a file with USER:PASSWORD or a token; - reads standard input.")
+      ->type_name("FILE");
+  add.add_option("--host-key", arguments.host_key,
+                 "For SSH: the public key of the other server, or a file with it.")
+      ->type_name("KEY");
+  add.parse_complete_callback([&arguments] {
+    if (arguments.from.empty() && arguments.to.empty()) {
+      throw CLI::RequiredError("--from or --to");
+    }
+  });
+}
+
+}  // namespace
+
+void AddMirrorCommands(CommandLine& line) {
+  auto& arguments = line.NewArguments<MirrorArguments>();
+  CLI::App* mirror =
+      AddGroup(line.app(), "mirror", "Follow another server, or keep one up to date.");
+  CLI::App* add =
+      line.AddClientCommand(*mirror, "add", "Add a mirror that pulls or pushes.",
+                            [&arguments](ApiClient& c) { return MirrorAdd(c, arguments); });
+  CLI::App* list =
+      line.AddClientCommand(*mirror, "list", "List mirrors and their last success.",
+                            [&arguments](ApiClient& c) { return MirrorList(c, arguments); });
+  CLI::App* sync = line.AddClientCommand(
+      *mirror, "sync", "Run a mirror now and wait for it. Resumes a paused one.",
+      [&arguments](ApiClient& c) { return MirrorSync(c, arguments); });
+  CLI::App* remove =
+      line.AddClientCommand(*mirror, "remove", "Remove a mirror. All references stay.",
+                            [&arguments](ApiClient& c) { return MirrorRemove(c, arguments); });
+  for (CLI::App* command : {add, sync, remove}) {
+    command->add_option("REPOSITORY", arguments.repository, "The repository on this server.")
+        ->required();
+    command->add_option("MIRROR", arguments.name, "The name of the mirror.")->required();
+  }
+  list->add_option(
+      "SCOPE", arguments.scope,
+      "A repository, 'group/' for all below it, or '*' for everything, which is the default.");
+  AddOptionsOfNewMirror(*add, arguments);
+  sync->add_flag("--force", arguments.force,
+                 "Pull: follow a source that has lost its references. Push: overwrite or delete "
+                 "what others have put at the target.");
+  for (CLI::App* command : {add, list, sync, remove}) {
+    command->add_flag("--json", arguments.json, "Print JSON.");
+  }
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,163 @@
+#include "cli/integrations/mirror_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "base/time_span.h"
+#include "cli/common/terminal.h"
+
+namespace quorate::cli {
+namespace {
+
+std::string PathOfMirror(const MirrorArguments& arguments, std::string_view verb) {
+  return fmt::format("/api/v1/mirrors/{}{}?repository={}", PercentEncode(arguments.name), verb,
+                     PercentEncode(arguments.repository));
+}
+
+Result<std::string> ReadMirrorFile(const std::string& path) {
+  std::ifstream file(path == "-" ? "/dev/stdin" : path, std::ios::binary);
+  std::string text(std::size_t{16} << 10, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (text.empty() || !file.eof()) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} cannot be read, is empty, or is too long", path));
+  }
+  return text;
+}
+
+std::string MirrorAgeText(const Json& object, const char* member) {
+  return DescribeTimeSpan(std::chrono::seconds(object.value(member, std::int64_t{0}))) + " ago";
+}
+
+// Empty if there is nothing to say.
+std::string MirrorTroubleOf(const Json& mirror) {
+  const std::string state = Text(mirror, "state");
+  const std::string command =
+      fmt::format("quorate mirror sync {} {}", Text(mirror, "repository"), Text(mirror, "name"));
+  if (state == "paused") {
+    return fmt::format("it was restored from a backup; `{}` resumes it", command);
+  }
+  if (state == "stopped") {
+    return fmt::format("{}; `{} --force` continues, and deletes here what the source lacks",
+                       Text(mirror, "reason"), command);
+  }
+  return mirror.value("reason", Json()).is_null() ? "" : Text(mirror, "reason");
+}
+
+void PrintMirrors(const Json& mirrors, std::size_t count_max) {
+  static constexpr std::string_view kRow = "{:<24} {:<12} {:<19} {:<15} {}\n";
+  Print(kRow, "REPOSITORY", "MIRROR", "STATE", "LAST SUCCESS", "URL");
+  for (std::size_t i = 0; i < std::min(mirrors.size(), count_max); ++i) {
+    const Json& mirror = mirrors[i];
+    Print(kRow, Text(mirror, "repository"), Text(mirror, "name"),
+          Text(mirror, "state") + (mirror.value("running", false) ? ", running" : ""),
+          Text(mirror, "last_success_unix") == "-" ? "none known"
+                                                   : MirrorAgeText(mirror, "success_age_seconds"),
+          (Text(mirror, "direction") == "push" ? "to " : "from ") + Text(mirror, "url"));
+    if (const std::string trouble = MirrorTroubleOf(mirror); !trouble.empty()) {
+      Print("  {}\n", trouble);
+    }
+    if (mirror.contains("warning")) {
+      Print("  warning: {}\n", Text(mirror, "warning"));
+    }
+  }
+}
+
+Result<Json> RequestForMirror(const MirrorArguments& arguments) {
+  const bool pushes = arguments.from.empty();
+  Json request = {{"name", arguments.name},
+                  {"direction", pushes ? "push" : "pull"},
+                  {"url", pushes ? arguments.to : arguments.from},
+                  {"refs", arguments.refs},
+                  {"host_key", arguments.host_key}};
+  if (!arguments.every.empty()) {
+    request["every_seconds"] = QUORATE_TRY(ParseShortTimeSpan(arguments.every)).count();
+  }
+  if (!arguments.credential_file.empty()) {
+    request["credential"] = QUORATE_TRY(ReadMirrorFile(arguments.credential_file));
+  }
+  if (std::error_code absent; std::filesystem::exists(arguments.host_key, absent)) {
+    request["host_key"] = QUORATE_TRY(ReadMirrorFile(arguments.host_key));
+  }
+  return request;
+}
+
+}  // namespace
+
+Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
+  const Json request = QUORATE_TRY(RequestForMirror(arguments));
+  const Json answer = QUORATE_TRY(
+      Ask(client, "POST", "/api/v1/mirrors?repository=" + PercentEncode(arguments.repository),
+          request.dump()));
+  if (arguments.json) {
+    PrintJson(answer);
+    return Ok();
+  }
+  const bool pushes = arguments.from.empty();
+  Print("{} now {} {}\n", Text(answer, "repository"), pushes ? "pushes to" : "pulls from",
+        Text(answer, "url"));
+  if (const std::string key = Text(answer, "public_key"); key != "-") {
+    Print("Allow this key to {} there, and then run `quorate mirror sync {} {}`:\n{}\n",
+          pushes ? "write" : "read", arguments.repository, arguments.name, key);
+  }
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status MirrorList(ApiClient& client, const MirrorArguments& arguments) {
+  const Json answer =
+      QUORATE_TRY(Ask(client, "GET", "/api/v1/mirrors?scope=" + PercentEncode(arguments.scope)));
+  if (arguments.json) {
+    PrintJson(answer);
+  } else {
+    const Json mirrors = answer.value("mirrors", Json::array());
+    PrintMirrors(mirrors, mirrors.size());
+  }
+  return Ok();
+}
+
+Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
+  const Json request = {{"force", arguments.force}};
+  const Json answer = QUORATE_TRY(
+      FollowJob(client, "POST", PathOfMirror(arguments, "/sync"), arguments.json, request.dump()));
+  if (arguments.json) {
+    PrintJson(answer);
+  } else if (answer.contains("refs_changed")) {
+    Print("references changed: {}; LFS files copied: {}\n", Text(answer, "refs_changed"),
+          Text(answer, "lfs_files_copied"));
+    PrintWarning(answer);
+  }
+  const std::string trouble = MirrorTroubleOf(answer);
+  return trouble.empty() ? Ok() : Error(Code::kConflict, trouble);
+}
+
+Status MirrorRemove(ApiClient& client, const MirrorArguments& arguments) {
+  const Json answer = QUORATE_TRY(Ask(client, "DELETE", PathOfMirror(arguments, "")));
+  if (arguments.json) {
+    PrintJson(answer);
+  } else {
+    Print("removed the mirror {} of {}\n", Text(answer, "removed"), Text(answer, "repository"));
+  }
+  return Ok();
+}
+
+void PrintMirrorSummary(const Json& summary) {
+  constexpr std::size_t kShownMax = 10;
+  const Json not_ok = summary.value("not_ok", Json::array());
+  if (not_ok.empty()) {
+    Print("\nAll mirrors work. The oldest success was {}.\n",
+          MirrorAgeText(summary, "success_age_seconds_max"));
+    return;
+  }
+  Print("\n{} of {} mirrors may be out of date; `quorate mirror list` shows all.\n", not_ok.size(),
+        Text(summary, "count"));
+  PrintMirrors(not_ok, kShownMax);
+}
+
+}  // namespace quorate::cli

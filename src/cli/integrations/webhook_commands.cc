@@ -1,0 +1,178 @@
+#include "cli/integrations/webhook_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "access/names.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::string_view kWebhooks = "/api/v1/webhooks";
+
+std::string WebhookPath(const std::string& name) {
+  return fmt::format("{}/{}", kWebhooks, PercentEncode(name));
+}
+
+std::string PathOfStates(const std::string& repository) {
+  return fmt::format("{}?repository={}", kWebhooks, PercentEncode(repository));
+}
+
+// The scopes of the webhooks and scripts for `post-receive` that the caller administers.
+Result<std::vector<std::string>> FollowedScopes(ApiClient& client) {
+  std::vector<std::string> scopes;
+  const Json webhooks = QUORATE_TRY(Ask(client, "GET", kWebhooks));
+  for (const Json& webhook : webhooks.value("webhooks", Json::array())) {
+    scopes.push_back(Text(webhook, "scope"));
+  }
+  const Json caller = QUORATE_TRY(Ask(client, "GET", "/api/v1/whoami"));
+  if (caller.value("administrator", false)) {
+    const Json scripts = QUORATE_TRY(Ask(client, "GET", "/api/v1/hooks"));
+    for (const Json& script : scripts.value("hooks", Json::array())) {
+      if (Text(script, "event") == "post-receive") {
+        scopes.push_back(Text(script, "scope"));
+      }
+    }
+  }
+  return scopes;
+}
+
+// Each repository keeps its own states, so this takes one request for each that has a webhook.
+Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
+  const std::vector<std::string> scopes = QUORATE_TRY(FollowedScopes(client));
+  const Json all = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
+  Json failures = Json::array();
+  Json errors = Json::array();
+  for (const Json& repository : all.value("repositories", Json::array())) {
+    const std::string name = repository.value("name", "");
+    const auto covers = [&name](const std::string& scope) { return access::Covers(scope, name); };
+    if (!covers(prefix) || std::ranges::none_of(scopes, covers)) {
+      continue;
+    }
+    const Result<Json> states = Ask(client, "GET", PathOfStates(name));
+    if (!states) {
+      errors.push_back({{"repository", name}, {"message", states.error().message()}});
+      continue;
+    }
+    for (Json& state : states->value("webhooks", Json::array())) {
+      if (state.value("attempts", 0) > 0) {
+        state["repository"] = name;
+        failures.push_back(std::move(state));
+      }
+    }
+  }
+  return Json{{"webhooks", std::move(failures)}, {"errors", std::move(errors)}};
+}
+
+void PrintFailures(const Json& failures, const Json& errors) {
+  if (failures.empty() && errors.empty()) {
+    Print("no webhook fails\n");
+  }
+  for (const Json& failure : failures) {
+    Print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"), Text(failure, "repository"),
+          Text(failure, "attempts"), Text(failure, "reason"));
+  }
+  for (const Json& error : errors) {
+    Print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"), Text(error, "message"));
+  }
+}
+
+Status ListFailures(ApiClient& client, const WebhookArguments& arguments) {
+  const Json found = QUORATE_TRY(FindFailures(client, arguments.repository));
+  const Json& errors = found["errors"];
+  if (arguments.json) {
+    PrintJson(found);
+  } else {
+    PrintFailures(found["webhooks"], errors);
+  }
+  if (!errors.empty()) {
+    return Error(Code::kUnavailable,
+                 fmt::format("{} of the repositories did not answer", errors.size()));
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
+  Json request = {{"name", arguments.name},
+                  {"url", arguments.url},
+                  {"scope", arguments.scope},
+                  {"secret", arguments.secret}};
+  if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
+    request["on_refusal"] = arguments.on_refusal;
+  }
+  const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
+  Print("{} is called after each push to {} from now on\n", arguments.url, arguments.scope);
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
+  if (access::IsPrefix(arguments.repository)) {
+    return ListFailures(client, arguments);
+  }
+  const bool states = !arguments.repository.empty();
+  const Json document = QUORATE_TRY(
+      Ask(client, "GET", states ? PathOfStates(arguments.repository) : std::string(kWebhooks)));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  Print("{:<20} {:<24} {:<40} {}\n", "WEBHOOK", states ? "STATE" : "WHERE", "URL", "OWNER");
+  for (const Json& webhook : document.value("webhooks", Json::array())) {
+    std::string middle = Text(webhook, "scope");
+    if (states) {
+      const auto waiting = webhook.value("waiting", std::uint64_t{0});
+      middle = waiting == 0
+                   ? (webhook.value("refused", 0) > 0 ? "nothing waits" : "everything delivered")
+                   : fmt::format("{} pushes wait", waiting);
+    }
+    const std::string url =
+        Text(webhook, "url");  // Empty: the caller does not administer its scope.
+    Print("{:<20} {:<24} {:<40} {}\n", Text(webhook, "name"), middle, url.empty() ? "-" : url,
+          Text(webhook, "owner"));
+    if (webhook.value("attempts", 0) > 0) {
+      Print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"), Text(webhook, "reason"));
+    }
+    if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
+      Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",
+            Text(webhook, "refused"), Text(last, "lsn"), Text(last, "reason"));
+    }
+  }
+  return Ok();
+}
+
+Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments) {
+  QUORATE_TRY(Ask(client, "DELETE", WebhookPath(arguments.name)));
+  Print("removed {}\n", arguments.name);
+  return Ok();
+}
+
+Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
+  Json request = {{"repository", arguments.repository}};
+  if (arguments.from > 0) {
+    request["from"] = arguments.from;
+  }
+  QUORATE_TRY(Ask(
+      client, "POST",
+      WebhookPath(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
+      request.dump()));
+  Print("the next attempt begins now\n");
+  return Ok();
+}
+
+Status WebhookSkip(ApiClient& client, const WebhookArguments& arguments) {
+  const Json answer = QUORATE_TRY(
+      Ask(client, "POST",
+          WebhookPath(arguments.name) + "/skip?repository=" + PercentEncode(arguments.repository)));
+  Print("skipped one event of entry {}; the next one is sent now\n", Text(answer, "lsn"));
+  return Ok();
+}
+
+}  // namespace quorate::cli

@@ -1,0 +1,33 @@
+// The commands `quorate webhook ...`. They call the API of a running server.
+//
+// Each prints its result on standard output, or returns the error.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+#include "cli/common/api_client.h"
+
+namespace quorate::cli {
+
+struct WebhookArguments {
+  std::string name;
+  std::string url;
+  std::string scope;
+  std::string secret;
+  std::string on_refusal = "retry";
+  std::string repository;
+  std::uint64_t from = 0;  // An entry; 0: where it stopped.
+  bool json = false;
+};
+
+Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments);
+// With a repository: how far each webhook is there. With a prefix or "*": the failures below it.
+Status WebhookList(ApiClient& client, const WebhookArguments& arguments);
+Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments);
+Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments);
+
+Status WebhookSkip(ApiClient& client, const WebhookArguments& arguments);
+
+}  // namespace quorate::cli

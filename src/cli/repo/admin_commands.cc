@@ -1,0 +1,209 @@
+#include "cli/repo/admin_commands.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <cstdint>
+#include <cstdio>
+
+#include "base/byte_size.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+#include "git/config/import_marks.h"
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::string_view kRepositoriesPath = "/api/v1/repositories";
+
+std::string ShortId(const Json& event, const char* field) {
+  const std::string id = Text(event, field);
+  return id.size() > 12 ? id.substr(0, 12) : id;
+}
+
+// What the next repack does, and when.
+std::string DescribeRepack(const Json& storage) {
+  const std::string need = storage.value("upkeep", "none");
+  if (need == "none") {
+    return "nothing to do";
+  }
+  std::string text = need == "soon" ? "due now" : "due after some seconds without a push";
+  if (const auto packs = storage.value("packs_to_join", std::uint64_t{0}); packs > 0) {
+    text += fmt::format("; {} packs to merge", packs);
+  }
+  if (const auto loose = storage.value("loose_objects", std::uint64_t{0}); loose > 0) {
+    text += fmt::format("; {} loose objects to pack", loose);
+  }
+  if (const auto objects = storage.value("objects_not_indexed", std::uint64_t{0}); objects > 0) {
+    text += fmt::format("; {} objects not indexed", objects);
+  }
+  return text;
+}
+
+void PrintStorage(const Json& storage) {
+  const bool joined = storage.value("last_joined_unix_micros", Json()).is_number();
+  Print("{:<16} {} in {} files\n", "size", ReadableSize(storage.value("bytes", std::uint64_t{0})),
+        Text(storage, "files"));
+  Print("{:<16} {}\n", "packs", Text(storage, "packs"));
+  Print("{:<16} {}\n", "objects", Text(storage, "objects"));
+  if (storage.value("lfs_files", std::uint64_t{0}) > 0) {
+    Print("{:<16} {} in {} files\n", "lfs",
+          ReadableSize(storage.value("lfs_bytes", std::uint64_t{0})), Text(storage, "lfs_files"));
+  }
+  Print("{:<16} {}\n", "packs_joined",
+        joined ? EventTime(storage, "last_joined_unix_micros") : "-");
+  Print("{:<16} {}\n", "upkeep", DescribeRepack(storage));
+}
+
+std::string_view ImportNote(const Json& event) {
+  const auto options = event.value("push_options", std::vector<std::string>());
+  if (git::IsUncheckedImport(options)) {
+    return "  (import without scripts, rules and webhooks)";
+  }
+  return git::IsImport(options) ? "  (import)" : "";
+}
+
+}  // namespace
+
+Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
+  Json request = {{"name", arguments.name}};
+  if (arguments.replicas > 1) {  // Earlier releases refuse the member.
+    request["replicas"] = arguments.replicas;
+  }
+  if (arguments.reuses_name) {
+    request["reuse_name"] = true;
+  }
+  if (!arguments.object_format.empty()) {
+    request["object_format"] = arguments.object_format;
+  }
+  if (!arguments.default_branch.empty()) {
+    request["default_branch"] = arguments.default_branch;
+  }
+  const Json answer = QUORATE_TRY(Ask(client, "POST", kRepositoriesPath, request.dump()));
+  Print("created {}\n", arguments.name);
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch) {
+  const Json request = {{"default_branch", default_branch}};
+  QUORATE_TRY(client.Request("PATCH", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name)),
+                             request.dump()));
+  Print("{} has default branch {}\n", name, default_branch);
+  return Ok();
+}
+
+Status RepoList(ApiClient& client, bool json) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", kRepositoriesPath));
+  const Result<Json> server =
+      client.is_anonymous() ? Ask(client, "GET", "/api/v1/server") : Json::object();
+  if (server && server->value("has_users", false)) {
+    fmt::print(
+        stderr,
+        "quorate: not logged in, so only public repositories are listed; set QUORATE_TOKEN\n");
+  }
+  if (json) {
+    PrintJson(document);
+    return Ok();
+  }
+  for (const Json& repository : document.value("repositories", Json::array())) {
+    Print("{}\n", Text(repository, "name"));
+  }
+  return Ok();
+}
+
+Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
+  const Json document =
+      QUORATE_TRY(Ask(client, "GET", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name))));
+  if (json) {
+    PrintJson(document);
+    return Ok();
+  }
+  for (const auto& [field, value] : document.items()) {
+    if (!value.is_object()) {
+      Print("{:<16} {}\n", field,
+            value.is_array() ? List(document, field.c_str()) : Text(document, field.c_str()));
+    }
+  }
+  if (const auto storage = document.find("storage"); storage != document.end()) {
+    PrintStorage(*storage);
+  }
+  return Ok();
+}
+
+namespace {
+
+// Grants belong to names. Who may see them may remove them.
+void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
+  const Result<Json> answer = Ask(client, "GET", "/api/v1/grants");
+  for (const Json& grant : answer ? answer->value("grants", Json::array()) : Json::array()) {
+    if (grant.value("scope", "") == name) {
+      Print(
+          "{} may {} the next repository of this name, too. To revoke that: quorate grant remove "
+          "{} {}\n",
+          Text(grant, "subject"), Text(grant, "level"), Text(grant, "subject"), name);
+    }
+  }
+}
+
+}  // namespace
+
+Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive) {
+  QUORATE_TRY(client.Request("DELETE",
+                             fmt::format("{}/{}{}", kRepositoriesPath, PercentEncode(name),
+                                         force             ? "?force=1"
+                                         : without_archive ? "?without_archive=1"
+                                                           : ""),
+                             ""));
+  Print("deleted {}{}\n", name, without_archive ? "; the archive may lack its last pushes" : "");
+  SayWhichGrantsRemain(client, name);
+  return Ok();
+}
+
+Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
+  const Json document = QUORATE_TRY(
+      Ask(client, "GET",
+          fmt::format("{}/{}/log?limit={}&ref={}", kRepositoriesPath, PercentEncode(arguments.name),
+                      arguments.limit, PercentEncode(arguments.ref))));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  for (const Json& event : document.value("events", Json::array())) {
+    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}{}\n", Text(event, "lsn"), EventTime(event),
+          ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"), Text(event, "actor"),
+          ImportNote(event));
+  }
+  return Ok();
+}
+
+Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& arguments) {
+  const Json document =
+      QUORATE_TRY(Ask(client, "GET",
+                      fmt::format("{}/{}/transactions/{}", kRepositoriesPath,
+                                  PercentEncode(arguments.name), PercentEncode(arguments.id))));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  const std::string state = Text(document, "state");
+  if (state == "committed") {
+    Print("committed at {}, {}, by {}\n", Text(document, "lsn"), EventTime(document),
+          Text(document, "actor"));
+  } else if (state == "aborted") {
+    Print("aborted, {}: {}: {}\n", EventTime(document), Text(document, "code"),
+          Text(document, "reason"));
+  } else if (state == "in_flight") {
+    Print("unknown yet: it is in flight; ask again\n");
+  } else if (state == "not_found") {
+    Print(
+        "not committed; it never arrived, or it was aborted on another node or too long ago for "
+        "the reason to be remembered\n");
+  } else {
+    Print("too old: transaction ids are kept from {} on, and it is not among them\n",
+          Text(document, "known_from"));
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cli

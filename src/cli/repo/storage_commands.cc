@@ -1,0 +1,293 @@
+#include "cli/repo/storage_commands.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <optional>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/time_span.h"
+#include "cli/common/answers.h"
+#include "cli/common/terminal.h"
+
+namespace quorate::cli {
+namespace {
+
+// "1 pack", "2 packs".
+std::string Count(const Json& result, const char* member, std::string_view thing) {
+  const auto count = result.value(member, std::uint64_t{0});
+  return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
+}
+
+void PrintPurged(const Json& result, const std::string& name) {
+  const bool objects = result.value("objects", std::uint64_t{0}) > 0;
+  const bool files = result.value("lfs_files", std::uint64_t{0}) > 0;
+  if (objects) {
+    Print("removed {}\n", Count(result, "objects", "object"));
+  }
+  if (files) {
+    Print("removed {}\n", Count(result, "lfs_files", "LFS file"));
+  }
+  if (!objects && !files) {
+    Print("{} has no such object. If you did not remove it before, check the id\n", name);
+  }
+}
+
+// Pointers without a file are no damage of the server: their files may never have been sent.
+void PrintLfsCheck(const Json& result, const std::string& name) {
+  for (const Json& repaired : result.value("mended", Json::array())) {
+    Print("node {}: {}; repaired from another node\n", Text(repaired, "node"),
+          repaired.value("reason", ""));
+  }
+  const Json lfs = result.value("lfs", Json::object());
+  for (const Json& missing : lfs.value("missing_list", Json::array())) {
+    Print("pointer without a file: {} {}\n", missing.value("oid", ""),
+          Printable(missing.value("path", "")));
+  }
+  if (lfs.value("missing", std::uint64_t{0}) > 0) {
+    Print("{} lacks {}. `git lfs push --all` sends them from a clone that has them\n", name,
+          Count(lfs, "missing", "LFS file"));
+  }
+  if (lfs.value("files", std::uint64_t{0}) > 0) {
+    Print("hashed {}\n", Count(lfs, "files", "LFS file"));
+  }
+}
+
+void PrintSetAside(const Json& result) {
+  for (const Json& one : result.value("set_aside", Json::array())) {
+    const auto node = one.value("node", std::uint64_t{0});
+    Print("node {} has set aside a former replica in {}, which may have a copy. {}\n", node,
+          one.value("path", ""),
+          fmt::format(one.value("unchosen", false)
+                          ? fmt::runtime("`quorate cluster discard {}` deletes it")
+                          : fmt::runtime("The node deletes it when all replicas serve, unless the "
+                                         "status then asks for `quorate cluster discard {}`"),
+                      node));
+  }
+  if (const auto others = result.value("other_set_aside", std::uint64_t{0}); others > 0) {
+    Print(
+        "replicas of other repositories that a recovery has set aside, and that may have a copy: "
+        "{}. `quorate cluster status` names them, and `quorate cluster discard` deletes them\n",
+        others);
+  }
+}
+
+// Where purged objects may still be.
+void PrintOtherCopies(const Json& result) {
+  PrintSetAside(result);
+  const auto forks = result.value("forks", std::vector<std::string>());
+  const auto hidden = result.value("hidden_forks", std::uint64_t{0});
+  if (!forks.empty()) {
+    Print("related forks, which need their own purge: {}\n", fmt::join(forks, ", "));
+  }
+  if (hidden > 0) {
+    Print("related forks that you may not read: {}. Ask an administrator to purge them\n", hidden);
+  }
+  const auto archive = result.find("archive");
+  if (archive == result.end()) {
+    return;
+  }
+  const Json expires = archive->value("expires_unix", Json());
+  Print("the archive may have a copy, which {}. {}\n",
+        expires.is_number()
+            ? fmt::format("expires by {} UTC", TimeText(expires.get<std::int64_t>()))
+            : "never expires, because [backup] keep is not in use",
+        archive->value("purged_on_restore", false) ? "A restore repeats this purge"
+                                                   : "After a restore, repeat this purge");
+}
+
+}  // namespace
+
+Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
+  const Json request = {{"name", fork}};
+  const std::string target = fmt::format("/api/v1/repositories/{}/fork", PercentEncode(name));
+  const Json answer = QUORATE_TRY(Ask(client, "POST", target, request.dump()));
+  Print("{} has what {} has\n", fork, name);
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status RepoPurge(ApiClient& client, const std::string& name,
+                 const std::vector<std::string>& objects, bool json) {
+  const Json request = {{"objects", objects}};
+  const Json result = QUORATE_TRY(RunJob(client, name, "purge", json, request.dump()));
+  if (json) {
+    PrintJson(result);
+  }
+  const Json reached = result.value("reached", Json::array());
+  for (const Json& one : reached) {
+    if (!json) {
+      Print("{} is needed by {}\n", one.value("object", ""),
+            fmt::join(one.value("references", std::vector<std::string>()), ", "));
+    }
+  }
+  if (!reached.empty()) {
+    return Error(Code::kConflict,
+                 "nothing was removed: first delete these references, or move them to a history "
+                 "without the objects");
+  }
+  if (!json) {
+    PrintPurged(result, name);
+    PrintOtherCopies(result);
+  }
+  const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
+  return missed.empty()
+             ? Ok()
+             : Status(Error(
+                   Code::kUnavailable,
+                   fmt::format(
+                       "these nodes may still have the bytes: {}. Repeat the "
+                       "command when they are back. If they run, the server's log has the reason",
+                       fmt::join(missed, ", "))));
+}
+
+Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
+              bool without_archive, bool json) {
+  Json request = Json::object();
+  if (without_archive) {
+    request["without_archive"] = true;
+  }
+  if (prune == "now") {
+    request["prune_seconds"] = 0;
+  } else if (!prune.empty()) {
+    request["prune_seconds"] = QUORATE_TRY(ParseTimeSpan(prune)).count();
+  }
+  const Json result = QUORATE_TRY(RunJob(client, name, "gc", json, request.dump()));
+  if (json) {
+    PrintJson(result);
+    return Ok();
+  }
+  if (result.value("objects_removed", std::uint64_t{0}) > 0) {
+    Print("removed {} that were unreachable\n", Count(result, "objects_removed", "object"));
+  }
+  if (result.value("lfs_files_removed", std::uint64_t{0}) > 0) {
+    Print("removed {} that nothing pointed to\n", Count(result, "lfs_files_removed", "LFS file"));
+  }
+  if (result.value("clock_doubt", Json()).is_string()) {
+    Print("{}; --prune now needs no clock\n", Text(result, "clock_doubt"));
+  }
+  if (result.value("waits_for_archive", false)) {
+    Print("what the archive lacks stays until it is archived; --without-archive removes it now\n");
+  } else if (without_archive) {
+    Print("did not wait for the archive\n");
+  }
+  if (result.value("packs_joined", std::uint64_t{0}) == 0) {
+    Print("{} has nothing to repack\n", name);
+  } else {
+    Print("joined {} with {}\n", Count(result, "packs_joined", "pack"),
+          Count(result, "objects", "object"));
+  }
+  return Ok();
+}
+
+Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
+  const Json result = QUORATE_TRY(RunJob(client, name, "fsck", json));
+  const auto damages = result.value("damages", std::uint64_t{0});
+  if (json) {
+    PrintJson(result);
+  } else {
+    const Json list = result.value("list", Json::array());
+    const Json replicas = result.value("replicas", Json::array());
+    for (const Json& damage : list) {
+      const std::string node =
+          replicas.size() > 1 ? fmt::format("node {}: ", damage.value("node", std::uint64_t{0}))
+                              : std::string();
+      Print("{}{} {}: {}\n", node, damage.value("kind", ""), damage.value("name", ""),
+            damage.value("reason", ""));
+    }
+    for (const Json& replica : replicas) {
+      const auto node = replica.value("node", std::uint64_t{0});
+      if (replica.value("replaced", false)) {
+        Print("node {} was damaged ({}), and has an intact copy now\n", node,
+              Count(replica, "damages", "finding"));
+      }
+      if (replica.contains("not_checked")) {
+        Print("node {} was not checked: {}\n", node, replica.value("not_checked", ""));
+      }
+    }
+    if (damages > list.size()) {
+      Print("and {} more\n", damages - list.size());
+    }
+    PrintLfsCheck(result, name);
+    if (result.contains("incomplete")) {
+      Print("not everything was checked: {}\n", result.value("incomplete", ""));
+    }
+  }
+  if (result.value("replacing", false)) {
+    return Error(Code::kCorruption,
+                 fmt::format("{} is damaged on the node that answered. It now gets a copy from "
+                             "another one. Repeat the command to check that",
+                             name));
+  }
+  if (damages > 0) {
+    return Error(Code::kCorruption,
+                 fmt::format("{} is damaged: {}. If there is an archive, `quorate repo restore` "
+                             "brings back an intact copy under another name",
+                             name, Count(result, "damages", "finding")));
+  }
+  if (!json) {
+    const Json replicas = result.value("replicas", Json::array());
+    const bool all = std::none_of(replicas.begin(), replicas.end(), [](const Json& replica) {
+      return replica.contains("not_checked");
+    });
+    Print("{} is whole{}: {} with {}\n", name, all ? "" : " on the nodes that were checked",
+          Count(result, "packs", "pack"), Count(result, "objects", "object"));
+  }
+  return Ok();
+}
+
+Result<std::int64_t> LastMicrosecondOf(const std::string& moment) {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return QUORATE_TRY(ParseMoment(moment, now / std::chrono::seconds(1))) * 1'000'000 + 999'999;
+}
+
+Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
+  Json request = {{"from", arguments.repository}};
+  if (!arguments.until.empty()) {
+    request["until_unix_micros"] = QUORATE_TRY(LastMicrosecondOf(arguments.until));
+  }
+  if (arguments.approximate) {
+    request["approximate"] = true;
+  }
+  if (arguments.lsn > 0) {
+    request["lsn"] = arguments.lsn;
+  }
+  if (!arguments.archive.empty()) {
+    request["archive"] = arguments.archive;
+    request["key_file"] = arguments.key_file;
+  }
+  const Json result =
+      QUORATE_TRY(RunJob(client, arguments.as, "restore", arguments.json, request.dump()));
+  Status end = result.contains("incomplete")
+                   ? Status(Error(Code::kCorruption, result.value("incomplete", "")))
+                   : Ok();
+  if (arguments.json) {
+    PrintJson(result);
+    return end;
+  }
+  Print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
+        Text(result, "lsn"), TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+  for (const std::string& warning : result.value("warnings", std::vector<std::string>())) {
+    Print("warning: {}\n", warning);
+  }
+  return end;
+}
+
+Status RepoArchive(ApiClient& client, const std::string& name, bool json) {
+  const Json result = QUORATE_TRY(RunJob(client, name, "archive", json));
+  if (json) {
+    PrintJson(result);
+  } else if (result.value("lsn", std::uint64_t{0}) == 0) {
+    Print("{} is empty\n", name);
+  } else {
+    Print("the archive has a new base of {}, at its entry {}\n", name, Text(result, "lsn"));
+  }
+  return Ok();
+}
+
+}  // namespace quorate::cli

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "4f7ba2d2a0635ca171522bf42d85f1a56e5a91ab"
+BASE = "9374dca1e17ba0022866ee93bac5e823116b0be2"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 
@@ -90,11 +90,23 @@ def all_files() -> set[str]:
     return git_paths("ls-files", "--cached", "--others", "--exclude-standard")
 
 
+def without_folders(text: str) -> tuple[list[str], str]:
+    return sorted(map(os.path.basename, INCLUDE.findall(text))), INCLUDE.sub("", text)
+
+
+def only_moved(base: str, paths: set[str]) -> set[str]:
+    """Those that `base` has too, except for their own folder and the folders of the files that they include."""
+    listed = subprocess.check_output(["git", "diff", "-z", "--name-only", "--no-renames", "--diff-filter=DM", base, "--", *CPP_FILES], text=True)
+    former = [without_folders(subprocess.check_output(["git", "show", f"{base}:{path}"], text=True)) for path in listed.split("\0")[:-1]]
+    return {path for path in paths if without_folders(Path(path).read_text()) in former}
+
+
 def changed_files(base: str) -> set[str]:
     if subprocess.run(["git", "cat-file", "-e", f"{base}^{{commit}}"], capture_output=True, check=False).returncode:
         print(f"this clone lacks the commit {base[:7]}, so every file counts as changed")
         return all_files()
-    return git_paths("diff", "--name-only", "--no-renames", base) | git_paths("ls-files", "--others", "--exclude-standard")
+    differing = git_paths("diff", "--name-only", "--no-renames", base) | git_paths("ls-files", "--others", "--exclude-standard")
+    return differing - only_moved(base, differing)
 
 
 def relative(path: str | Path) -> str:

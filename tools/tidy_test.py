@@ -84,6 +84,14 @@ class TidyTest(unittest.TestCase):
         self.assertIn("'Edited'", self.expect(1, "'Committed'"))
         self.expect(1, "0 of them known to be clean")
 
+    def test_reports_a_moved_file_only_after_an_edit(self) -> None:
+        (self.root / "src/m/old.h").unlink()
+        self.write("src/m/room/old.h", FILES["src/m/old.h"])
+        self.write("src/m/old.cc", FILES["src/m/old.cc"].replace("m/old.h", "m/room/old.h"))
+        self.assertNotIn("OldName", self.expect(0, ""))
+        self.write("src/m/room/old.h", FILES["src/m/old.h"] + "extern int more;\n")
+        self.expect(1, "'OldName'")
+
     def test_reports_a_new_header_once(self) -> None:
         self.write("src/m/new.h", "extern int NewName;\n")
         for source in ("src/m/a.cc", "src/m/a_test.cc"):

@@ -14,11 +14,11 @@
 #include "base/digest.h"
 #include "git/rules/ref_protection.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::access {
 namespace {
 
-constexpr int kAttempts = 20;
 constexpr std::size_t kStoredTokensMax =
     2 * kTokensMax;                                 // With expired ones that cannot be removed yet.
 constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
@@ -227,26 +227,12 @@ void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
 
 // Everything that `stage` reads must be unchanged at the commit. Otherwise it runs again.
 Status AccessChanges::Run(const Stage& stage) {
-  for (int attempt = 1;; ++attempt) {
-    QUORATE_TRY(txn::AwaitSnapshot(meta_));  // What was committed before is applied here.
-    txn::TransactionOptions options;
-    options.actor = by_;
-    options.isolation = txn::Isolation::kSerializable;
-    txn::Transaction transaction = QUORATE_TRY(meta_.Begin(std::move(options)));
-    if (check_caller_) {
-      QUORATE_TRY(check_caller_(transaction));
-    }
-    QUORATE_TRY(stage(transaction));
-    const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(meta_, std::move(transaction));
-    if (outcome) {
-      break;
-    }
-    if (outcome.error().code() != Code::kConflict || attempt == kAttempts) {
-      return outcome.error();
-    }
-  }
-  QUORATE_TRY(txn::AwaitSnapshot(meta_));
-  return Ok();
+  const auto check_and_stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(check_caller_ ? check_caller_(transaction) : Ok());
+    return stage(transaction);
+  };
+  return txn::StatusOf(txn::RunTransaction(
+      meta_, {.actor = by_, .isolation = txn::Isolation::kSerializable}, check_and_stage));
 }
 
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,

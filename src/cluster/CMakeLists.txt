@@ -73,7 +73,6 @@ quorate_module(cluster COLD
     meta/descriptors.h
     meta/node_table.h
     meta/other_spellings.h
-    meta/retry_on_conflict.h
     meta/upgrade_finalizer.h
     meta_copier.h
     node.h

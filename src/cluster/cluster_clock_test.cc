@@ -17,6 +17,7 @@
 #include "cluster/liveness/clock_watch.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

@@ -13,6 +13,7 @@
 #include "cluster/partition/partition.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

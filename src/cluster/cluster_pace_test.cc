@@ -5,10 +5,12 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -64,15 +66,19 @@ TEST_F(ClusterPaceTest, TheLoserOfAConflictSeesTheWinner) {
   txn::TransactionManager& transactions = repository->transactions();
   ASSERT_TRUE(txn::AwaitSnapshot(transactions));
   txn::Transaction winner = transactions.Begin({}).value();
-  txn::Transaction loser = transactions.Begin({}).value();
   ASSERT_TRUE(winner.StageKey("k", "1", "won"));
-  ASSERT_TRUE(loser.StageKey("k", "1", "lost"));
   SetRoundTrips(std::chrono::milliseconds(200));
 
-  transactions.Commit(std::move(winner), [](const Result<txn::CommitOutcome>&) {});
-  EXPECT_FALSE(txn::AwaitCommit(transactions, std::move(loser)));
+  std::string seen;
+  EXPECT_TRUE(txn::RunTransaction(transactions, {}, [&](txn::Transaction& loser) {
+    if (seen.empty()) {
+      transactions.Commit(std::move(winner), [](const Result<txn::CommitOutcome>&) {});
+    }
+    seen += loser.FindKey("k").value().value_or("") + ";";
+    return loser.StageKey("k", std::nullopt, "later");
+  }));
 
-  EXPECT_EQ(transactions.LocalSnapshot()->FindKey("k").value(), "won");
+  EXPECT_EQ(seen, "1;won;");
   SetRoundTrips({});
 }
 

@@ -16,6 +16,7 @@
 #include "env/posix/file_system.h"
 #include "kv/rocksdb_store.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

@@ -16,6 +16,7 @@
 #include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -49,33 +50,20 @@ std::vector<NodeId> ChooseMembersOfFork(std::vector<NodeId> voters, NodeId self,
 }
 
 // An election or an administrator may take the leadership away before or during the commit. The transaction is then
-// staged again after `take_lead`. All attempts have one id, so at most one is committed.
+// staged again after `take_lead`.
 template <class TakeLead, class Stage>
 Status CommitAsLeader(Repository& repository, const std::string& actor, const TakeLead& take_lead,
                       const Stage& stage) {
-  txn::TransactionManager& transactions = repository.transactions();
-  txn::TransactionOptions options;
-  options.actor = actor;
-  options.id = transactions.NewTransactionId().bytes;
-  options.named_by = txn::NamedBy::kServer;
-  for (env::Retry retry = RetryWhileOpen(repository);;) {
-    QUORATE_TRY(take_lead());
-    Result<txn::Transaction> begun = transactions.Begin(options);
-    if (!begun) {
-      return begun.error().code() == Code::kAlreadyExists ? Ok() : Status(begun.error());
-    }
-    QUORATE_TRY(stage(*begun));
-    const auto outcome = txn::AwaitCommit(transactions, *std::move(begun));
-    if (outcome || outcome.error().code() == Code::kAlreadyExists) {
-      return Ok();
-    }
-    const Code code = outcome.error().code();  // kUnavailable: a hand-over is under way.
+  QUORATE_TRY(take_lead());
+  env::Retry retry = RetryWhileOpen(repository);
+  const auto recovers = [&](const Error& error) {
+    const Code code = error.code();  // kUnavailable: a hand-over is under way.
     const bool lost_lead =
         code == Code::kNotLeader || code == Code::kUnavailable || code == Code::kOutcomeUnknown;
-    if (!lost_lead || !retry.Pause()) {
-      return outcome.error();
-    }
-  }
+    return lost_lead && retry.Pause() && take_lead();
+  };
+  return txn::StatusOf(txn::RunTransaction(repository.transactions(),
+                                           {.actor = actor, .recovers = recovers}, stage));
 }
 
 Result<bool> LacksReferences(Repository& repository) {
@@ -253,7 +241,8 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
   for (env::Retry retry = RetryWhileOpen(repository);;) {
     Result<PruneReport> report = repository.Prune(options);
     if (report) {
-      QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));  // It is applied here.
+      const Result<txn::Snapshot> applied = txn::AwaitSnapshot(repository.transactions());
+      QUORATE_TRY(report->entry == Lsn{} ? applied : txn::AfterCommit(applied));
       return report;
     }
     if (report.error().code() != Code::kNotLeader) {

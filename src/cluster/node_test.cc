@@ -17,6 +17,7 @@
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "base/digest.h"
 #include "gitlab/testing/project_world.h"
-#include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::gitlab {
 namespace {

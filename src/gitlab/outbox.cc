@@ -23,6 +23,7 @@
 #include "gitlab/internal/gitaly.h"
 #include "hooks/scripts.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -86,15 +87,14 @@ Result<WriteNotice> NoticeOf(const txn::Snapshot& snapshot, const cluster::Repos
 }
 
 Status RemoveKeys(cluster::Repository& repository, const std::vector<std::string>& transactions) {
-  QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
-  for (const std::string& id : transactions) {
-    QUORATE_TRY(transaction.StageKey(KeyOf(id), std::nullopt, std::nullopt));
-  }
-  QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
-  return Ok();
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const std::string& id : transactions) {
+      QUORATE_TRY(transaction.StageKey(KeyOf(id), std::nullopt, std::nullopt));
+    }
+    return Ok();
+  };
+  return txn::StatusOf(
+      txn::RunTransaction(repository.transactions(), {.awaits_apply = false}, stage));
 }
 
 }  // namespace

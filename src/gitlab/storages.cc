@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
 #include "gitlab/names.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -42,30 +42,26 @@ Status CheckPrefixIsUnused(const cluster::Node& node, const std::string& storage
 Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string& storage) {
   const std::string key =
       access::Key{.kind = access::Key::Kind::kStorage, .first = storage}.Encode();
-  const auto exists = [&]() -> Result<bool> {
-    return QUORATE_TRY(QUORATE_TRY(txn::AwaitSnapshot(node.meta())).FindKey(key)).has_value();
-  };
-  const auto create = [&]() -> Status {
-    QUORATE_TRY(CheckPrefixIsUnused(node, storage));
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    if (QUORATE_TRY(transaction.FindKey(key))) {
+      return transaction.Abort();
+    }
+    if (Status unused = CheckPrefixIsUnused(node, storage); !unused) {
+      // Another call may have created the storage and a repository since the snapshot.
+      return node.access().IsInStorage(PrefixOf(storage) + "any") ? transaction.Abort() : unused;
+    }
     QUORATE_TRY(node.RequireVersion(cluster::kVersionOfStorages));
-    txn::TransactionOptions options;
-    options.actor = "gitlab:";
-    txn::Transaction transaction = QUORATE_TRY(node.meta().Begin(std::move(options)));
-    QUORATE_TRY(transaction.StageKey(key, std::optional<std::string>(), NewFilesystemId(random)));
-    // After a conflict the entry of the faster call may not be applied yet.
-    const auto committed = txn::AwaitCommit(node.meta(), std::move(transaction));
-    return committed ? Ok() : Error(Code::kUnavailable, committed.error().message());
+    return transaction.StageKey(key, std::nullopt, NewFilesystemId(random));
   };
-  if (QUORATE_TRY(exists())) {
-    return Ok();
+  const Status created =
+      txn::StatusOf(txn::RunTransaction(node.meta(), {.actor = "gitlab:"}, stage));
+  if (!created &&
+      created.error().code() == Code::kOutcomeUnknown) {  // The call itself has done nothing yet.
+    return Error(Code::kUnavailable, created.error().message());
   }
-  // Another call may be faster, and may even create a repository before the check.
-  Status created = create();
-  if (QUORATE_TRY(exists())) {
-    node.ShareAccess();  // No node may show the first repository to everybody.
-    return Ok();
-  }
-  return created;
+  QUORATE_TRY(created);
+  node.ShareAccess();  // No node may show the first repository to everybody.
+  return Ok();
 }
 
 }  // namespace quorate::gitlab

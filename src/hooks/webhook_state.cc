@@ -11,7 +11,7 @@
 #include "hooks/delivery.h"
 #include "hooks/target.h"
 #include "proto/webhook.pb.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::hooks {
 namespace {
@@ -130,16 +130,15 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   record.set_last_refused(state.skipped.last.value);
   record.set_last_refusal(state.skipped.reason);
   record.set_created_unix_micros(webhook.created_unix_micros);
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
-  QUORATE_TRY(transaction.StageKey(KeyOf(name), std::move(expected), record.SerializeAsString()));
-  for (const auto& [key, value] :
-       QUORATE_TRY(FindFormerPositions(transaction.snapshot(), name, webhook))) {
-    QUORATE_TRY(transaction.StageKey(key, std::nullopt, std::nullopt));
-  }
-  QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
-  return Ok();
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const auto& [key, value] :
+         QUORATE_TRY(FindFormerPositions(transaction.snapshot(), name, webhook))) {
+      QUORATE_TRY(transaction.StageKey(key, std::nullopt, std::nullopt));
+    }
+    return transaction.StageKey(KeyOf(name), expected, record.SerializeAsString());
+  };
+  return txn::StatusOf(txn::RunTransaction(repository.transactions(),
+                                           {.is_tentative = true, .awaits_apply = false}, stage));
 }
 
 Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::mirror {
 namespace {
@@ -35,17 +36,17 @@ Status WriteLeases(cluster::Repository& repository, std::uint64_t mirror, const 
                    RefValues& leases) {
   constexpr int kLeasesAtOnce = 1000;
   for (auto change = changes.begin(); change != changes.end();) {
-    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
-    for (int i = 0; i < kLeasesAtOnce && change != changes.end(); ++i, ++change) {
-      const std::string before = std::exchange(leases[change->first], change->second);
-      QUORATE_TRY(transaction.StageKey(LeasePrefix(mirror) + change->first,
-                                       std::make_optional(StoredLease(before)),
-                                       StoredLease(change->second)));
-    }
-    QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
+    const auto stage = [&](txn::Transaction& transaction) -> Status {
+      for (int i = 0; i < kLeasesAtOnce && change != changes.end(); ++i, ++change) {
+        const std::string before = std::exchange(leases[change->first], change->second);
+        QUORATE_TRY(transaction.StageKey(LeasePrefix(mirror) + change->first,
+                                         std::make_optional(StoredLease(before)),
+                                         StoredLease(change->second)));
+      }
+      return Ok();
+    };
+    // A lost race means that another node runs the mirror.
+    QUORATE_TRY(txn::RunTransaction(repository.transactions(), {.repeats_for = {}}, stage));
   }
   return Ok();
 }

@@ -1,10 +1,10 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(txn
-  HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h pace.h peers.h snapshot.h stored_replica.h transaction.h transaction_manager.h usage.h
+  HEADERS blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h pace.h peers.h run_transaction.h snapshot.h stored_replica.h transaction.h transaction_manager.h usage.h
     transaction_records.h window_bounds.h
   SOURCES
-    blocking.cc
+    run_transaction.cc
     changes.cc
     commit_lfs_files.cc
     conflict.cc
@@ -92,7 +92,7 @@ quorate_module(txn
   PRIVATE_EXTERNAL absl::btree absl::flat_hash_set fmt::fmt quorate::proto)
 
 quorate_testing(txn
-  HEADERS testing/audit.h testing/log_mode.h testing/node.h testing/pack_journal.h testing/peek.h
+  HEADERS testing/audit.h testing/await_commit.h testing/log_mode.h testing/node.h testing/pack_journal.h testing/peek.h
           testing/scenario.h testing/script.h testing/script_words.h testing/scripted_log.h testing/stage.h
           testing/test_ids.h
     testing/world.h

@@ -1,6 +1,5 @@
 #include "txn/commit_lfs_files.h"
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -9,9 +8,8 @@
 
 #include "base/injected_bug.h"
 #include "env/wait.h"
-#include "txn/blocking.h"
-#include "txn/conflict.h"
 #include "txn/lfs_records.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::txn {
 namespace {
@@ -28,54 +26,44 @@ Result<bool> AreNewLfsFiles(const Snapshot& snapshot, RepositoryId repository,
   return QUORATE_TRY(snapshot.FindRepository(repository)).has_value();
 }
 
-// New files need no read barrier, because the leader verifies their records. A file with a record gets no entry, and
-// a replica that lags may still have the record of one that was removed. A replica without a leader may lag far.
-Result<Transaction> BeginLfsUpload(TransactionManager& transactions, RepositoryId repository,
-                                   const UploadedFiles& files, const TransactionOptions& options) {
-  if (transactions.members().leader != ReplicaId{}) {
-    QUORATE_TRY(
-        env::Await<Result<Snapshot>>([&](auto done) { transactions.ReadKnown(std::move(done)); }));
-    Transaction known = QUORATE_TRY(transactions.Begin(options));
-    if (QUORATE_TRY(AreNewLfsFiles(known.snapshot(), repository, files)) ||
-        QUORATE_INJECTED(transactions.options().testing, trust_known_lfs_records)) {
-      return known;
-    }
-  }
-  QUORATE_TRY(AwaitSnapshot(transactions));
-  return transactions.Begin(options);
-}
-
 }  // namespace
 
 Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
                       std::vector<std::unique_ptr<objects::QuarantinedPack>> files,
                       std::string actor, std::int64_t now_unix_micros) {
-  TransactionOptions options;
-  options.actor = std::move(actor);
-  Transaction transaction = QUORATE_TRY(BeginLfsUpload(transactions, repository, files, options));
-  std::vector<Sha256Digest> ids;
-  ids.reserve(files.size());
-  for (std::unique_ptr<objects::QuarantinedPack>& file : files) {
-    ids.push_back(file->record().digest);
-    QUORATE_TRY(StageLfsFile(transaction, repository, std::move(file), now_unix_micros));
+  // New files need no read barrier, because the leader verifies their records. A file with a record gets no entry, and
+  // a replica that lags may still have the record of one that was removed. A replica without a leader may lag far.
+  bool is_tentative = transactions.members().leader != ReplicaId{};
+  if (is_tentative) {
+    QUORATE_TRY(
+        env::Await<Result<Snapshot>>([&](auto done) { transactions.ReadKnown(std::move(done)); }));
   }
-  const Result<CommitOutcome> outcome = AwaitCommit(transactions, std::move(transaction));
-  if (outcome || outcome.error().code() != Code::kConflict) {
-    return outcome ? Ok() : Status(outcome.error());
-  }
-  // The winner may not be committed yet. A read barrier does not wait for it, so this looks several times.
-  env::Retry retry({.pause = std::chrono::milliseconds(20), .attempts = 100});
-  do {
-    const Snapshot snapshot = QUORATE_TRY(AwaitSnapshot(transactions));
-    while (!ids.empty() && QUORATE_TRY(FindLfsFile(snapshot, ids.back()))) {
-      ids.pop_back();
+  const Error changed(Code::kUnavailable,
+                      "the repository changed while the file was stored; send it again");
+  std::vector<Sha256Digest> staged;
+  const auto stage = [&](Transaction& transaction) -> Status {
+    if (std::exchange(is_tentative, false) &&
+        !QUORATE_TRY(AreNewLfsFiles(transaction.snapshot(), repository, files)) &&
+        !QUORATE_INJECTED(transactions.options().testing, trust_known_lfs_records)) {
+      return changed;
     }
-    if (ids.empty()) {
-      return Ok();
+    // A lost race has discarded the bytes, but its winner has probably brought the same files.
+    for (const Sha256Digest& id : staged) {
+      if (!QUORATE_TRY(FindLfsFile(transaction.snapshot(), id))) {
+        return changed;
+      }
     }
-  } while (SnapshotTooOldOf(outcome.error()) == nullptr && retry.Pause());
-  return Error(Code::kUnavailable,
-               "the repository changed while the file was stored; send it again");
+    for (const auto& file : files) {
+      staged.push_back(file->record().digest);
+    }
+    for (auto& file : std::exchange(files, {})) {
+      QUORATE_TRY(StageLfsFile(transaction, repository, std::move(file), now_unix_micros));
+    }
+    return Ok();
+  };
+  return StatusOf(RunTransaction(
+      transactions,
+      {.actor = std::move(actor), .is_tentative = is_tentative, .awaits_apply = false}, stage));
 }
 
 }  // namespace quorate::txn

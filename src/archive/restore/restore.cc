@@ -20,6 +20,7 @@
 #include "env/wall_clock.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 #include "txn/usage.h"
 
 namespace quorate::archive {
@@ -168,14 +169,10 @@ class Restorer {
   }
 
   Status Mark(std::string_view key, std::optional<std::string> value) {
-    QUORATE_TRY(txn::AwaitSnapshot(repository_.transactions()));
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction =
-        QUORATE_TRY(repository_.transactions().Begin(std::move(options)));
-    QUORATE_TRY(transaction.StageKey(std::string(key), std::nullopt, std::move(value)));
-    QUORATE_TRY(txn::AwaitCommit(repository_.transactions(), std::move(transaction)));
-    return Ok();
+    return txn::StatusOf(
+        txn::RunTransaction(repository_.transactions(), {}, [&](txn::Transaction& transaction) {
+          return transaction.StageKey(std::string(key), std::nullopt, value);
+        }));
   }
 
   Status Resume() {

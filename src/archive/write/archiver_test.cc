@@ -22,6 +22,7 @@
 #include "git/config/repository_config.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::archive {
 namespace {
@@ -182,7 +183,7 @@ TEST_F(ArchiverTest, ACommandRecordsItsPositionAlthoughAnotherWriterIsFaster) {
   const auto record = [&](std::uint64_t last) {
     ArchivedPosition position{.archive = "id", .transaction_id = "transaction"};
     position.segment.range.last = Lsn{last};
-    const Status recorded = RecordPositionAmidOthers(meta, partition, position, {});
+    const Status recorded = RecordPositions(meta, {{partition, position}}, {});
     EXPECT_TRUE(recorded) << recorded.error().ToString();
   };
   for (std::uint64_t last = 2; last <= 40; last += 2) {

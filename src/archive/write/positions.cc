@@ -7,8 +7,8 @@
 
 #include "base/bytes.h"
 #include "env/wait.h"
-#include "txn/blocking.h"
 #include "txn/consumer.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::archive {
 
@@ -73,29 +73,20 @@ Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partit
 
 Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
                   const std::stop_token& cancelled, const KeyValues& expected) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(meta.Begin(std::move(options)));
-  for (const auto& [key, value] : values) {
-    std::optional<std::optional<std::string>> before;
-    if (const auto found = expected.find(key); found != expected.end()) {
-      before.emplace(found->second);
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const auto& [key, value] : values) {
+      std::optional<std::optional<std::string>> before;
+      if (const auto found = expected.find(key); found != expected.end()) {
+        before.emplace(found->second);
+      }
+      QUORATE_TRY(transaction.StageKey(key, std::move(before), value));
     }
-    QUORATE_TRY(transaction.StageKey(key, std::move(before), value));
-  }
-  return CommitOrGiveUp(meta, std::move(transaction), cancelled);
-}
-
-Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
-                      const std::stop_token& cancelled) {
-  env::Future<Result<txn::CommitOutcome>> done;
-  auto pending = transactions.Commit(std::move(transaction), done.NewCallback());
-  const auto outcome = done.get({.cancelled = env::OnStop(cancelled)});
-  if (!outcome) {
-    pending.GiveUp();
-    return Error(Code::kOutcomeUnknown, "the commit was cancelled");
-  }
-  return *outcome ? Ok() : Status(outcome->error());
+    return Ok();
+  };
+  txn::RunOptions options = txn::OneAttempt();
+  options.awaits_apply = true;
+  options.cancelled = env::OnStop(cancelled);
+  return txn::StatusOf(txn::RunTransaction(meta, std::move(options), stage));
 }
 
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
@@ -111,47 +102,38 @@ Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
 Status RecordPositions(txn::TransactionManager& meta,
                        const std::map<PartitionId, ArchivedPosition>& positions,
                        const std::stop_token& cancelled) {
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(meta, cancelled));
-  KeyValues values;
-  KeyValues expected;
-  for (const auto& [partition, position] : positions) {
-    const std::string key = PositionKeyOf(partition);
-    const std::optional<std::string> before = QUORATE_TRY(snapshot.FindKey(key));
-    const std::optional<ArchivedPosition> recorded = ArchivedPosition::Decode(before.value_or(""));
-    // A later leader may have got further.
-    const bool is_stale = recorded && recorded->archive == position.archive &&
-                          std::pair(recorded->segment.timeline, recorded->lsn()) >
-                              std::pair(position.segment.timeline, position.lsn());
-    if (!is_stale && before != position.Encode()) {
-      values[key] = position.Encode();
-      expected[key] = before;
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    bool changes = false;
+    for (const auto& [partition, position] : positions) {
+      const std::string key = PositionKeyOf(partition);
+      const std::optional<std::string> before = QUORATE_TRY(transaction.FindKey(key));
+      const std::optional<ArchivedPosition> recorded =
+          ArchivedPosition::Decode(before.value_or(""));
+      // A later leader may have got further.
+      const bool is_stale = recorded && recorded->archive == position.archive &&
+                            std::pair(recorded->segment.timeline, recorded->lsn()) >
+                                std::pair(position.segment.timeline, position.lsn());
+      if (!is_stale && before != position.Encode()) {
+        QUORATE_TRY(transaction.StageKey(key, std::nullopt, position.Encode()));
+        changes = true;
+      }
     }
-  }
-  return values.empty() ? Ok() : CommitKeys(meta, values, cancelled, expected);
-}
-
-Status RecordPositionAmidOthers(txn::TransactionManager& meta, PartitionId partition,
-                                const ArchivedPosition& position,
-                                const std::stop_token& cancelled) {
-  constexpr int kPositionAttempts = 10;
-  for (int attempt = 1;; ++attempt) {
-    Status recorded = RecordPositions(meta, {{partition, position}}, cancelled);
-    if (recorded || recorded.error().code() != Code::kConflict || attempt == kPositionAttempts) {
-      return recorded;
-    }
-    txn::AwaitWinners(meta, recorded.error());
-  }
+    return changes ? Ok() : transaction.Abort();
+  };
+  return txn::StatusOf(txn::RunTransaction(meta, {.cancelled = env::OnStop(cancelled)}, stage));
 }
 
 Status RecordPurge(txn::TransactionManager& meta, PartitionId partition,
                    const std::vector<git::ObjectId>& objects, std::chrono::microseconds now,
                    const std::stop_token& cancelled) {
-  KeyValues values;
-  for (const git::ObjectId& id : objects) {
-    values[PurgeKeysOf(partition) + id.ToHex()] = std::to_string(now.count());
-  }
-  QUORATE_TRY(txn::AwaitSnapshot(meta, cancelled));
-  return CommitKeys(meta, values, cancelled);
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const git::ObjectId& id : objects) {
+      QUORATE_TRY(transaction.StageKey(PurgeKeysOf(partition) + id.ToHex(), std::nullopt,
+                                       std::to_string(now.count())));
+    }
+    return Ok();
+  };
+  return txn::StatusOf(txn::RunTransaction(meta, {.cancelled = env::OnStop(cancelled)}, stage));
 }
 
 }  // namespace quorate::archive

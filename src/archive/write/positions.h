@@ -54,19 +54,13 @@ Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partit
 
 // The following commit to the meta partition, and block. After `cancelled` the outcome is unknown.
 
-// `expected` is compared for each key that it has.
+// One attempt on the state of this replica. `expected` is compared for each key that it has.
 using KeyValues = std::map<std::string, std::optional<std::string>>;
 Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
                   const std::stop_token& cancelled, const KeyValues& expected = {});
-// kOutcomeUnknown if it is cancelled.
-Status CommitOrGiveUp(txn::TransactionManager& transactions, txn::Transaction transaction,
-                      const std::stop_token& cancelled);
 Status RecordPositions(txn::TransactionManager& meta,
                        const std::map<PartitionId, ArchivedPosition>& positions,
                        const std::stop_token& cancelled);
-// The same for a command, which has no next round: it tries again if an archiver has written the position meanwhile.
-Status RecordPositionAmidOthers(txn::TransactionManager& meta, PartitionId partition,
-                                const ArchivedPosition& position, const std::stop_token& cancelled);
 Status RecordPurge(txn::TransactionManager& meta, PartitionId partition,
                    const std::vector<git::ObjectId>& objects, std::chrono::microseconds now,
                    const std::stop_token& cancelled);

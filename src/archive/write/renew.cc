@@ -4,6 +4,7 @@
 #include "archive/write/positions.h"
 #include "archive/write/repository_writer.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::archive {
 namespace {
@@ -16,16 +17,17 @@ Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::micr
   const auto key_of = [](PartitionId partition) {
     return std::string(kRenewalKeys) + std::to_string(partition.value);
   };
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
-  KeyValues values = {{key_of(renewed), std::to_string(now.count())}};
-  for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(meta))) {
-    if (!node.FindName(partition)) {
-      values[key_of(partition)] = std::nullopt;
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(transaction.StageKey(key_of(renewed), std::nullopt, std::to_string(now.count())));
+    for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(transaction.snapshot()))) {
+      if (!node.FindName(partition)) {
+        QUORATE_TRY(transaction.StageKey(key_of(partition), std::nullopt, std::nullopt));
+      }
     }
-  }
-  QUORATE_TRY(CommitKeys(node.meta(), values, cancelled));
-  QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));  // For this node's archiver.
-  return Ok();
+    return Ok();
+  };
+  return txn::StatusOf(
+      txn::RunTransaction(node.meta(), {.cancelled = env::OnStop(cancelled)}, stage));
 }
 
 }  // namespace
@@ -46,13 +48,11 @@ Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_tok
   txn::TransactionManager& transactions = repository.transactions();
   using Values = std::vector<std::string>;
   for (const Values& values : {Values{"true"}, Values()}) {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
-    QUORATE_TRY(
-        transaction.StageConfig(repository.id(), "archive.newtimeline", std::nullopt, values));
-    QUORATE_TRY(CommitOrGiveUp(transactions, std::move(transaction), cancelled));
-    QUORATE_TRY(txn::AwaitSnapshot(transactions, cancelled));
+    QUORATE_TRY(txn::RunTransaction(
+        transactions, {.cancelled = env::OnStop(cancelled)}, [&](txn::Transaction& transaction) {
+          return transaction.StageConfig(repository.id(), "archive.newtimeline", std::nullopt,
+                                         values);
+        }));
   }
   return Ok();
 }
@@ -96,7 +96,7 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
         .segment = tip->name,
         .transaction_id = tip->transaction_id,
         .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
-    QUORATE_TRY(RecordPositionAmidOthers(node.meta(), stored.partition, position, cancelled));
+    QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
     QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
   }

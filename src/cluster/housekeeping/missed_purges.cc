@@ -7,8 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cluster/meta/retry_on_conflict.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -36,12 +35,10 @@ Result<std::map<PartitionId, Lsn>> ListErasures(const txn::TransactionManager& m
 // After a failure the command still names the node, and a repeat erases there.
 void MissedPurges::Note(PartitionId partition, Lsn entry, const std::vector<NodeId>& missed) {
   for (const NodeId node : missed) {
-    const auto store = [&]() -> Status {
-      QUORATE_TRY(txn::AwaitSnapshot(deps_.meta));
-      return Store(ErasureKeysOf(node) + std::to_string(partition.value), std::nullopt,
-                   std::to_string(entry.value));
-    };
-    if (const Status noted = deps_.nodes.IsReadReplica(node) ? RetryOnConflict(store) : Ok();
+    const std::string key = ErasureKeysOf(node) + std::to_string(partition.value);
+    if (const Status noted = deps_.nodes.IsReadReplica(node)
+                                 ? Store(key, std::nullopt, std::to_string(entry.value))
+                                 : Ok();
         !noted) {
       deps_.env.logger.Warn("missed purge not noted",
                             {{"node", node.value}, {"reason", noted.error().ToString()}});
@@ -82,12 +79,9 @@ Status MissedPurges::Finish(NodeId node) {
 Status MissedPurges::Store(const std::string& key,
                            const std::optional<std::optional<std::string>>& expected,
                            const std::optional<std::string>& value) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(deps_.meta.Begin(std::move(options)));
-  QUORATE_TRY(transaction.StageKey(key, expected, value));
-  QUORATE_TRY(txn::AwaitCommit(deps_.meta, std::move(transaction)));
-  return Ok();
+  return txn::StatusOf(txn::RunTransaction(deps_.meta, {}, [&](txn::Transaction& transaction) {
+    return transaction.StageKey(key, expected, value);
+  }));
 }
 
 }  // namespace quorate::cluster

@@ -11,14 +11,13 @@
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/other_spellings.h"
+#include "txn/run_transaction.h"
 #include "txn/usage.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
-constexpr int kAttemptsMax = 20;
-constexpr int kAdditionAttemptsMax = 500;  // Of the creations under one quota, one wins each round.
 
 std::string NameKey(std::string_view name) {
   return std::string(kRepositoryKeyPrefix).append(name);
@@ -58,18 +57,9 @@ Status StageRemovalOfMirrors(txn::Transaction& transaction, const std::string& n
              : Ok();
 }
 
-// Whether only the count of a quota or another spelling is outdated, and not the name itself.
-bool IsConflictOverOthers(const Error& error, const std::string& name) {
-  const txn::Conflicts* conflicts = txn::ConflictOf(error);
-  return conflicts != nullptr &&
-         std::ranges::none_of(conflicts->all, [&name](const txn::Conflict& conflict) {
-           return conflict.key.name == NameKey(name) ||
-                  conflict.key.name == access::KeyOfFormerName(name).Encode();
-         });
-}
-
-bool IsRefusalOverOthers(const Error& error) {
-  return txn::IsQuotaRefusal(error) || error.code() == Code::kPermissionDenied;
+// The catalog in memory takes its own changes before they are applied.
+txn::RunOptions CatalogRun() {
+  return {.isolation = txn::Isolation::kSerializable, .is_tentative = true, .awaits_apply = false};
 }
 
 Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std::string_view scope,
@@ -384,13 +374,6 @@ Position Catalog::newest_change() const {
   return newest_change_;
 }
 
-Result<txn::Transaction> Catalog::Begin() {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  options.isolation = txn::Isolation::kSerializable;
-  return meta_->Begin(std::move(options));
-}
-
 // Each node hands out ids of blocks that it has reserved for itself, so that two nodes never hand out
 // the same.
 void Catalog::TakeId(Callback<Result<PartitionId>> done) {
@@ -407,46 +390,24 @@ void Catalog::TakeIds() {
     std::move(done)(std::exchange(next_id_, next_id_.Next()));
   }
   if (!waiting_.empty() && !std::exchange(reserving_, true)) {
-    ReserveIds(/*attempts=*/0);
+    ReserveIds();
   }
 }
 
-void Catalog::ReserveIds(int attempts) {
-  Result<txn::Transaction> transaction = Begin();
-  const auto stage = [&]() -> Result<PartitionId> {
-    if (!transaction) {
-      return transaction.error();
-    }
-    const auto stored = QUORATE_TRY(transaction->snapshot().FindKey(kNextPartitionKey));
-    const PartitionId first =
-        stored ? PartitionId{ReadBigEndian64(*stored)} : PartitionId{kMetaPartition.value + 1};
-    QUORATE_TRY(transaction->StageKey(std::string(kNextPartitionKey),
-                                      Expectation(std::in_place, stored),
-                                      EncodeId(PartitionId{first.value + kReservedIds})));
-    return first;
+void Catalog::ReserveIds() {
+  const auto first = std::make_shared<PartitionId>();
+  const auto stage = [first](txn::Transaction& transaction) -> Status {
+    const auto stored = QUORATE_TRY(transaction.FindKey(kNextPartitionKey));
+    *first = stored ? PartitionId{ReadBigEndian64(*stored)} : kMetaPartition.Next();
+    return StageNextPartition(transaction, PartitionId{first->value + kReservedIds});
   };
-  const Result<PartitionId> first = stage();
-  if (!first) {
-    Reserved(first.error(), PartitionId{}, attempts);
-    return;
-  }
-  meta_->Commit(*std::move(transaction), [this, first = *first,
-                                          attempts](const Result<txn::CommitOutcome>& outcome) {
-    strand_.Post([this, first, attempts, committed = outcome ? Ok() : Status(outcome.error())] {
-      Reserved(committed, first, attempts);
-    });
+  txn::StartTransaction(*meta_, CatalogRun(), stage, &strand_, [this, first](const auto& outcome) {
+    strand_.Post(
+        [this, first, committed = txn::StatusOf(outcome)] { Reserved(committed, *first); });
   });
 }
 
-void Catalog::Reserved(const Status& committed, PartitionId first, int attempts) {
-  // Another node was faster, and its entry may not be committed yet.
-  if (!committed && committed.error().code() == Code::kConflict && attempts < kAttemptsMax) {
-    AwaitProposals([this, attempts](const Status& current) {
-      // After a read that has waited in vain, one attempt is enough.
-      strand_.Post([this, next = current ? attempts + 1 : kAttemptsMax] { ReserveIds(next); });
-    });
-    return;
-  }
+void Catalog::Reserved(const Status& committed, PartitionId first) {
   reserving_ = false;
   if (committed) {
     next_id_ = first;
@@ -460,88 +421,40 @@ void Catalog::Reserved(const Status& committed, PartitionId first, int attempts)
 }
 
 void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done) {
-  TryAdd(std::move(name), std::move(record), rules, /*attempt=*/0, std::move(done));
-}
-
-void Catalog::TryAdd(std::string name, CatalogRecord record, NameRules rules, int attempt,
-                     ChangeDone done) {
-  strand_.Post([this, name = std::move(name), record = std::move(record), rules, attempt,
-                done = std::move(done)]() mutable {
+  auto plan = [this, name = std::move(name), record = std::move(record),
+               rules](txn::Transaction& transaction) -> Result<Edit> {
     if (Find(name)) {
-      std::move(done)(Error(Code::kAlreadyExists, fmt::format("repository {} exists", name)));
-      return;
+      return Edit{.result = Error(Code::kAlreadyExists, fmt::format("repository {} exists", name))};
     }
-    if (attempt == kAdditionAttemptsMax) {
-      std::move(done)(
-          Error(Code::kUnavailable, "too many repositories are being created; try again"));
-      return;
-    }
-    const auto take_name = [&](txn::Transaction& transaction) -> Status {
-      QUORATE_TRY(StageTakingOfName(transaction, name, rules.reuses_name));
-      QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
-      return CheckRepositoryCount(transaction, name);
-    };
-    auto conclude = [=, this, done = std::move(done)](Status added) mutable {
-      // The first refusal may come from a snapshot that lacks a deletion.
-      if (added || !(IsConflictOverOthers(added.error(), name) ||
-                     (attempt == 0 && IsRefusalOverOthers(added.error())))) {
-        std::move(done)(std::move(added));
-        return;
-      }
-      AwaitProposals([=, this, done = std::move(done)](Status current) mutable {
-        if (current) {
-          TryAdd(name, record, rules, attempt + 1, std::move(done));
-        } else {
-          std::move(done)(std::move(current));
-        }
-      });
-    };
-    Change(name, std::nullopt, record, take_name, std::move(conclude));
-  });
-}
-
-// Waits until the entries in flight are applied here. A read barrier alone does not wait for them, but an empty
-// transaction does.
-void Catalog::AwaitProposals(ChangeDone done) {
-  strand_.Post([this, done = std::move(done)]() mutable {
-    Result<txn::Transaction> empty = Begin();
-    if (!empty) {
-      std::move(done)(std::move(empty).error());
-      return;
-    }
-    meta_->Commit(*std::move(empty), [this, done = std::move(done)](
-                                         const Result<txn::CommitOutcome>&) mutable {
-      meta_->ReadSnapshot([done = std::move(done)](const Result<txn::Snapshot>& current) mutable {
-        std::move(done)(current ? Ok() : Status(current.error()));
-      });
-    });
-  });
+    QUORATE_TRY(StageTakingOfName(transaction, name, rules.reuses_name));
+    QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
+    QUORATE_TRY(CheckRepositoryCount(transaction, name));
+    return Edit{.name = name, .after = record};
+  };
+  Change(std::move(plan), std::move(done));
 }
 
 void Catalog::SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done) {
-  Update(partition, {.state = state}, /*attempt=*/0, std::move(done));
+  Update(partition, {.state = state}, std::move(done));
 }
 
 void Catalog::GiveUpFork(PartitionId partition, ChangeDone done) {
   Update(partition, {.state = CatalogRecord::State::kDeleting, .only_of_fork = true},
-         /*attempt=*/0, std::move(done));
+         std::move(done));
 }
 
 void Catalog::Remove(PartitionId partition, ChangeDone done) {
-  Update(partition, {}, /*attempt=*/0, std::move(done));
+  Update(partition, {}, std::move(done));
 }
 
-// Another node may have changed the record, which this one has
-// not applied yet: then it waits until it has.
-void Catalog::Update(PartitionId partition, Wanted wanted, int attempt, ChangeDone done) {
-  strand_.Post([this, partition, wanted, attempt, done = std::move(done)]() mutable {
+void Catalog::Update(PartitionId partition, Wanted wanted, ChangeDone done) {
+  const auto plan = [this, partition, wanted](txn::Transaction& transaction) -> Result<Edit> {
     const auto named = FindNamed(partition);
     const std::optional<CatalogRecord::State> state = wanted.state;
     constexpr auto kDeleting = CatalogRecord::State::kDeleting;
     if (!named || (wanted.only_of_fork && !named->second.is_unfinished_fork()) ||
         (named->second.state == kDeleting && state.value_or(kDeleting) != kDeleting)) {
-      std::move(done)(state ? Status(Error(Code::kNotFound, "the repository was deleted")) : Ok());
-      return;
+      return Edit{.result = state ? Error(Code::kNotFound, "the repository was deleted") : Ok()};
     }
     std::optional<CatalogRecord> after = named->second;
     if (state) {
@@ -551,24 +464,13 @@ void Catalog::Update(PartitionId partition, Wanted wanted, int attempt, ChangeDo
     } else {
       after.reset();
     }
-    const auto free_names = [&](txn::Transaction& transaction) -> Status {
-      if (!state || *state == kDeleting) {
-        QUORATE_TRY(StageRemovalOfMirrors(transaction, named->first));
-      }
-      return state ? Ok() : StageRemovalOfFormerNames(transaction, named->first);
-    };
-    Change(named->first, named->second, std::move(after), free_names,
-           [this, partition, wanted, attempt, done = std::move(done)](Status changed) mutable {
-             if (changed || changed.error().code() != Code::kConflict || attempt == kAttemptsMax) {
-               std::move(done)(std::move(changed));
-               return;
-             }
-             AwaitProposals([this, partition, wanted, attempt,
-                             done = std::move(done)](const Status& current) mutable {
-               Update(partition, wanted, current ? attempt + 1 : kAttemptsMax, std::move(done));
-             });
-           });
-  });
+    if (!state || *state == kDeleting) {
+      QUORATE_TRY(StageRemovalOfMirrors(transaction, named->first));
+    }
+    QUORATE_TRY(state ? Ok() : StageRemovalOfFormerNames(transaction, named->first));
+    return Edit{.name = named->first, .before = named->second, .after = std::move(after)};
+  };
+  Change(plan, std::move(done));
 }
 
 // Only a rename adds one, and that changes the record which the transaction expects.
@@ -590,48 +492,46 @@ Status Catalog::StageRemovalOfFormerNames(txn::Transaction& transaction,
   return Ok();
 }
 
-void Catalog::Change(std::string name, const std::optional<CatalogRecord>& before,
-                     std::optional<CatalogRecord> after, const Stage& stage_more, ChangeDone done) {
-  Result<txn::Transaction> transaction = Begin();
-  const auto stage = [&]() -> Status {
-    if (!transaction) {
-      return transaction.error();
-    }
-    QUORATE_TRY(stage_more(*transaction));
-    return transaction->StageKey(NameKey(name), Expect(before), Encoded(after));
+void Catalog::Change(std::function<Result<Edit>(txn::Transaction&)> plan, ChangeDone done) {
+  const auto edit = std::make_shared<Edit>();
+  auto stage = [edit, plan = std::move(plan)](txn::Transaction& transaction) -> Status {
+    *edit = QUORATE_TRY(plan(transaction));
+    return edit->name.empty() ? transaction.Abort()
+                              : transaction.StageKey(NameKey(edit->name), Expect(edit->before),
+                                                     Encoded(edit->after));
   };
-  if (Status staged = stage(); !staged) {
-    std::move(done)(std::move(staged));
+  auto conclude = [this, edit,
+                   done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
+    if (outcome && !edit->name.empty()) {
+      NoteCommitted(*edit, *outcome, std::move(done));
+    } else {
+      std::move(done)(outcome ? edit->result : outcome.error());
+    }
+  };
+  strand_.Post([this, stage = std::move(stage), conclude = std::move(conclude)]() mutable {
+    txn::StartTransaction(*meta_, CatalogRun(), std::move(stage), &strand_, std::move(conclude));
+  });
+}
+
+void Catalog::NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done) {
+  // Former names go when the entry is applied. Until then the name must stay in use
+  // here, or they would lead to its next repository.
+  if (!edit.after && edit.before && edit.before->renames != 0) {
+    meta_->ReadSnapshot(
+        [done = std::move(done)](const Result<txn::Snapshot>&) mutable { std::move(done)(Ok()); });
     return;
   }
-  const bool frees_former_names = !after && before && before->renames != 0;
-  meta_->Commit(*std::move(transaction), [this, name = std::move(name), after = std::move(after),
-                                          frees_former_names, done = std::move(done)](
-                                             Result<txn::CommitOutcome> outcome) mutable {
-    if (!outcome) {
-      std::move(done)(std::move(outcome).error());
-      return;
+  {
+    const MutexLock lock(mutex_);
+    if (outcome.lsn > newest_change_.lsn) {
+      newest_change_ = {.lsn = outcome.lsn, .term = outcome.term};
     }
-    // Former names go when the entry is applied. Until then the name must stay in use
-    // here, or they would lead to its next repository.
-    if (frees_former_names) {
-      meta_->ReadSnapshot([done = std::move(done)](const Result<txn::Snapshot>&) mutable {
-        std::move(done)(Ok());
-      });
-      return;
+    if (outcome.lsn > seen_) {
+      Set(edit.name, edit.after);
+      ahead_[edit.name] = outcome.lsn;
     }
-    {
-      const MutexLock lock(mutex_);
-      if (outcome->lsn > newest_change_.lsn) {
-        newest_change_ = {.lsn = outcome->lsn, .term = outcome->term};
-      }
-      if (outcome->lsn > seen_) {
-        Set(name, after);
-        ahead_[name] = outcome->lsn;
-      }
-    }
-    std::move(done)(Ok());
-  });
+  }
+  std::move(done)(Ok());
 }
 
 }  // namespace quorate::cluster

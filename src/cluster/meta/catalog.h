@@ -117,7 +117,7 @@ class Catalog {
   void TakeId(Callback<Result<PartitionId>> done);
   // Takes `record` in. kAlreadyExists, also for a former name unless `reuses_name`. `done` of this and the next
   // three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
-  // errors are those of TransactionManager::Commit().
+  // errors are those of txn::RunTransaction().
   void Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done);
   // Several nodes may work on one deletion, and the name may change or be in use again before the slowest is through. So these
   // go by the partition. kNotFound: it has no record, or its deletion has begun, which nothing undoes.
@@ -129,21 +129,23 @@ class Catalog {
 
  private:
   void TakeIds();
-  void ReserveIds(int attempts);
-  void Reserved(const Status& committed, PartitionId first, int attempts);
-  void TryAdd(std::string name, CatalogRecord record, NameRules rules, int attempt,
-              ChangeDone done);
-  void AwaitProposals(ChangeDone done);
+  void ReserveIds();
+  void Reserved(const Status& committed, PartitionId first);
   struct Wanted {
     std::optional<CatalogRecord::State> state{};  // Nothing: the record is removed.
     bool only_of_fork = false;
   };
-  void Update(PartitionId partition, Wanted wanted, int attempt, ChangeDone done);
-  using Stage = std::function<Status(txn::Transaction&)>;
-  void Change(std::string name, const std::optional<CatalogRecord>& before,
-              std::optional<CatalogRecord> after, const Stage& stage_more, ChangeDone done);
+  void Update(PartitionId partition, Wanted wanted, ChangeDone done);
+  struct Edit {
+    std::string name{};
+    std::optional<CatalogRecord> before{};
+    std::optional<CatalogRecord> after{};
+    Status result{};  // Of an edit without a name, which commits nothing.
+  };
+  // `plan` runs on strand_ for each attempt, and may stage other keys.
+  void Change(std::function<Result<Edit>(txn::Transaction&)> plan, ChangeDone done);
+  void NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done);
   Status StageRemovalOfFormerNames(txn::Transaction& transaction, const std::string& name) const;
-  Result<txn::Transaction> Begin();
   // What an entry has done to the records that were there before it.
   struct News {
     std::vector<PartitionId> deleted{};

@@ -8,10 +8,9 @@
 #include <string_view>
 
 #include "cluster/meta/node_table.h"
-#include "cluster/meta/retry_on_conflict.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -46,13 +45,6 @@ struct Announcement {
 
 std::uint32_t NumberIn(const std::optional<std::string>& value) {
   return Announcement::Parse(value).version;
-}
-
-txn::TransactionOptions Serializable() {
-  txn::TransactionOptions options;
-  options.isolation = txn::Isolation::kSerializable;
-  options.actor = "quorate";
-  return options;
 }
 
 // `meta` is a snapshot or a transaction. A record that cannot be read counts as that of a member.
@@ -164,11 +156,10 @@ Status ClusterVersion::AnnounceAlone() {
 
 Status ClusterVersion::Store(const std::optional<std::string>& before,
                              const std::string& announcement) {
-  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(Serializable()));
-  QUORATE_TRY(transaction.StageKey(KeyOf(self_), before, announcement));
-  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
-  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // It is applied here.
-  return Ok();
+  return txn::StatusOf(
+      txn::RunTransaction(*meta_, {.is_tentative = true}, [&](txn::Transaction& transaction) {
+        return transaction.StageKey(KeyOf(self_), before, announcement);
+      }));
 }
 
 Status ClusterVersion::Require(std::uint32_t version) {
@@ -177,25 +168,29 @@ Status ClusterVersion::Require(std::uint32_t version) {
     const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
     QUORATE_TRY(CheckNoneBehind(behind, version));
   }
-  return RetryOnConflict([&] { return in_use_ >= version ? Ok() : TryRequire(version); });
+  return in_use_ >= version ? Ok() : Raise(version);
 }
 
 // Reads all nodes: one that joins meanwhile is a conflict.
-Status ClusterVersion::TryRequire(std::uint32_t version) {
-  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // An old copy may lack a node.
-  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(Serializable()));
-  const std::optional<std::string> before = QUORATE_TRY(transaction.FindKey(kKey));
-  if (NumberIn(before) >= version) {
-    return Ok();
+Status ClusterVersion::Raise(std::uint32_t version) {
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    const std::optional<std::string> before = QUORATE_TRY(transaction.FindKey(kKey));
+    if (NumberIn(before) >= version) {
+      return transaction.Abort();
+    }
+    const std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(transaction));
+    QUORATE_TRY(version < kVersionOfServiceLayer ? CheckAnnounced(transaction, nodes, version)
+                                                 : CheckNoneBehind(Ask(nodes, version), version));
+    return transaction.StageKey(std::string(kKey), before, std::to_string(version));
+  };
+  const txn::RunOptions options{.isolation = txn::Isolation::kSerializable};
+  if (QUORATE_TRY(txn::RunTransaction(*meta_, options, stage)).lsn != Lsn{}) {
+    logger_.Info("cluster version raised", {{"version", std::uint64_t{version}}});
   }
-  const std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(transaction));
-  QUORATE_TRY(version < kVersionOfServiceLayer ? CheckAnnounced(transaction, nodes, version)
-                                               : CheckNoneBehind(Ask(nodes, version), version));
-  QUORATE_TRY(transaction.StageKey(std::string(kKey), before, std::to_string(version)));
-  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
-  QUORATE_TRY(txn::AwaitSnapshot(*meta_));  // It is applied here.
-  logger_.Info("cluster version raised", {{"version", std::uint64_t{version}}});
-  return Ok();
+  return txn::AfterCommit(
+      in_use_ >= version
+          ? Ok()
+          : Error(Code::kUnavailable, "this node has not applied the new cluster version"));
 }
 
 Result<std::vector<NodeId>> ClusterVersion::ListLocalMembers() const {

@@ -69,7 +69,7 @@ class ClusterVersion {
   Result<std::vector<NodeBehind>> FindNodesBehind(std::uint32_t version) const;
 
  private:
-  Status TryRequire(std::uint32_t version);
+  Status Raise(std::uint32_t version);
   Result<std::vector<NodeId>> ListLocalMembers() const;
   std::vector<NodeBehind> Ask(std::vector<NodeId> nodes, std::uint32_t version) const;
   Status Store(const std::optional<std::string>& before, const std::string& announcement);

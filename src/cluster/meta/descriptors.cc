@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "proto/cluster.pb.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -98,35 +99,26 @@ std::set<PartitionId> Descriptors::TakeChanged() {
   return std::exchange(changed_, {});
 }
 
-Result<txn::Transaction> Descriptors::Stage(txn::TransactionManager& meta,
-                                            const Changes& changes) const {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(meta.Begin(std::move(options)));
-  for (const auto& [partition, descriptor] : changes) {
-    const std::string key = fmt::format("{}{}", kKeys, partition.value);
-    const std::optional<std::string> stored = QUORATE_TRY(transaction.snapshot().FindKey(key));
-    const std::optional<GroupDescriptor> before = stored ? Decode(*stored) : std::nullopt;
-    if (!descriptor || !before || before->epoch < descriptor->epoch) {
-      QUORATE_TRY(transaction.StageKey(
-          key, std::optional<std::optional<std::string>>(std::in_place, stored),
-          descriptor ? std::optional(Encode(*descriptor)) : std::nullopt));
-    }
-  }
-  return transaction;
-}
-
 void Descriptors::Store(txn::TransactionManager& meta, const Changes& changes,
                         Callback<Status> done) const {
-  Result<txn::Transaction> staged = Stage(meta, changes);
-  if (!staged) {
-    std::move(done)(std::move(staged).error());
-    return;
-  }
-  meta.Commit(*std::move(staged),
-              [done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
-                std::move(done)(outcome ? Ok() : Status(outcome.error()));
-              });
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    for (const auto& [partition, descriptor] : changes) {
+      const std::string key = fmt::format("{}{}", kKeys, partition.value);
+      const std::optional<std::string> stored = QUORATE_TRY(transaction.snapshot().FindKey(key));
+      const std::optional<GroupDescriptor> before = stored ? Decode(*stored) : std::nullopt;
+      if (!descriptor || !before || before->epoch < descriptor->epoch) {
+        QUORATE_TRY(transaction.StageKey(
+            key, std::optional<std::optional<std::string>>(std::in_place, stored),
+            descriptor ? std::optional(Encode(*descriptor)) : std::nullopt));
+      }
+    }
+    return Ok();
+  };
+  txn::StartTransaction(
+      meta, txn::OneAttempt(), stage, nullptr,
+      [done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
+        std::move(done)(txn::StatusOf(outcome));
+      });
 }
 
 }  // namespace quorate::cluster

@@ -51,7 +51,6 @@ class Descriptors {
  private:
   std::optional<GroupDescriptor> Decode(const std::string& value) const;
   std::string Encode(const GroupDescriptor& descriptor) const;
-  Result<txn::Transaction> Stage(txn::TransactionManager& meta, const Changes& changes) const;
 
   std::string cluster_;
 

@@ -7,8 +7,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/meta/retry_on_conflict.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -25,11 +24,6 @@ std::string NodeRecordKey(NodeId id) {
 std::optional<NodeRecord> RecordIn(const NodeTable::Nodes& nodes, NodeId id) {
   const auto found = nodes.find(id);
   return found == nodes.end() ? std::nullopt : std::optional(found->second);
-}
-
-Result<std::optional<NodeRecord>> ReadCurrentRecord(txn::TransactionManager& meta, NodeId id) {
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(meta));
-  return RecordIn(QUORATE_TRY(ReadNodes(snapshot)), id);
 }
 
 // These bytes precede a record of an earlier version.
@@ -183,26 +177,24 @@ std::optional<NodeRecord::Role> NodeTable::FindRole(NodeId node) const {
 }
 
 Result<NodeId> NodeTable::Join(const NodeRecord& node) {
-  return RetryOnConflict([&] { return TryJoin(node); });
-}
-
-Result<NodeId> NodeTable::TryJoin(const NodeRecord& node) {
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(*meta_));
-  const Nodes known = QUORATE_TRY(ReadNodes(snapshot));
-  for (const auto& [id, record] : known) {
-    if (record.incarnation == node.incarnation && record.state != NodeRecord::State::kRemoved) {
-      NodeRecord again = node;
-      again.role = record.role;
-      again.hold = record.hold;
-      QUORATE_TRY(record == again ? Ok() : Store(id, record, again));
-      return id;
+  NodeId joined;
+  QUORATE_TRY(Edit([&](Nodes& nodes) {
+    NodeRecord record = node;
+    // Ids are never used again: the record of a node that was removed stays. The first node has not
+    // announced itself, perhaps.
+    joined = nodes.empty() ? NodeId{2} : nodes.rbegin()->first.Next();
+    for (const auto& [id, known] : nodes) {
+      if (known.incarnation == node.incarnation && known.state != NodeRecord::State::kRemoved) {
+        joined = id;
+        record.role = known.role;
+        record.hold = known.hold;
+        break;
+      }
     }
-  }
-  // Ids are never used again: the record of a node that was removed stays. The first node has not
-  // announced itself, perhaps.
-  const NodeId id = known.empty() ? NodeId{2} : known.rbegin()->first.Next();
-  QUORATE_TRY(Store(id, std::nullopt, node));
-  return id;
+    nodes[joined] = record;
+    return Ok();
+  }));
+  return joined;
 }
 
 Status NodeTable::Announce(NodeId node, const NodeRecord& record) {
@@ -211,9 +203,9 @@ Status NodeTable::Announce(NodeId node, const NodeRecord& record) {
       known == Announced(known, record)) {
     return Ok();
   }
-  return RetryOnConflict([&]() -> Status {
-    const std::optional<NodeRecord> stored = QUORATE_TRY(ReadCurrentRecord(*meta_, node));
-    return Store(node, stored, Announced(stored, record));
+  return Edit([&](Nodes& nodes) {
+    nodes.insert_or_assign(node, Announced(RecordIn(nodes, node), record));
+    return Ok();
   });
 }
 
@@ -222,60 +214,58 @@ Status NodeTable::SetState(NodeId node, NodeRecord::State state) {
   if (!known || known->state == NodeRecord::State::kRemoved) {
     return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
   }
-  return RetryOnConflict([&]() -> Status {
-    const std::optional<NodeRecord> stored = QUORATE_TRY(ReadCurrentRecord(*meta_, node));
+  return Edit([&](Nodes& nodes) -> Status {
+    const std::optional<NodeRecord> stored = RecordIn(nodes, node);
     // New addresses leave the caller's decision valid. Another state does not.
     if (!stored || (stored->state != known->state && stored->state != state)) {
       return Error(
           Code::kConflict,
           fmt::format("another command has just changed the state of node {}", node.value));
     }
-    NodeRecord record = *stored;
-    record.state = state;
-    return Store(node, stored, record);
+    nodes[node].state = state;
+    return Ok();
   });
 }
 
 Status NodeTable::PromoteIfNoFullNode() {
-  return RetryOnConflict([&]() -> Status {
-    const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
-    const Nodes before = QUORATE_TRY(ReadNodes(snapshot));
-    Nodes members = before;
-    std::erase_if(members,
-                  [](const auto& one) { return one.second.state == NodeRecord::State::kRemoved; });
-    for (auto& [id, record] : members) {
+  const auto promote = [](Nodes& nodes) {
+    Nodes promoted = nodes;
+    for (auto& [id, record] : promoted) {
+      if (record.state == NodeRecord::State::kRemoved) {
+        continue;
+      }
       if (!record.is_read_replica()) {
         return Ok();
       }
       record.role = NodeRecord::Role::kPromoted;
       record.hold.clear();
     }
-    return members.empty() ? Ok() : StoreAll(before, members);
-  });
+    nodes = std::move(promoted);
+    return Ok();
+  };
+  // Nearly always there is a full node, which needs no majority.
+  const txn::Snapshot local = QUORATE_TRY(meta_->LocalSnapshot());
+  const Nodes known = QUORATE_TRY(ReadNodes(local));
+  Nodes trial = known;
+  QUORATE_TRY(promote(trial));
+  return trial == known ? Ok() : Edit(promote);
 }
 
-Status NodeTable::Store(NodeId id, const std::optional<NodeRecord>& before,
-                        const NodeRecord& record) {
-  return StoreAll(before ? Nodes{{id, *before}} : Nodes(), {{id, record}});
-}
-
-Status NodeTable::StoreAll(const Nodes& before, const Nodes& changed) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(meta_->Begin(std::move(options)));
-  for (const auto& [id, record] : changed) {
-    std::optional<std::string> expected;
-    if (const std::optional<NodeRecord> stored = RecordIn(before, id)) {
-      expected = stored->Encode();
+Status NodeTable::Edit(const std::function<Status(Nodes&)>& edit) {
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    const Nodes before = QUORATE_TRY(ReadNodes(transaction.snapshot()));
+    Nodes after = before;
+    QUORATE_TRY(edit(after));
+    for (const auto& [id, record] : after) {
+      if (const std::optional<NodeRecord> stored = RecordIn(before, id); stored != record) {
+        const auto expected = stored ? std::optional(stored->Encode()) : std::nullopt;
+        QUORATE_TRY(
+            transaction.StageKey(NodeRecordKey(id), std::make_optional(expected), record.Encode()));
+      }
     }
-    QUORATE_TRY(transaction.StageKey(
-        NodeRecordKey(id), std::optional<std::optional<std::string>>(std::in_place, expected),
-        record.Encode()));
-  }
-  QUORATE_TRY(txn::AwaitCommit(*meta_, std::move(transaction)));
-  // OnKey() has seen it, and whatever came after it, when this replica is current.
-  QUORATE_TRY(txn::AwaitSnapshot(*meta_));
-  return Ok();
+    return after == before ? transaction.Abort() : Ok();
+  };
+  return txn::StatusOf(txn::RunTransaction(*meta_, {}, stage));
 }
 
 }  // namespace quorate::cluster

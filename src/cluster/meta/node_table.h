@@ -93,9 +93,8 @@ class NodeTable {
   void SetRemovedHere(NodeId self);
 
  private:
-  Result<NodeId> TryJoin(const NodeRecord& node);
-  Status Store(NodeId id, const std::optional<NodeRecord>& before, const NodeRecord& record);
-  Status StoreAll(const Nodes& before, const Nodes& changed);
+  // Commits the records that `edit` changes or adds. It gets the current ones, once for each attempt.
+  Status Edit(const std::function<Status(Nodes&)>& edit);
   void Set(NodeId id, const NodeRecord& record);
 
   const Observer on_change_;

@@ -10,6 +10,7 @@
 
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

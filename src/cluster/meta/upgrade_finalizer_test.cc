@@ -11,7 +11,7 @@
 
 #include "cluster/cluster_admin.h"
 #include "cluster/testing/cluster_fixture.h"
-#include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "cluster/partition/partition.h"
 #include "git/rules/held_refs.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -52,20 +52,14 @@ Result<std::vector<std::string>> FindExpiredHolds(const txn::Snapshot& snapshot,
 }  // namespace
 
 Status ReleaseHeldUpTo(txn::TransactionManager& transactions, Lsn last_old) {
-  for (;;) {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    options.all_or_nothing = false;  // A reference that was created again meanwhile stays.
-    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
     std::vector<std::string> expired =
         QUORATE_TRY(FindExpiredHolds(transaction.snapshot(), last_old));
-    if (expired.empty()) {
-      return Ok();
-    }
-    QUORATE_TRY(StageDeletions(std::move(expired), transaction));
-    QUORATE_TRY(txn::AwaitCommit(transactions, std::move(transaction)));
-    QUORATE_TRY(txn::AwaitSnapshot(transactions));
+    return expired.empty() ? transaction.Abort() : StageDeletions(std::move(expired), transaction);
+  };
+  while (QUORATE_TRY(txn::RunTransaction(transactions, {}, stage)).lsn != Lsn{}) {
   }
+  return Ok();
 }
 
 Status StageReleaseOf(const objects::DropPlan& plan, txn::Transaction& transaction) {

@@ -11,7 +11,7 @@
 
 #include "cluster/partition/partition.h"
 #include "env/wall_clock.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -45,15 +45,13 @@ Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, microseconds 
 }
 
 Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord& record) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
-  QUORATE_TRY(transaction.StageKey(
-      kPruneRecordKey, std::nullopt,
+  const std::string text =
       fmt::format("{} {} {} {} {}", record.time.count(), record.done.value, record.seen.value,
-                  record.seen_at.count(), record.lfs_added.count())));
-  QUORATE_TRY(txn::AwaitCommit(transactions, std::move(transaction)));
-  return Ok();
+                  record.seen_at.count(), record.lfs_added.count());
+  return txn::StatusOf(
+      txn::RunTransaction(transactions, txn::OneAttempt(), [&text](txn::Transaction& transaction) {
+        return transaction.StageKey(kPruneRecordKey, std::nullopt, text);
+      }));
 }
 
 // The walk runs from the newest event to the oldest. An event that looks old is only a candidate, until no earlier one

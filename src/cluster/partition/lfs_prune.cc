@@ -19,62 +19,46 @@
 #include "cluster/partition/reached_lfs_files.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
 
-constexpr int kLfsCommits = 200;  // In a row, to find a moment without a push.
 constexpr std::size_t kLfsRemovalsPerEntry = 10'000;
-
-Result<txn::Transaction> BeginLfsRemoval(txn::TransactionManager& transactions) {
-  QUORATE_TRY(txn::AwaitSnapshot(transactions));
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  options.isolation = txn::Isolation::kSerializable;
-  return transactions.Begin(std::move(options));
-}
-
-// Removes the first of `ids` that are `old`, and takes them from `ids`. After a conflict they stay.
-Result<bool> CommitLfsRemoval(txn::TransactionManager& transactions, txn::Transaction transaction,
-                              const OldLfsFiles& old, std::set<Sha256Digest>& ids,
-                              PruneReport& report) {
-  std::uint64_t files = 0;
-  std::uint64_t bytes = 0;
-  auto end = ids.begin();
-  for (; end != ids.end() && files < kLfsRemovalsPerEntry; ++end) {
-    const auto file = QUORATE_TRY(txn::FindLfsFile(transaction.snapshot(), *end));
-    if (file && old.Contains(*file)) {
-      QUORATE_TRY(txn::StageLfsRemoval(transaction, *end));
-      ++files;
-      bytes += file->size;
-    }
-  }
-  const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(transactions, std::move(transaction));
-  if (!outcome) {
-    return outcome.error().code() == Code::kConflict ? Result<bool>(false) : outcome.error();
-  }
-  ids.erase(ids.begin(), end);
-  report.lfs_files += files;
-  report.lfs_bytes += bytes;
-  report.entry = std::max(report.entry, outcome->lsn);
-  return true;
-}
 
 // Calls `prepare` for each transaction, until `ids` is empty.
 Status RemoveLfsFiles(txn::TransactionManager& transactions, const OldLfsFiles& old,
                       std::set<Sha256Digest>& ids,
                       const std::function<Status(txn::Transaction&)>& prepare,
                       PruneReport& report) {
-  for (int conflicts = 0; !ids.empty();) {
-    if (conflicts == kLfsCommits) {
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+  auto end = ids.begin();
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(prepare(transaction));
+    files = bytes = 0;
+    for (end = ids.begin(); end != ids.end() && files < kLfsRemovalsPerEntry; ++end) {
+      const auto file = QUORATE_TRY(txn::FindLfsFile(transaction.snapshot(), *end));
+      if (file && old.Contains(*file)) {
+        QUORATE_TRY(txn::StageLfsRemoval(transaction, *end));
+        ++files;
+        bytes += file->size;
+      }
+    }
+    return Ok();
+  };
+  while (!ids.empty()) {
+    const Result<txn::CommitOutcome> outcome =
+        txn::RunTransaction(transactions, {.isolation = txn::Isolation::kSerializable}, stage);
+    if (!outcome && outcome.error().code() == Code::kConflict) {
       return Error(Code::kUnavailable,
                    "pruning of LFS files found no moment between two pushes; try again");
     }
-    txn::Transaction transaction = QUORATE_TRY(BeginLfsRemoval(transactions));
-    QUORATE_TRY(prepare(transaction));
-    const bool committed =
-        QUORATE_TRY(CommitLfsRemoval(transactions, std::move(transaction), old, ids, report));
-    conflicts = committed ? 0 : conflicts + 1;
+    const Lsn entry = QUORATE_TRY(outcome).lsn;
+    report.entry = std::max(report.entry, entry);
+    report.lfs_files += files;
+    report.lfs_bytes += bytes;
+    ids.erase(ids.begin(), end);
   }
   return Ok();
 }

@@ -20,12 +20,12 @@
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr int kAttempts = 5;                  // To find objects that no push wants meanwhile.
-constexpr int kCommits = 1000;                // To find a moment without a push.
 constexpr std::size_t kNamesMax = 100 << 20;  // Of one entry.
 // While leadership is handed over, commits are refused. That ends within an election timeout.
 constexpr int kHandOverPauses = 30;
@@ -281,15 +281,13 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
 
 // Nothing: a push needs an object of the plan.
 Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn planned_at) {
-  int pauses = 0;
-  for (int attempt = 0; attempt < kCommits; ++attempt) {
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    options.isolation = txn::Isolation::kSerializable;
-    txn::Transaction transaction = QUORATE_TRY(transactions_->Begin(std::move(options)));
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    if (end_repack_.stop_requested()) {
+      return Error(Code::kUnavailable, "the repository is being closed");
+    }
     if (!QUORATE_TRY(IsUnused(plan, planned_at, transaction.snapshot())) &&
         !QUORATE_INJECTED(injected_bugs, drop_wanted_objects)) {
-      return std::optional<Lsn>();
+      return Error(Code::kConflict, "a push needs the objects");
     }
     // Every push moves a reference, so one that comes in between is a conflict.
     QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, ""));
@@ -298,21 +296,19 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
       return BeingRestored();
     }
     QUORATE_TRY(StageReleaseOf(plan, transaction));
-    QUORATE_TRY(transaction.StageObjectDrop(kFirstRepository, plan.names()));
-    const Result<txn::CommitOutcome> outcome =
-        txn::AwaitCommit(*transactions_, std::move(transaction));
-    if (outcome) {
-      return std::optional(outcome->lsn);
-    }
-    if (outcome.error().code() == Code::kUnavailable && ++pauses <= kHandOverPauses &&
-        !end_repack_.stop_requested()) {
-      // If another node leads afterwards, the next attempt fails with kNotLeader.
-      env::Sleep(kHandOverPause);
-    } else if (outcome.error().code() != Code::kConflict) {
-      return outcome.error();
-    }
+    return transaction.StageObjectDrop(kFirstRepository, plan.names());
+  };
+  // If another node leads after the pause, the next attempt fails with kNotLeader.
+  env::Retry hand_over({.pause = kHandOverPause, .attempts = kHandOverPauses});
+  const auto recovers = [&hand_over](const Error& error) {
+    return error.code() == Code::kUnavailable && hand_over.Pause();
+  };
+  const Result<txn::CommitOutcome> outcome = txn::RunTransaction(
+      *transactions_, {.isolation = txn::Isolation::kSerializable, .recovers = recovers}, stage);
+  if (!outcome && outcome.error().code() == Code::kConflict) {
+    return std::optional<Lsn>();
   }
-  return std::optional<Lsn>();
+  return std::optional(QUORATE_TRY(outcome).lsn);
 }
 
 Status Partition::EraseRemoved(Lsn entry) {

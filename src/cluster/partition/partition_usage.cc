@@ -4,9 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/meta/retry_on_conflict.h"
 #include "cluster/partition/partition.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 #include "txn/usage.h"
 
 namespace quorate::cluster {
@@ -34,7 +33,7 @@ void Partition::CorrectUsage() {
   if (!HasUsageCounter() && FindByteLimits().empty()) {
     return;
   }
-  const Status corrected = RetryOnConflict([this] { return CommitMeasurement(); });
+  const Status corrected = CommitMeasurement();
   correction_failed_ = !corrected;
   if (!corrected) {
     env_.logger.Info("usage not corrected",
@@ -44,16 +43,12 @@ void Partition::CorrectUsage() {
 
 // The files may have a pack of an entry after the snapshot. Such an entry writes the counter, so this conflicts with it.
 Status Partition::CommitMeasurement() {
-  QUORATE_TRY(txn::AwaitSnapshot(*transactions_));
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(transactions_->Begin(std::move(options)));
-  const std::uint64_t bytes = QUORATE_TRY(MeasureBytes(transaction.snapshot()));
-  QUORATE_TRY(
-      transaction.StageKey(std::string(txn::kUsageKey), std::nullopt, txn::EncodeUsage(bytes)));
-  QUORATE_TRY(txn::AwaitCommit(*transactions_, std::move(transaction)));
-  QUORATE_TRY(txn::AwaitSnapshot(*transactions_));  // It is applied here.
-  return Ok();
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    const std::uint64_t bytes = QUORATE_TRY(MeasureBytes(transaction.snapshot()));
+    return transaction.StageKey(std::string(txn::kUsageKey), std::nullopt, txn::EncodeUsage(bytes));
+  };
+  return txn::StatusOf(
+      txn::RunTransaction(*transactions_, {.repeats_for = std::chrono::seconds(2)}, stage));
 }
 
 }  // namespace quorate::cluster

@@ -10,8 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/meta/retry_on_conflict.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -64,16 +63,10 @@ bool ManualMoves::IsOld(const Record& record) const {
 }
 
 Status ManualMoves::Order(PartitionId partition, const MemberMove& move) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(clock_.Now());
-  return RetryOnConflict([&]() -> Status {
-    QUORATE_TRY(txn::AwaitSnapshot(meta_));
-    txn::Transaction transaction = QUORATE_TRY(meta_.Begin(options));
-    QUORATE_TRY(transaction.StageKey(KeyOf(partition), std::nullopt, ValueOf(move, now)));
-    QUORATE_TRY(txn::AwaitCommit(meta_, std::move(transaction)));
-    return Ok();
-  });
+  return txn::StatusOf(txn::RunTransaction(meta_, {}, [&](txn::Transaction& transaction) {
+    return transaction.StageKey(KeyOf(partition), std::nullopt, ValueOf(move, now));
+  }));
 }
 
 // If they cannot be read now, the next round does it.
@@ -89,13 +82,11 @@ ManualMoves::Moves ManualMoves::List() const {
 
 void ManualMoves::Replace(PartitionId partition, const Record& record,
                           std::optional<std::string> value) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  Result<txn::Transaction> transaction = meta_.Begin(std::move(options));
-  if (transaction &&
-      transaction->StageKey(KeyOf(partition), std::optional(record.stored), std::move(value))) {
-    static_cast<void>(txn::AwaitCommit(meta_, *std::move(transaction)));
-  }
+  static_cast<void>(
+      txn::RunTransaction(meta_, txn::OneAttempt(), [&](txn::Transaction& transaction) {
+        return transaction.StageKey(KeyOf(partition), std::optional(record.stored),
+                                    std::move(value));
+      }));
 }
 
 void ManualMoves::End(const std::vector<PartitionId>& ended, const Moves& moves) {

@@ -14,7 +14,7 @@
 #include "cluster/recovery/recovery.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/wait_until_current.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -23,15 +23,10 @@ constexpr std::chrono::seconds kPlannedGroupTimeout(2);
 constexpr std::chrono::seconds kCheckRoundMax(5);
 constexpr std::size_t kWarningsOfAKind = 20;
 
-// This node is the only voter of the catalog, so nothing conflicts.
 Status RaiseNextPartition(txn::TransactionManager& meta, PartitionId at_least) {
-  QUORATE_TRY(txn::AwaitSnapshot(meta));
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  txn::Transaction transaction = QUORATE_TRY(meta.Begin(std::move(options)));
-  QUORATE_TRY(StageNextPartition(transaction, at_least));
-  QUORATE_TRY(txn::AwaitCommit(meta, std::move(transaction)));
-  return Ok();
+  return txn::StatusOf(txn::RunTransaction(meta, {}, [at_least](txn::Transaction& transaction) {
+    return StageNextPartition(transaction, at_least);
+  }));
 }
 
 // The plan has not named folders without records, nor what an earlier release has summarized.

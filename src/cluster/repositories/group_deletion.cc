@@ -14,7 +14,7 @@
 #include "consensus/conf_state.h"
 #include "env/wait.h"
 #include "proto/cluster.pb.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -24,31 +24,21 @@ constexpr std::chrono::seconds kMetaTimeout(10);
 constexpr std::chrono::seconds kCallTimeout(30);
 constexpr int kDeletionAttempts = 20;
 
-// Ends when a current snapshot shows the deletion: a creation may come between a snapshot and a commit.
 Status CommitDeletion(txn::TransactionManager& group) {
-  for (int attempt = 0; attempt < kDeletionAttempts; ++attempt) {
-    QUORATE_TRY(internal::WaitUntilCurrent(group, kLeaderTimeout));
-    txn::TransactionOptions options;
-    options.actor = "quorate";
-    txn::Transaction transaction = QUORATE_TRY(group.Begin(std::move(options)));
-    const bool inside =
-        QUORATE_TRY(transaction.snapshot().FindRepository(kFirstRepository)).has_value();
-    if (!inside && QUORATE_TRY(transaction.snapshot().FindKey(kRemovedKey))) {
-      return Ok();
-    }
-    if (inside) {
+  QUORATE_TRY(internal::WaitUntilCurrent(group, kLeaderTimeout));
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    // Reading HEAD makes a creation between the snapshot and the commit a lost race.
+    if (QUORATE_TRY(transaction.FindHead(kFirstRepository))) {
       QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
+    } else if (QUORATE_TRY(transaction.FindKey(kRemovedKey))) {
+      return transaction.Abort();
     }
-    QUORATE_TRY(transaction.StageKey(std::string(kRemovedKey), std::nullopt, "deleted"));
-    const Result<txn::CommitOutcome> outcome = txn::AwaitCommit(group, std::move(transaction));
-    if (outcome && inside) {
-      return Ok();
-    }
-    if (!outcome && outcome.error().code() != Code::kConflict) {
-      return outcome.error();
-    }
-  }
-  return Error(Code::kUnavailable, "concurrent changes kept preceding the deletion");
+    return transaction.StageKey(std::string(kRemovedKey), std::nullopt, "deleted");
+  };
+  return txn::StatusOf(txn::RunTransaction(
+      group,
+      {.isolation = txn::Isolation::kSerializable, .is_tentative = true, .awaits_apply = false},
+      stage));
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "cluster/disk/inventory_record.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/repositories/repositories.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 
@@ -30,13 +31,8 @@ namespace {
 using Found = Result<std::shared_ptr<Repository>>;
 
 // kNotFound: it was there, and has been removed.
-Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
-                                       const std::string& name, const CatalogRecord& record,
-                                       const RepositoriesOptions& setup) {
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  options.isolation = txn::Isolation::kSerializable;
-  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+Status StageCreation(const std::string& name, const CatalogRecord& record,
+                     const RepositoriesOptions& setup, txn::Transaction& transaction) {
   if (QUORATE_TRY(transaction.FindKey(internal::kRemovedKey))) {
     return NoSuch(name);
   }
@@ -48,7 +44,7 @@ Result<txn::Transaction> StageCreation(txn::TransactionManager& transactions,
     AppendBigEndian64(time, static_cast<std::uint64_t>(newest_hook));
     QUORATE_TRY(transaction.StageKey(std::string(kAfterHooksKey), std::nullopt, std::move(time)));
   }
-  return transaction;
+  return Ok();
 }
 
 // This node knows of its own commit. It needs a read barrier only if another member has finished the creation.
@@ -159,26 +155,28 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
 
 // The slot has the number of its partition before any caller can find that in the catalog.
 void Repositories::AddRecord(const std::string& name, CatalogRecord record, NameRules rules) {
-  catalog_.TakeId(
-      [this, name, record = std::move(record), rules](const Result<PartitionId>& id) mutable {
-        record.partition = NumberSlot(name, id);
-        auto proceed = [this, name, record](Status added) {
-          EndAdding(name);
-          if (!added) {
-            // Another node has created it in the same moment.
-            const bool exists = added.error().code() == Code::kConflict;
-            Settle(record.partition, exists ? Exists(name) : std::move(added).error());
-            return;
-          }
-          QUORATE_FAULT("cluster.create_after_meta");
-          openings_.Post([this, name, record] { ContinueCreating(name, record, Creation::kNew); });
-        };
-        if (id) {
-          catalog_.Add(name, std::move(record), rules, std::move(proceed));
-        } else {
-          proceed(id.error());
-        }
-      });
+  catalog_.TakeId([this, name, record = std::move(record),
+                   rules](const Result<PartitionId>& id) mutable {
+    record.partition = NumberSlot(name, id);
+    auto proceed = [this, name, record](Status added) {
+      EndAdding(name);
+      if (!added) {
+        const bool is_crowded = added.error().code() == Code::kConflict;
+        Settle(record.partition,
+               is_crowded
+                   ? Error(Code::kUnavailable, "too many repositories are being created; try again")
+                   : std::move(added).error());
+        return;
+      }
+      QUORATE_FAULT("cluster.create_after_meta");
+      openings_.Post([this, name, record] { ContinueCreating(name, record, Creation::kNew); });
+    };
+    if (id) {
+      catalog_.Add(name, std::move(record), rules, std::move(proceed));
+    } else {
+      proceed(id.error());
+    }
+  });
 }
 
 // Returns the number that the slot has afterwards.
@@ -271,16 +269,12 @@ void Repositories::CreateInside(std::string name, const CatalogRecord& record,
     FinishCreating(name, std::move(partition));
     return;
   }
-  Result<txn::Transaction> staged =
-      inside ? StageCreation(partition->transactions(), name, record, options_) : inside.error();
-  if (!staged) {
-    FailCreating(name, partition->id(), partition, std::move(staged).error(), creation);
-    return;
-  }
-  txn::TransactionManager& transactions = partition->transactions();
-  transactions.Commit(
-      *std::move(staged), [this, name = std::move(name), partition = std::move(partition),
-                           creation](Result<txn::CommitOutcome> outcome) mutable {
+  const auto stage = [&](txn::Transaction& transaction) {
+    return inside ? StageCreation(name, record, options_, transaction) : inside.error();
+  };
+  txn::StartTransaction(
+      partition->transactions(), txn::OneAttempt(txn::Isolation::kSerializable), stage, nullptr,
+      [this, name, partition, creation](Result<txn::CommitOutcome> outcome) mutable {
         // Another member may have finished the same creation.
         const bool conflict = !outcome && outcome.error().code() == Code::kConflict;
         if (!outcome && !conflict) {
@@ -583,16 +577,14 @@ void Repositories::Finish(PartitionId id) {
     mark();
     return;
   }
-  Result<txn::Transaction> staged =
-      StageCreation(open->transactions(), named->first, named->second, options_);
-  if (staged) {
-    open->transactions().Commit(*std::move(staged),
-                                [open, mark](const Result<txn::CommitOutcome>& outcome) {
-                                  if (outcome) {
-                                    mark();
-                                  }
-                                });
-  }
+  txn::StartTransaction(
+      open->transactions(), txn::OneAttempt(txn::Isolation::kSerializable),
+      std::bind_front(StageCreation, named->first, named->second, std::cref(options_)), nullptr,
+      [open, mark](const Result<txn::CommitOutcome>& outcome) {
+        if (outcome) {
+          mark();
+        }
+      });
 }
 
 void Repositories::Deleted(PartitionId id, const std::string& name, Callback<Status> done,

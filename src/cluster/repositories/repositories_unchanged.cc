@@ -11,6 +11,7 @@
 #include "cluster/repositories/repositories.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -29,12 +30,7 @@ Result<bool> IsUnchanged(const txn::Snapshot& snapshot) {
 }
 
 // The transaction conflicts with pushes that come before it in the log, and those after it fail. kConflict: it was changed.
-Result<txn::Transaction> StageRemoval(txn::TransactionManager& transactions) {
-  const bool idle = transactions.status().in_flight == 0;
-  txn::TransactionOptions options;
-  options.actor = "quorate";
-  options.isolation = txn::Isolation::kSerializable;
-  txn::Transaction transaction = QUORATE_TRY(transactions.Begin(std::move(options)));
+Status StageRemoval(bool idle, txn::Transaction& transaction) {
   if (!idle || !QUORATE_TRY(IsUnchanged(transaction.snapshot()))) {
     return Error(Code::kConflict, "the repository was changed");
   }
@@ -43,8 +39,7 @@ Result<txn::Transaction> StageRemoval(txn::TransactionManager& transactions) {
   QUORATE_TRY(transaction.DeclareConfigPrefixRead(kFirstRepository, ""));
   QUORATE_TRY(transaction.DeclareKeyPrefixRead(txn::kLfsKeyPrefix));
   QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
-  QUORATE_TRY(transaction.StageKey(std::string(internal::kRemovedKey), std::nullopt, "unchanged"));
-  return transaction;
+  return transaction.StageKey(std::string(internal::kRemovedKey), std::nullopt, "unchanged");
 }
 
 Result<bool> IsRemoved(Partition& partition) {
@@ -93,15 +88,16 @@ void Repositories::StartRemoving(Slot& slot, Callback<Status> done) {
 // Callers that ask for this name wait in its slot until it is decided. Those on other nodes do not, so the log of the group decides.
 void Repositories::RemoveUnchanged(const std::shared_ptr<Partition>& partition,
                                    Callback<Status> done) {
-  Result<txn::Transaction> removal = StageRemoval(partition->transactions());
-  if (!removal || !partition->has_others()) {
-    FinishRemoving(partition->id(), removal ? partition : nullptr, std::move(done));
-    return;
-  }
-  partition->transactions().Commit(
-      *std::move(removal),
+  const bool idle = partition->transactions().status().in_flight == 0;
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(StageRemoval(idle, transaction));
+    return partition->has_others() ? Ok() : transaction.Abort();
+  };
+  txn::StartTransaction(
+      partition->transactions(), txn::OneAttempt(txn::Isolation::kSerializable), stage, nullptr,
       [this, partition, done = std::move(done)](const Result<txn::CommitOutcome>& outcome) mutable {
-        const bool removed = outcome && QUORATE_FAULT_STATUS("cluster.remove_after_entry");
+        const bool removed = outcome && (outcome->lsn == Lsn{} ||
+                                         QUORATE_FAULT_STATUS("cluster.remove_after_entry"));
         FinishRemoving(partition->id(), removed ? partition : nullptr, std::move(done));
       });
 }

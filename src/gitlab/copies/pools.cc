@@ -64,8 +64,7 @@ Status SetPool(Context& context, cluster::Repository& member,
   };
   QUORATE_TRY(context.worker().Command([&] {
     return service::Transact(context.worker().services(), context.request().caller,
-                             service::Action::kConfigure, member,
-                             service::Attempts::kUntilNobodyIsFaster, stage);
+                             service::Action::kConfigure, member, stage);
   }));
   return Ok();
 }

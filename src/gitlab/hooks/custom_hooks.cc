@@ -115,9 +115,8 @@ Status WriteCustomHooks(const service::Services& services, const GitLabOptions& 
   const auto stage = [&](txn::Transaction& transaction) {
     return transaction.StageConfig(repository.id(), kCustomHooksVariable, std::nullopt, values);
   };
-  const txn::CommitOutcome outcome =
-      QUORATE_TRY(service::Transact(services, context, service::Action::kConfigure, repository,
-                                    service::Attempts::kUntilNobodyIsFaster, stage));
+  const txn::CommitOutcome outcome = QUORATE_TRY(
+      service::Transact(services, context, service::Action::kConfigure, repository, stage));
   if (outcome.lsn != Lsn{}) {
     services.deps.logger.Info(
         "custom hooks changed",

@@ -143,8 +143,7 @@ Awaitable<bool> WaitForMore(const service::Services& services, Exchange& exchang
 Status ChangeConsumer(const Request& request,
                       const std::function<Status(txn::Transaction&)>& stage) {
   QUORATE_TRY(service::Transact(request.services, request.context, service::Action::kConsume,
-                                *request.repository, service::Attempts::kUntilNobodyIsFaster,
-                                stage));
+                                *request.repository, stage));
   return Ok();
 }
 

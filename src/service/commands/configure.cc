@@ -108,7 +108,7 @@ Result<Lsn> Configure(const Services& services, const RequestContext& context,
     return CheckGrowth(before, QUORATE_TRY(SizeOf(transaction, repository.id())));
   };
   const Result<txn::CommitOutcome> outcome =
-      Transact(services, context, Action::kConfigure, repository, Attempts::kOne, stage);
+      Transact(services, context, Action::kConfigure, repository, stage);
   if (outcome ? outcome->lsn != Lsn{} : outcome.error().code() == Code::kOutcomeUnknown) {
     for (const ConfigChange& change : changes) {
       services.deps.logger.Info("repository configured",

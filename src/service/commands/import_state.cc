@@ -157,8 +157,7 @@ Status BeginImport(const Services& services, const RequestContext& context,
     return StageImportVariable(transaction, repository, git::kImportStateVariable,
                                git::kImportUnfinished);
   };
-  QUORATE_TRY(Transact(services, context, Action::kPush, repository, Attempts::kUntilNobodyIsFaster,
-                       stage));
+  QUORATE_TRY(Transact(services, context, Action::kPush, repository, stage));
   return Ok();
 }
 
@@ -183,8 +182,7 @@ Status FinishImport(const Services& services, const RequestContext& context,
     return StageImportVariable(transaction, repository, git::kImportStateVariable,
                                git::kImportFinished);
   };
-  QUORATE_TRY(Transact(services, context, Action::kPush, repository, Attempts::kUntilNobodyIsFaster,
-                       stage));
+  QUORATE_TRY(Transact(services, context, Action::kPush, repository, stage));
   return Ok();
 }
 

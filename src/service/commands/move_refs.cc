@@ -18,7 +18,7 @@
 #include "service/authorize.h"
 #include "service/push/push_validator.h"
 #include "service/read/repository_reader.h"
-#include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -162,61 +162,33 @@ class PlanStager {
   std::map<git::ObjectId, Target> targets_;  // What it has found until then.
 };
 
-bool WasOnlyARace(const Error& error, const RefPlan& plan) {
-  const txn::Conflicts* const conflicts = txn::ConflictOf(error);
-  for (std::size_t i = 0; conflicts != nullptr && i < conflicts->refs.size(); ++i) {
-    const std::optional<txn::Conflict>& conflict = conflicts->refs[i];
-    if (conflict && (conflict->kind == txn::Conflict::Kind::kNameConflict ||
-                     (conflict->kind == txn::Conflict::Kind::kValueChanged &&
-                      i < plan.moves.size() && plan.moves[i].expected))) {
-      return false;
-    }
-  }
-  return error.code() == Code::kConflict;
-}
-
 }  // namespace
 
 Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
                 const std::function<Result<RefPlan>(query::Repo&)>& plan, NewObjects* objects) {
-  constexpr int kAttempts = 1000;       // Each lost race is another write's success.
-  constexpr int kAttemptsAtOnce = 100;  // Waiting keeps a thread.
   cluster::Node& node = worker.services().deps.node;
   txn::TransactionManager& transactions = repository->transactions();
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
-  txn::TransactionOptions options;
-  options.isolation = txn::Isolation::kSerializable;
-  options.actor = context.actor;
-  options.id = context.forwarded_transaction.value_or("");
   PlanStager stager(*repository, objects);
-  for (int attempt = 1;; ++attempt) {
-    const txn::Snapshot current = QUORATE_TRY(worker.CurrentSnapshot(transactions));
-    if (!options.id.empty() && QUORATE_TRY(current.FindTransaction(options.id))) {
-      return Ok();
-    }
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(node.CheckWritable(*repository));
-    txn::Transaction transaction = QUORATE_TRY(transactions.Begin(options));
     const RefPlan planned =
         QUORATE_TRY(plan(QUORATE_TRY(RepositoryReader::Open(worker, context, repository,
                                                             {.snapshot = &transaction.snapshot()}))
                              ->repo()));
     QUORATE_TRY(stager.Stage(planned, transaction));
-    QUORATE_TRY(worker.Pace());
-    const auto outcome = worker.fiber().AwaitCall<Result<txn::CommitOutcome>>(
-        [&](Callback<Result<txn::CommitOutcome>> done) {
-          transactions.Commit(std::move(transaction), std::move(done));
-        });
-    if (outcome ||
-        outcome.error().code() == Code::kAlreadyExists) {  // Of an earlier attempt with this id.
-      return Ok();
-    }
-    if (!WasOnlyARace(outcome.error(), planned) || attempt == kAttempts) {
-      return outcome.error();
-    }
-    if (attempt > kAttemptsAtOnce) {
-      txn::AwaitWinners(transactions, outcome.error());
-    }
-  }
+    return worker.Pace();
+  };
+  const auto await = [&worker](const txn::RunOptions::StartStep& start) {
+    return worker.fiber().AwaitCall<Result<txn::CommitOutcome>>(start);
+  };
+  return txn::StatusOf(txn::RunTransaction(transactions,
+                                           {.actor = context.actor,
+                                            .isolation = txn::Isolation::kSerializable,
+                                            .id = context.forwarded_transaction.value_or(""),
+                                            .awaits_apply = false,
+                                            .await = await},
+                                           stage));
 }
 
 }  // namespace quorate::service

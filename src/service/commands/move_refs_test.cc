@@ -17,6 +17,7 @@
 #include "git/rules/held_refs.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::service {
 namespace {

@@ -99,8 +99,7 @@ Status SetDefaultBranch(const Services& services, const RequestContext& context,
   const auto stage = [&](txn::Transaction& transaction) {
     return StageDefaultBranch(transaction, repository, full_name);
   };
-  QUORATE_TRY(Transact(services, context, Action::kConfigure, repository,
-                       Attempts::kUntilNobodyIsFaster, stage));
+  QUORATE_TRY(Transact(services, context, Action::kConfigure, repository, stage));
   return Ok();
 }
 

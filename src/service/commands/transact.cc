@@ -3,35 +3,21 @@
 #include <utility>
 
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 
 Result<txn::CommitOutcome> Transact(const Services& services, const RequestContext& context,
                                     Action action, cluster::Repository& repository,
-                                    Attempts attempts,
-                                    const std::function<Status(txn::Transaction&)>& stage) {
+                                    txn::StageChanges stage, txn::RunOptions options) {
   QUORATE_TRY(Authorize(services.deps.node.access(), context, action, repository.name()));
-  for (int left = attempts == Attempts::kOne ? 1 : 10;; --left) {
-    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-    txn::TransactionOptions options;
-    options.actor = context.actor;
-    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin(std::move(options)));
-    QUORATE_TRY(stage(transaction));
-    Result<txn::CommitOutcome> outcome =
-        txn::AwaitCommit(repository.transactions(), std::move(transaction));
-    if (outcome || outcome.error().code() != Code::kConflict || left == 1) {
-      return outcome;
-    }
-  }
+  options.actor = context.actor;
+  return txn::RunTransaction(repository.transactions(), std::move(options), std::move(stage));
 }
 
 Result<RepositoryView> ViewAfterCommit(cluster::Repository& repository) {
   Result<txn::Snapshot> snapshot = txn::AwaitSnapshot(repository.transactions());
-  if (!snapshot) {
-    return Error(Code::kOutcomeUnknown, "the change is committed, but its result cannot be read: " +
-                                            snapshot.error().message());
-  }
-  return ViewOf(repository, *std::move(snapshot));
+  return txn::AfterCommit(snapshot ? ViewOf(repository, *std::move(snapshot)) : snapshot.error());
 }
 
 }  // namespace quorate::service

@@ -15,7 +15,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/utf8.h"
-#include "env/wait.h"
 #include "query/common/repo.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
@@ -25,33 +24,15 @@ namespace quorate::service {
 namespace {
 
 // Commits `stage`, which must do nothing if an earlier attempt has done its work.
-//
-// No snapshot has the winner of a conflict before it is committed, and a new leader needs time to decide about the
-// entries of the former one. So the attempts have pauses.
 Status CommitLockChange(const Services& services, const RequestContext& context,
                         cluster::Repository& repository,
                         const std::function<Status(txn::Transaction&)>& stage) {
-  constexpr int kAttempts = 30;
-  constexpr int kUnknownOutcomesMax = 2;
-  std::optional<Error> unknown;
-  int unknown_outcomes = 0;
-  for (int attempt = 1;; ++attempt) {
-    const Result<txn::CommitOutcome> outcome =
-        Transact(services, context, Action::kPush, repository, Attempts::kOne, stage);
-    if (outcome) {
-      return Ok();
-    }
-    const Error& error = outcome.error();
-    bool repeats = error.code() == Code::kConflict;
-    if (error.code() == Code::kOutcomeUnknown) {
-      unknown = error;
-      repeats = ++unknown_outcomes < kUnknownOutcomesMax;
-    }
-    if (!repeats || attempt == kAttempts) {
-      return unknown.value_or(error);
-    }
-    env::Sleep(std::chrono::milliseconds(5 * attempt));
-  }
+  // The protocol has no way to ask for an outcome, so a new leader gets a second chance to decide it.
+  const auto recovers = [is_first = true](const Error& error) mutable {
+    return error.code() == Code::kOutcomeUnknown && std::exchange(is_first, false);
+  };
+  return txn::StatusOf(Transact(services, context, Action::kPush, repository, stage,
+                                {.awaits_apply = false, .recovers = recovers}));
 }
 
 Result<txn::LfsLockOwner> AsLockOwner(const access::AccessTable& table,

@@ -21,6 +21,7 @@
 #include "txn/blocking.h"
 #include "txn/commit_lfs_files.h"
 #include "txn/lfs_records.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::service {
 namespace {

@@ -193,13 +193,12 @@ Status SimulatedClient::WriteKey(NodeLife& life, SimulatedRepository& repository
   const auto stage = [&](txn::Transaction& transaction) {
     return transaction.StageKey(key, before, value);
   };
-  return Commit(life, repository, Effect::kWrites, check, value,
-                [&](const ServedRequest& at) -> Result<Lsn> {
-                  return QUORATE_TRY(service::Transact(at.life.services(), at.context,
-                                                       service::Action::kConfigure, *at.open,
-                                                       service::Attempts::kOne, stage))
-                      .lsn;
-                });
+  return Commit(
+      life, repository, Effect::kWrites, check, value, [&](const ServedRequest& at) -> Result<Lsn> {
+        return QUORATE_TRY(service::Transact(at.life.services(), at.context,
+                                             service::Action::kConfigure, *at.open, stage))
+            .lsn;
+      });
 }
 
 // The value of the branch is the content of its commit.

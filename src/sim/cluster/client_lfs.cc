@@ -20,6 +20,7 @@
 #include "txn/changes.h"
 #include "txn/lfs_locks.h"
 #include "txn/lfs_records.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::sim {
 namespace {

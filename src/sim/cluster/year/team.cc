@@ -143,11 +143,11 @@ void YearTeam::Create() {
 void YearTeam::Configure(const YearRepository& repository, std::string_view name,
                          std::string_view value) {
   const auto serve = [&](const ServedRequest& at) -> Status {
-    QUORATE_TRY(service::Transact(
-        at.life.services(), at.context, service::Action::kConfigure, *at.open,
-        service::Attempts::kOne, [&](txn::Transaction& transaction) {
-          return transaction.StageConfig(at.open->id(), name, std::nullopt, {std::string(value)});
-        }));
+    QUORATE_TRY(service::Transact(at.life.services(), at.context, service::Action::kConfigure,
+                                  *at.open, [&](txn::Transaction& transaction) {
+                                    return transaction.StageConfig(
+                                        at.open->id(), name, std::nullopt, {std::string(value)});
+                                  }));
     return Ok();
   };
   insist_(fmt::format("{} gets {} = {}", repository.name, name, value),

@@ -80,6 +80,7 @@ quorate_module(service
     push/push_gate.h
     push/push_policy.h
     push/push_session.h
+    push/push_session_impl.h
     push/push_validator.h
     push/pusher.h
     push/transaction_name.h
@@ -185,6 +186,8 @@ quorate_module(service
     push/push.cc
     push/push_policy.cc
     push/push_session.cc
+    push/push_session_answers.cc
+    push/push_session_commit.cc
     push/push_validator.cc
     push/pusher.cc
     push/transaction_name.cc

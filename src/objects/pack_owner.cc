@@ -13,4 +13,9 @@ std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack) {
   return dynamic_cast<const internal::IndexedPack&>(pack).NewOwner();
 }
 
+Status ReopenPack(const QuarantinedPack& pack) {
+  const auto* const indexed = dynamic_cast<const internal::IndexedPack*>(&pack);
+  return indexed != nullptr && indexed->persisted() ? indexed->LinkBack() : Ok();
+}
+
 }  // namespace quorate::objects

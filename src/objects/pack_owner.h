@@ -11,4 +11,7 @@ namespace quorate::objects {
 // one may be installed. REQUIRES: a PackReceiver has made `pack`.
 std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack);
 
+// Persist() takes the files of a large pack from its receiver. This lets the receiver read them again. Blocks.
+Status ReopenPack(const QuarantinedPack& pack);
+
 }  // namespace quorate::objects

@@ -5,7 +5,6 @@
 #include <array>
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,6 +41,7 @@ class PlanStager {
 
   Status Stage(const RefPlan& plan, txn::Transaction& transaction) {
     QUORATE_TRY(transaction.DeclareObjectsRead());
+    QUORATE_TRY(pack_ != nullptr ? objects::ReopenPack(*pack_) : Ok());
     QUORATE_TRY(NoticeRemovals());
     bool needs_pack = !plan.held.empty();
     for (const RefMove& move : plan.moves) {
@@ -54,7 +54,6 @@ class PlanStager {
     // Pruning and the archive rely on it that every pack moves a reference.
     if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
       QUORATE_TRY(pack_->Persist());
-      has_moved_ = pack_->record().inline_bytes.empty();
       QUORATE_TRY(transaction.StagePack(repository_.id(), objects::NewPackOwner(*pack_)));
     }
     return Ok();
@@ -67,29 +66,20 @@ class PlanStager {
     return {Code::kInvalidArgument,
             fmt::format("'{}' is not a name for a reference", Printable(name))};
   }
-  static Error CannotRepeat() {
-    return {Code::kConflict, "a concurrent write has changed the repository; try again"};
-  }
 
   Status NoticeRemovals() {
     const Lsn drop = repository_.objects().newest_drop();
     if (std::exchange(checked_drop_, drop) == drop || receiver_ == nullptr) {
       return Ok();
     }
-    return has_moved_ ? CannotRepeat() : receiver_->CheckAgain();
+    return receiver_->CheckAgain();
   }
 
   Result<Target> Resolve(const git::ObjectId& id) {
-    if (const auto known = targets_.find(id); has_moved_ && known != targets_.end()) {
-      return known->second;
-    }
-    Result<Target> target = receiver_ != nullptr && !has_moved_ ? receiver_->Resolve(id)
-                                                                : repository_.objects().Resolve(id);
+    Result<Target> target =
+        receiver_ != nullptr ? receiver_->Resolve(id) : repository_.objects().Resolve(id);
     if (!target && target.error().code() == Code::kNotFound) {
-      return has_moved_ ? CannotRepeat() : query::UnknownRevision(id.ToHex());
-    }
-    if (target && pack_ != nullptr) {
-      targets_.insert_or_assign(id, *target);
+      return query::UnknownRevision(id.ToHex());
     }
     return target;
   }
@@ -158,8 +148,6 @@ class PlanStager {
   objects::PackReceiver* const receiver_;
   objects::QuarantinedPack* const pack_;
   Lsn checked_drop_{};
-  bool has_moved_ = false;  // The receiver cannot read a large pack once it is persisted.
-  std::map<git::ObjectId, Target> targets_;  // What it has found until then.
 };
 
 }  // namespace

@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "objects/pack_owner.h"
 #include "service/push/import_push.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -177,10 +179,25 @@ void Push::RefuseAll(const Error& error) {
   if (error.code() != Code::kInvalidArgument) {
     failure_ = error;
   }
+  DropPack();
+  RefuseRest(reason::kUnpackerError);
+}
+
+// The bytes stay if an entry may name them.
+void Push::DropPack() {
   CloseQuarantine();
+  static_cast<void>(pack_ != nullptr && !committed_ ? pack_->Discard() : Ok());
   pack_.reset();
   receiver_.reset();
-  RefuseRest(reason::kUnpackerError);
+}
+
+// Undoes Stage(). An empty transaction waits until the winner of the conflict is applied.
+Status Push::TakeBack() {
+  staged_.clear();
+  messages_.resize(messages_before_staging_);
+  QUORATE_TRY(txn::RunTransaction(repository_->transactions(), {.is_tentative = true},
+                                  [](txn::Transaction&) { return Ok(); }));
+  return pack_ != nullptr ? objects::ReopenPack(*pack_) : Ok();
 }
 
 void Push::RefuseRest(std::string_view why) {
@@ -192,6 +209,7 @@ void Push::RefuseRest(std::string_view why) {
 }
 
 Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
+  QUORATE_TRY(staged_.empty() ? Ok() : TakeBack());
   txn::TransactionOptions options;
   options.id = transaction_;
   options.named_by = named_by_;
@@ -200,8 +218,9 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   options.all_or_nothing = request_.capabilities.atomic;
   options.isolation = txn::Isolation::kSerializable;
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin(options));
-  QUORATE_TRY(validated_ahead_ ? ValidateAgain(transaction, pusher)
-                               : ValidateFirst(transaction, pusher));
+  QUORATE_TRY(is_validated_ ? ValidateAgain(transaction, pusher)
+                            : ValidateFirst(transaction, pusher));
+  is_validated_ = true;
   // Checks and scripts may have taken minutes, and a removal in that time would be a conflict.
   if (repository_->objects().newest_drop() > transaction.snapshot().lsn()) {
     QUORATE_TRY(txn::AwaitSnapshot(repository_->transactions()));
@@ -238,6 +257,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   QUORATE_TRY(pusher.gate != nullptr ? pusher.gate->Stage(transaction) : Ok());
   checked_by_commit_ = pusher.is_tentative && staged_.size() == commands_.size() && !head_move_ &&
                        !may_lack_branches_ && !transaction.has_counted_names();
+  messages_before_staging_ = messages_.size();
   QUORATE_TRY(StagePack(transaction));
   return std::optional<txn::Transaction>(std::move(transaction));
 }
@@ -262,7 +282,7 @@ Status Push::StagePack(txn::Transaction& transaction) {
   // The log entry of a large pack contains only its digest. So the pack must be durable before
   // the commit.
   QUORATE_TRY(pack_->Persist());
-  return transaction.StagePack(repository_->id(), std::move(pack_));
+  return transaction.StagePack(repository_->id(), objects::NewPackOwner(*pack_));
 }
 
 Result<bool> Push::HasNewObjects() {
@@ -292,7 +312,7 @@ Status Push::ValidateFirst(txn::Transaction& transaction, const Pusher& pusher) 
 Result<bool> Push::ValidateAhead(const Pusher& pusher) {
   txn::Transaction transaction = QUORATE_TRY(repository_->transactions().Begin({}));
   QUORATE_TRY(ValidateFirst(transaction, pusher));
-  validated_ahead_ = true;
+  is_validated_ = true;
   return std::ranges::any_of(commands_, &Command::staged);
 }
 
@@ -335,11 +355,15 @@ Status Push::ValidateAgain(txn::Transaction& transaction, const Pusher& pusher) 
   QUORATE_TRY(CheckPackAgain());
   QUORATE_TRY(DeclareUnknownValues(transaction));
   QUORATE_TRY(Validate(transaction.snapshot(), pusher));
-  messages_ = messages;
+  bool refuses_more = false;
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     if (!before[i].staged) {
       commands_[i] = before[i];
     }
+    refuses_more = refuses_more || commands_[i].refusal != before[i].refusal;
+  }
+  if (!refuses_more) {
+    messages_ = messages;
   }
   KeepDefaultBranch();
   return Ok();
@@ -397,8 +421,8 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   QUORATE_TRY(validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = validator.settings();
-  if (receiver_ != nullptr && (settings.max_input_bytes != input_bytes_max_ ||
-                               FsckRulesFor(settings, request_) != fsck_rules_)) {
+  const bool is_too_large = settings.max_input_bytes > 0 && input_bytes_ > settings.max_input_bytes;
+  if (receiver_ != nullptr && (is_too_large || FsckRulesFor(settings, request_) != fsck_rules_)) {
     return Error(Code::kConflict, "the settings of the repository have just changed; push again");
   }
   for (std::size_t i = 0; i < commands_.size(); ++i) {
@@ -553,9 +577,7 @@ Status Push::AnswerAsBefore(const txn::Snapshot& snapshot,
   repeated_ = true;
   unpack_error_.clear();
   failure_.reset();
-  CloseQuarantine();
-  pack_.reset();
-  receiver_.reset();
+  DropPack();
   messages_.clear();
   std::map<std::string, std::optional<txn::RefValue>> done;
   for (txn::RefEvent& event : QUORATE_TRY(snapshot.EventsOf(repository_->id(), before.lsn))) {

@@ -36,7 +36,7 @@ class Push {
   // Holds `repository` until it is destroyed. `transaction` is the transaction id, 16 raw bytes.
   Push(std::shared_ptr<cluster::Repository> repository, git::PushRequest request,
        std::string transaction, txn::NamedBy named_by);
-  ~Push() { CloseQuarantine(); }
+  ~Push() { DropPack(); }
   Push(const Push&) = delete;
   Push& operator=(const Push&) = delete;
 
@@ -85,7 +85,8 @@ class Push {
   std::vector<git::PushCommand> Moves() const;
 
   // Blocks. Begins the transaction, validates the commands and stages the allowed ones. Returns
-  // nothing if no command is left to commit. After an error nothing was done.
+  // nothing if no command is left to commit. After an error nothing was done. After a conflict it may be called
+  // again, with the same pack and the same verdict of the scripts.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
 
   // Blocks. Stages the first references of a new repository that has their objects already, but no
@@ -132,6 +133,8 @@ class Push {
   };
 
   Status BeginPack();
+  void DropPack();
+  Status TakeBack();
   Status CheckInputSize(std::size_t more);
   Status StagePack(txn::Transaction& transaction);
   Result<bool> HasNewObjects();
@@ -158,7 +161,7 @@ class Push {
   std::unique_ptr<objects::PackReceiver> receiver_;
   std::unique_ptr<objects::QuarantinedPack> pack_;
   std::shared_ptr<objects::QuarantineReader> quarantine_;
-  bool validated_ahead_ = false;
+  bool is_validated_ = false;
   Lsn newest_drop_;                    // Of the store, when the check of the pack began.
   git::FsckRules fsck_rules_;          // By which it is checked.
   std::uint64_t input_bytes_ = 0;      // Bytes of the pack that have arrived.
@@ -170,6 +173,7 @@ class Push {
   Mutex progress_mutex_;
   std::string progress_ QUORATE_GUARDED_BY(progress_mutex_);
   std::string messages_;
+  std::size_t messages_before_staging_ = 0;
 
   txn::RefValue head_;                                // PushValidator::head()
   std::optional<PushValidator::HeadMove> head_move_;  // PushValidator::head_move()

@@ -77,6 +77,7 @@ Result<std::optional<txn::Transaction>> PushSession::Stage() {
 }
 
 Awaitable<void> PushSession::Commit() {
+  constexpr int kRestagingsMax = 20;  // Each needs another pruning, lock or change of the rules.
   runs_scripts_ = !push_->request().skips_rules && RunsScripts(services_, repository_->name());
   repeatable_ = tentative_ = intake_.holds_pack() && !runs_scripts_ && gate_ == nullptr;
   if (gate_ != nullptr) {
@@ -97,7 +98,13 @@ Awaitable<void> PushSession::Commit() {
       co_await AnswerUnavailable(applied.error());
       co_return;
     }
-    const Attempt attempt = co_await MakeAttempt();
+    Attempt attempt = co_await MakeAttempt();
+    for (int left = kRestagingsMax; left > 0 && MustRestage(attempt); --left) {
+      auto start = [this](Callback<Attempt> done) {
+        pool_.Post([this, done = std::move(done)]() mutable { StageAndCommit(std::move(done)); });
+      };
+      attempt = co_await WaitWithTicks<Attempt>(std::move(start));
+    }
     if (!MustRepeat(attempt)) {
       co_await Conclude(attempt);
       co_return;
@@ -244,6 +251,12 @@ bool PushSession::MustRepeat(const Attempt& attempt) const {
   return attempt.proposed ? txn::IsOutdated(error)
                           : error.code() == Code::kConflict ||
                                 (tentative_ && error.code() != Code::kAlreadyExists);
+}
+
+// The same for a push that cannot begin again. It keeps its checked pack.
+bool PushSession::MustRestage(const Attempt& attempt) const {
+  return !gone_ && !repeatable_ && attempt.proposed && !attempt.outcome &&
+         txn::IsOutdated(attempt.outcome.error());
 }
 
 // The next attempt begins with the commands and the bytes of the pack.

@@ -68,6 +68,7 @@ class PushSession {
   Result<std::optional<txn::Transaction>> Stage();
   void StageAndCommit(Callback<Attempt> done);
   bool MustRepeat(const Attempt& attempt) const;
+  bool MustRestage(const Attempt& attempt) const;
   Awaitable<void> ForgetAttempt();
   Awaitable<void> Conclude(const Attempt& attempt);
   Awaitable<void> AnswerFailure(bool proposed, const Error& error);

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/fault_point.h"
+#include "env/posix/hard_link.h"
 
 namespace quorate::objects::internal {
 
@@ -44,6 +45,20 @@ Status IndexedPack::MoveToStaged() {
   QUORATE_TRY(files.Sync(context_.staged()));
   QUORATE_TRY(files.Sync(context_.root));
   return files.Sync(std::filesystem::path(context_.root).parent_path().string());
+}
+
+Status IndexedPack::LinkBack() const {
+  const auto link = [this](std::string_view suffix, const std::string& to) {
+    // Another push may have installed the same pack.
+    return context_.files.Exists(to) ||
+                   env::MakeHardLink(context_.StagedPath(record_.digest, suffix), to)
+               ? Ok()
+               : env::MakeHardLink(context_.InstalledPath(record_.digest, suffix), to);
+  };
+  if (!link(".pack", quarantine_->pack_path()) || !link(".idx", quarantine_->index_path())) {
+    return Error(Code::kConflict, "a concurrent write has changed the repository; try again");
+  }
+  return Ok();
 }
 
 Status IndexedPack::Discard() {

@@ -44,6 +44,7 @@ class IndexedPack final : public QuarantinedPack {
   const PackRecord& record() const override { return record_; }
   Status Persist() override;
   Status Discard() override;
+  Status LinkBack() const;
   void OnInstalled();
   std::unique_ptr<IndexedPack> NewOwner() const;
 

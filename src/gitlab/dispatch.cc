@@ -64,7 +64,7 @@ std::string CallerOfCall(const Exchange& exchange) {
   return "gitlab:";
 }
 
-class Dispatcher {
+class Dispatcher final : private service::ReplicaRequest {
  public:
   Dispatcher(Backend& backend, const grpc::ServerCall& served, const Rpc& rpc)
       : backend_(backend),
@@ -89,13 +89,14 @@ class Dispatcher {
   Status ParseTarget(std::string_view message);
   Awaitable<Status> PrepareStorage();
   Awaitable<Result<CallStatus>> ServeInQuarantine(Request& request);
-  Awaitable<Result<CallStatus>> ServeAnywhere(Request& request);
-  Awaitable<Result<CallStatus>> ServeAtReplica(Request& request);
-  Awaitable<Result<CallStatus>> PassOnIfElsewhere(Error error);
+  Awaitable<Result<service::RepositoryHandle>> Find() override;
+  Awaitable<Status> ServeHere(service::RepositoryHandle repository) override;
+  Awaitable<Status> PassOn(Error elsewhere) override;
+  bool Rewind() override { return is_rewound_ = exchange_.Rewind(); }
   Awaitable<Result<NodeId>> FindOtherNode(const std::string& name, const Error& reason);
   Awaitable<Result<CallStatus>> Serve(Request& request);
   Status RunBlocking(Request& request, net::Fiber& fiber, std::string& unsent);
-  Awaitable<Result<CallStatus>> PassOn(NodeId node);
+  Awaitable<Result<CallStatus>> RelayTo(NodeId node);
 
   Backend& backend_;
   const service::ServiceDeps& deps_;
@@ -104,6 +105,9 @@ class Dispatcher {
   Exchange exchange_;
   const Counted counted_{backend_.calls};
 
+  Request* request_ = nullptr;  // Of the running attempt.
+  CallStatus answer_;
+  bool is_rewound_ = false;
   gitaly::Repository target_;
   std::string name_;
   std::optional<service::Admission::Grant> place_;  // Until the worker has it.
@@ -238,7 +242,7 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
     const bool asks_all = failed_.empty();
     const Result<NodeId> node = co_await FindOtherNode(needs.replica_of, here.error());
     if (node) {
-      co_return co_await PassOn(*node);
+      co_return co_await RelayTo(*node);
     }
     // Even a full node can remove a repository. The handler refuses what needs space.
     if (node.error().code() != Code::kResourceExhausted) {
@@ -252,10 +256,17 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
       co_return prepared.error();
     }
   }
-  auto serve = !needs_replica       ? ServeAnywhere(request)
-               : names_quarantine() ? ServeInQuarantine(request)
-                                    : ServeAtReplica(request);
-  co_return co_await std::move(serve);
+  if (needs_replica && names_quarantine()) {
+    co_return co_await ServeInQuarantine(request);
+  }
+  request_ = &request;
+  answer_ = {};
+  is_rewound_ = false;
+  const service::RequestContext
+      first_attempt;  // Run() words an unknown outcome, after all attempts.
+  const Status answered =
+      co_await service::ServeAtReplica(deps_.node, first_attempt, name_, rpc_.effect, *this);
+  co_return answered ? Result<CallStatus>(answer_) : answered.error();
 }
 
 Status Dispatcher::ParseTarget(std::string_view message) {
@@ -294,7 +305,7 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
           Code::kUnavailable,
           fmt::format("the push waits on node {}, which cannot be reached", node->value));
     }
-    co_return co_await PassOn(hop);
+    co_return co_await RelayTo(hop);
   }
   const std::optional<Quarantine> quarantine =
       backend_.quarantines.Find(target_.git_object_directory());
@@ -308,31 +319,34 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
   co_return co_await Serve(request);
 }
 
-Awaitable<Result<CallStatus>> Dispatcher::ServeAnywhere(Request& request) {
+Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
+  if (rpc_.needs < Rpc::Needs::kReplica) {
+    co_return service::RepositoryHandle();
+  }
+  co_return co_await service::FindRepository(backend_.services, name_);
+}
+
+Awaitable<Status> Dispatcher::ServeHere(service::RepositoryHandle repository) {
+  if (std::exchange(is_rewound_, false)) {  // The handler gets the first message with the request.
+    const Result<std::optional<std::string_view>> first = co_await exchange_.Read();
+    QUORATE_CHECK(first && *first);
+  }
+  Request request = *request_;
+  request.repository = std::move(repository);
   const Result<CallStatus> served = co_await Serve(request);
   name_ = request.name;
-  if (served) {
-    co_return *served;
-  }
-  co_return co_await PassOnIfElsewhere(served.error());
+  co_return served ? Ok() : served.error();
 }
 
-Awaitable<Result<CallStatus>> Dispatcher::ServeAtReplica(Request& request) {
-  const Result<service::RepositoryHandle> found =
-      co_await service::FindRepository(backend_.services, name_);
-  if (found) {
-    request.repository = *found;
-    co_return co_await Serve(request);
-  }
-  co_return co_await PassOnIfElsewhere(found.error());
-}
-
-Awaitable<Result<CallStatus>> Dispatcher::PassOnIfElsewhere(Error error) {
-  const Result<NodeId> node = co_await FindOtherNode(name_, error);
+// The answer of the other node counts as given, so that only Persist() repeats a call that it may have seen.
+Awaitable<Status> Dispatcher::PassOn(Error elsewhere) {
+  const Result<NodeId> node = co_await FindOtherNode(name_, elsewhere);
   if (!node) {
     co_return node.error();
   }
-  co_return co_await PassOn(*node);
+  const Result<CallStatus> relayed = co_await RelayTo(*node);
+  answer_ = relayed ? *relayed : StatusOf(relayed.error());
+  co_return Ok();
 }
 
 // Returns `reason` if that refers to no other node.
@@ -401,7 +415,7 @@ Status Dispatcher::RunBlocking(Request& request, net::Fiber& fiber, std::string&
   return Ok();
 }
 
-Awaitable<Result<CallStatus>> Dispatcher::PassOn(NodeId node) {
+Awaitable<Result<CallStatus>> Dispatcher::RelayTo(NodeId node) {
   if (!exchange_.Rewind()) {  // A handler has read much before it found that it cannot continue.
     co_return Error(Code::kUnavailable, "the call can no longer go to another node; try again");
   }

@@ -73,7 +73,6 @@ quorate_module(http
     git/new_url.h
     git/push_answer.h
     git/receive_pack.h
-    git/upload_pack.h
     go_import.h
     lfs/batch.h
     lfs/batch_request.h
@@ -154,7 +153,6 @@ quorate_module(http
     git/new_url.cc
     git/push_answer.cc
     git/receive_pack.cc
-    git/upload_pack.cc
     go_import.cc
     lfs/batch.cc
     lfs/batch_request.cc

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/catch_exceptions.h"
 #include "base/percent.h"
@@ -13,6 +14,7 @@
 #include "http/common/identity.h"
 #include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
+#include "http/git/git_channel.h"
 #include "http/git/http_path.h"
 #include "http/git/receive_pack.h"
 #include "http/go_import.h"
@@ -23,6 +25,9 @@
 #include "http/transport/uri.h"
 #include "net/hop.h"
 #include "service/admission/admission.h"
+#include "service/letter_case.h"
+#include "service/push/first_push.h"
+#include "service/route.h"
 
 namespace quorate::http {
 namespace {
@@ -63,7 +68,15 @@ bool NeedsFullNode(const Route& route) {
          route.path.ends_with("/purge");
 }
 
+bool IsOfGit(const Route& route) {
+  return route.path.starts_with("/{repository}/git-") ||
+         route.path.starts_with("/{repository}/info/refs");
+}
+
 Status CheckRunsHere(const Route& route, const Request& request) {
+  if (request.repository == nullptr && IsOfGit(route)) {
+    return request.node().CheckDisksServe(/*creates=*/true);
+  }
   if (NeedsFullNode(route)) {
     return request.node().CheckMayLead(request.node().KnowsRepository(request.name) ? request.name
                                                                                     : "");
@@ -93,7 +106,7 @@ Awaitable<void> SendErrorOfAmbiguousName(Exchange& exchange, const Error& error)
 }
 
 // One request.
-class Dispatcher {
+class Dispatcher final : private service::ReplicaRequest {
  public:
   Dispatcher(const Frontend& frontend, Exchange& exchange)
       : exchange_(exchange), request_{.frontend = frontend, .services = frontend.services} {}
@@ -109,13 +122,19 @@ class Dispatcher {
   Awaitable<void> RunRoute(RouteMatch match);
   Awaitable<Status> IdentifyCaller(service::Action action);
   Status Admit(const Route& route);
-  Awaitable<void> Refuse(const Route& route, Error error);
-  Awaitable<bool> FindReplica(const Route& route);
-  Awaitable<void> RunBlocking(const Route& route);
+  Awaitable<void> Refuse(Error error);
+  Awaitable<Result<service::RepositoryHandle>> Find() override;
+  Awaitable<Status> ServeHere(service::RepositoryHandle repository) override;
+  Awaitable<Status> PassOn(Error elsewhere) override;
+  bool Rewind() override;
+  Awaitable<Status> RunBlocking(const Route& route);
   template <class T>
   Awaitable<Result<T>> Call(const Route& route, Result<T> (*handler)(Request&));
 
   Exchange& exchange_;
+  const Route* route_ = nullptr;
+  bool is_push_ = false;
+  std::size_t lasting_headers_ = 0;  // Of the answer; the others belong to one attempt.
   std::optional<service::RequestTable::Entry> entry_;
   std::optional<service::CallerPool> commands_;
   Request request_;
@@ -142,7 +161,7 @@ Awaitable<void> Dispatcher::Run() {
 }
 
 Awaitable<void> Dispatcher::RunGit(std::string_view path) {
-  send_error_ = SendError;
+  send_error_ = SendGitError;
   std::variant<GitTarget, TargetRefusal> parsed = ParseGitTarget(exchange_.head().target());
   const std::optional<DownloadPath> download = ParseDownloadPath(path);
   if (auto* target = std::get_if<GitTarget>(&parsed)) {
@@ -163,6 +182,7 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   }
   TargetRefusal& refusal = std::get<TargetRefusal>(parsed);
   if (path.ends_with("/git-receive-pack") && exchange_.head().method() == "POST") {
+    is_push_ = true;
     co_return co_await RefusePushTarget(std::move(refusal.message));
   }
   if (exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1") {
@@ -235,9 +255,8 @@ Awaitable<void> Dispatcher::RefusePushTarget(std::string why) {
   if (!admitted) {
     co_return co_await SendError(exchange_, admitted.error());
   }
-  Result<service::RepositoryHandle> refused = Error(Code::kInvalidArgument, std::move(why));
-  co_await HandleReceivePack(request_.frontend, exchange_, std::move(request_.context),
-                             request_.name, std::move(refused));
+  const Error invalid(Code::kInvalidArgument, std::move(why));
+  co_await Refuse(invalid);
 }
 
 Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
@@ -262,7 +281,9 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   if (match.route == nullptr) {
     co_return co_await SendMethodNotAllowed(exchange_, match.allowed);
   }
-  const Route& route = *match.route;
+  route_ = match.route;
+  const Route& route = *route_;
+  is_push_ = route.path.ends_with("/git-receive-pack");
   if (route.action != service::Action::kProbe) {
     const Status identified = co_await IdentifyCaller(route.action);
     if (!identified) {
@@ -270,29 +291,18 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
     }
   }
   if (Status allowed = Admit(route); !allowed) {
-    co_return co_await Refuse(route, std::move(allowed).error());
+    co_return co_await Refuse(std::move(allowed).error());
   }
   request_.context.may_be_stale = MayBeStale(exchange_.head(), route.action);
-  if (request_.name.empty()) {
-    AllowStaleAnswer(request_, exchange_, request_.repository);
-  }
-  if (route.runs == Runs::kAtReplica || route.runs == Runs::kAtCurrentReplica) {
-    const bool is_here = co_await FindReplica(route);
-    if (!is_here) {
-      co_return;
-    }
-  }
-  if (const Status disks = CheckRunsHere(route, request_); !disks) {
-    const bool forwarded = co_await ForwardIfReferred(request_.frontend, exchange_,
-                                                      request_.context, disks, send_error_);
-    if (forwarded) {
-      co_return;
-    }
-  }
-  if (const auto* handler = std::get_if<Route::Streaming>(&route.handler)) {
-    co_await (*handler)(request_, exchange_);
-  } else {
-    co_await RunBlocking(route);
+  lasting_headers_ = exchange_.response().added_headers().size();
+  auto serve = route.runs < Runs::kAtReplica
+                   ? ServeHere(nullptr)
+                   : service::ServeAtReplica(request_.node(), request_.context, request_.name,
+                                             EffectOfRequest(exchange_, /*is_write=*/false), *this);
+  const Status answered = co_await std::move(serve);
+  if (!answered &&
+      !exchange_.response().started()) {  // Otherwise the missing end tells the client.
+    co_await Refuse(answered.error());
   }
 }
 
@@ -315,39 +325,94 @@ Status Dispatcher::Admit(const Route& route) {
 }
 
 // Git shows nothing of a refused POST but a report. Only 401 makes it ask for a credential.
-Awaitable<void> Dispatcher::Refuse(const Route& route, Error error) {
-  if (!route.path.ends_with("/git-receive-pack") || error.code() == Code::kUnauthenticated) {
+Awaitable<void> Dispatcher::Refuse(Error error) {
+  if (!is_push_ || error.code() == Code::kUnauthenticated) {
     co_return co_await send_error_(exchange_, error);
   }
   Result<service::RepositoryHandle> refused = std::move(error);
-  co_await HandleReceivePack(request_.frontend, exchange_, std::move(request_.context),
-                             request_.name, std::move(refused));
+  const Status answered = co_await HandleReceivePack(
+      request_.frontend, exchange_, std::move(request_.context), request_.name, std::move(refused));
+  QUORATE_CHECK(answered.has_value());
 }
 
-// Returns false if the request is answered, by another node or with an error.
-Awaitable<bool> Dispatcher::FindReplica(const Route& route) {
-  Result<service::RepositoryHandle> found =
-      co_await service::FindRepository(request_.services, request_.name);
-  if (found && (*found)->name() != request_.name) {  // The client has used a former name.
-    request_.former_name = std::exchange(request_.name, (*found)->name());
-    if (Status allowed = AuthorizeRoute(route, request_); !allowed) {
-      found = std::move(allowed).error();
+Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
+  const service::Services& services = request_.services;
+  if (is_push_ && exchange_.head().Find(kTransactionHeader).empty() &&
+      service::MayCreateUnasked(services, request_.context, request_.name)) {
+    Result<service::RepositoryHandle> made =
+        co_await CreateForReceivePack(request_.frontend, exchange_, request_.name);
+    if (!made || *made != nullptr) {
+      co_return made;
     }
   }
-  if (found) {
-    request_.repository = *std::move(found);
+  Result<service::RepositoryHandle> found =
+      co_await service::FindRepository(services, request_.name);
+  if (!found && route_->runs == Runs::kAtReplicaOrNew) {
+    co_return co_await service::FoundForPush(services, request_.context, request_.name,
+                                             std::move(found));
+  }
+  if (!found && IsOfGit(*route_)) {
+    co_return co_await service::SuggestLetterCase(services, request_.context, request_.name,
+                                                  found.error());
+  }
+  // The client has used a former name. Git's handlers tell it so, and authorize by the present one.
+  if (found && (*found)->name() != request_.name && !IsOfGit(*route_)) {
+    request_.former_name = std::exchange(request_.name, (*found)->name());
+    if (Status allowed = AuthorizeRoute(*route_, request_); !allowed) {
+      co_return std::move(allowed).error();
+    }
+  }
+  co_return found;
+}
+
+Awaitable<Status> Dispatcher::ServeHere(service::RepositoryHandle repository) {
+  constexpr std::size_t kRepeatedBodyBytesMax = 64 << 10;
+  request_.repository = std::move(repository);
+  if (const Status here = CheckRunsHere(*route_, request_);
+      !here && exchange_.head().Find(kForwardedHeader).empty()) {
+    const Status forwarded = co_await PassOn(here.error());
+    if (forwarded) {  // Otherwise this node does what it can.
+      co_return forwarded;
+    }
+  }
+  if (request_.name.empty() || route_->runs >= Runs::kAtReplica) {
     AllowStaleAnswer(request_, exchange_, request_.repository);
-    co_return true;
   }
-  Status answered = found.error();
-  if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
-    answered = co_await Forward(request_.frontend, exchange_, request_.context, found.error(),
-                                send_error_, /*is_write=*/route.action == service::Action::kPush);
+  if (exchange_.notes().service == "download") {  // Errors about the contents are JSON.
+    send_error_ = SendJsonError;
   }
-  if (!answered) {
-    co_await send_error_(exchange_, answered.error());
+  exchange_.body().Keep(kRepeatedBodyBytesMax);
+  if (const auto* handler = std::get_if<Route::Streaming>(&route_->handler)) {
+    co_await (*handler)(request_, exchange_);
+    co_return Ok();
   }
-  co_return false;
+  const auto* const handler = std::get_if<Route::Serving>(&route_->handler);
+  auto serve = handler != nullptr ? (*handler)(request_, exchange_) : RunBlocking(*route_);
+  co_return co_await std::move(serve);
+}
+
+Awaitable<Status> Dispatcher::PassOn(Error elsewhere) {
+  if (!exchange_.head().Find(kForwardedHeader).empty()) {
+    exchange_.response().AddHeader(kMovedHeader,
+                                   PercentEncode(elsewhere.message().substr(0, 500), ""));
+    co_return elsewhere;
+  }
+  const bool is_lfs = !request_.lfs.repository.empty();
+  std::vector<Header> headers = is_lfs ? ForwardedLfsClient(request_) : std::vector<Header>();
+  const bool is_write = route_->action == service::Action::kPush && !is_lfs && !IsOfGit(*route_);
+  co_return co_await Forward(std::move(headers), request_.frontend, exchange_, request_.context,
+                             elsewhere, send_error_, is_write);
+}
+
+bool Dispatcher::Rewind() {
+  if (exchange_.response().started() || !exchange_.body().is_kept()) {
+    return false;
+  }
+  exchange_.body().Rewind();
+  exchange_.response().added_headers().resize(lasting_headers_);
+  request_.repository.reset();
+  request_.stale_age.reset();
+  return true;
 }
 
 template <class T>
@@ -368,35 +433,37 @@ Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(R
   });
 }
 
-Awaitable<void> Dispatcher::RunBlocking(const Route& route) {
+Awaitable<Status> Dispatcher::RunBlocking(const Route& route) {
   if (route.body_bytes_max > 0) {
     std::optional<std::string> body =
         co_await ReadJsonBody(exchange_, route.body_bytes_max, &body_memory_);
     if (!body) {
-      co_return;
+      co_return Ok();
     }
     request_.body = *std::move(body);
   }
   if (route.runs == Runs::kAtCurrentReplica) {  // Waits without a thread.
     Result<txn::Snapshot> snapshot = co_await service::TakeSnapshot(*request_.repository);
     if (!snapshot) {
-      co_return co_await SendJsonError(exchange_, snapshot.error());
+      co_return snapshot.error();
     }
     snapshot_ = *std::move(snapshot);
   }
   if (const auto* begin = std::get_if<Route::BeginJob>(&route.handler)) {
     Result<Job> job = co_await Call(route, *begin);
     if (!job) {
-      co_return co_await SendJsonError(exchange_, job.error());
+      co_return job.error();
     }
-    co_return co_await RunJob(request_.services, exchange_, *std::move(job));
+    co_await RunJob(request_.services, exchange_, *std::move(job));
+    co_return Ok();
   }
   const Result<Json> json = co_await Call(route, std::get<Route::Command>(route.handler));
   exchange_.notes().repository = request_.name;
   if (!json) {
-    co_return co_await SendJsonError(exchange_, json.error());
+    co_return json.error();
   }
   co_await SendJson(exchange_, route.status, *json);
+  co_return Ok();
 }
 
 }  // namespace

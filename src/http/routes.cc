@@ -42,12 +42,11 @@ std::span<const Route> Routes() {
 
   // clang-format off
   static constexpr Route kRoutes[] = {
-    // Git's handlers find the replica themselves, because a push may create it.
-    {"GET",    "/{repository}/info/refs?service=git-upload-pack", kRead, kHere, &ServeFetchRefs},
-    {"GET",    "/{repository}/info/refs?service=git-receive-pack", kPush, kHere, &ServePushRefs},
-    {"POST",   "/{repository}/git-upload-pack", kRead, kHere, &ServeFetch},
-    {"POST",   "/{repository}/git-receive-pack", kPush, kHere, &ServePush},
-    {"POST",   "/{repository}/git-upload-archive", kRead, kHere, &ServeArchive},
+    {"GET",    "/{repository}/info/refs?service=git-upload-pack", kRead, kAtReplica, &ServeFetchRefs},
+    {"GET",    "/{repository}/info/refs?service=git-receive-pack", kPush, kAtReplicaOrNew, &ServePushRefs},
+    {"POST",   "/{repository}/git-upload-pack", kRead, kAtReplica, &ServeFetch},
+    {"POST",   "/{repository}/git-receive-pack", kPush, kAtReplicaOrNew, &ServePush},
+    {"POST",   "/{repository}/git-upload-archive", kRead, kAtReplica, &ServeArchive},
 
     // Downloads (download/download_path.h).
     {"GET",    "/{repository}/raw/{rev}/{path}", kRead, kAtReplica, &Browse<SendRawFile>},
@@ -55,15 +54,15 @@ std::span<const Route> Routes() {
 
     // Git LFS: files (lfs/lfs_route.h).
     {"POST",   "/{repository}/info/lfs/authenticate", kRead, kHere, &ServeLfsAuthenticate},
-    {"POST",   "/{repository}/info/lfs/objects/batch", kRead, kHere, &ServeLfsBatch},
-    {"GET",    "/{repository}/info/lfs/objects/{oid}", kRead, kHere, &ServeLfsDownload},
-    {"PUT",    "/{repository}/info/lfs/objects/{oid}", kPush, kHere, &ServeLfsUpload},
+    {"POST",   "/{repository}/info/lfs/objects/batch", kRead, kAtReplicaOrNew, &ServeLfsBatch},
+    {"GET",    "/{repository}/info/lfs/objects/{oid}", kRead, kAtReplica, &ServeLfsDownload},
+    {"PUT",    "/{repository}/info/lfs/objects/{oid}", kPush, kAtReplicaOrNew, &ServeLfsUpload},
 
     // Git LFS: locks.
-    {"GET",    "/{repository}/info/lfs/locks", kRead, kHere, &ServeLockList},
-    {"POST",   "/{repository}/info/lfs/locks", kPush, kHere, &ServeLock},
-    {"POST",   "/{repository}/info/lfs/locks/verify", kPush, kHere, &ServeLockVerify},
-    {"POST",   "/{repository}/info/lfs/locks/{id}/unlock", kPush, kHere, &ServeUnlock},
+    {"GET",    "/{repository}/info/lfs/locks", kRead, kAtReplicaOrNew, &ServeLockList},
+    {"POST",   "/{repository}/info/lfs/locks", kPush, kAtReplica, &ServeLock},
+    {"POST",   "/{repository}/info/lfs/locks/verify", kPush, kAtReplicaOrNew, &ServeLockVerify},
+    {"POST",   "/{repository}/info/lfs/locks/{id}/unlock", kPush, kAtReplica, &ServeUnlock},
 
     {"GET",    "/readyz", kProbe, kHere, &ShowReady},
     {"GET",    "/livez", kProbe, kHere, &ShowAlive},

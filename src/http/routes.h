@@ -21,13 +21,16 @@ enum class Runs : std::uint8_t {
   kWithoutMajority,  // Here, and also while commands that wait for a lost majority take all their threads.
   kAtReplica,         // A node without a replica of the repository passes the request on.
   kAtCurrentReplica,  // The same, and the handler gets a view with all that was committed before.
+  kAtReplicaOrNew,    // Like kAtReplica, but the repository is null if a push would create it.
 };
 
 struct Route {
-  // The first two run on a pool and may block. The third runs on the connection's strand.
+  // The first two run on a pool and may block. The others run on the connection's strand.
   using Command = Result<Json> (*)(Request& request);
   using BeginJob = Result<Job> (*)(Request& request);
   using Streaming = Awaitable<void> (*)(Request& request, Exchange& exchange);
+  // Returns an error instead of sending it, so that another replica may serve the request.
+  using Serving = Awaitable<Status> (*)(Request& request, Exchange& exchange);
 
   std::string_view method;
   // `{repository}` and `{webhook}` may contain slashes. Other parameters are one segment.
@@ -36,7 +39,7 @@ struct Route {
   // body has, the route admits every user, and the operation authorizes.
   service::Action action;
   Runs runs;
-  std::variant<Command, BeginJob, Streaming> handler;
+  std::variant<Command, BeginJob, Streaming, Serving> handler;
   std::size_t body_bytes_max = 0;  // Of a JSON body; 0: none is read.
   unsigned status = 200;           // Of a command that succeeds.
 };

@@ -22,12 +22,6 @@ Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std
   co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }
 
-bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
-                    const Error& failure) {
-  return closing.stop_requested() ||
-         (failure.code() == Code::kUnavailable && node.FindOpenRepository(name) == nullptr);
-}
-
 Awaitable<Result<txn::Snapshot>> TakeSnapshot(txn::TransactionManager& transactions) {
   auto start = [&transactions](Callback<Result<txn::Snapshot>> done) {
     transactions.ReadSnapshot(std::move(done));

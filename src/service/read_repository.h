@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <stop_token>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -17,11 +16,6 @@ namespace quorate::service {
 
 // Returns the repository, and opens it if necessary. Fails like Node::FindRepository().
 Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name);
-
-// Whether a read has failed because its replica no longer serves: it was closed, or has begun to lag. FindRepository()
-// then leads to another one. `name` and `closing` are those of the read's repository.
-bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
-                    const Error& failure);
 
 // A snapshot, and the record of the repository in it.
 struct RepositoryView {

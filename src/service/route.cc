@@ -1,8 +1,86 @@
 #include "service/route.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
+
+#include "cluster/common/no_local_replica.h"
+#include "cluster/common/replica_ids.h"
+#include "service/read_repository.h"
 
 namespace quorate::service {
+namespace {
+
+// Without a majority, each further node would only make the client wait for one more timeout.
+bool ReachesMajority(cluster::Node& node, const std::string& name) {
+  const RepositoryHandle open = node.FindOpenRepository(name);
+  const std::vector<NodeId> voters = open == nullptr
+                                         ? std::vector<NodeId>()
+                                         : cluster::NodesOf(open->transactions().members().voters);
+  const auto is_reached = [&node](NodeId voter) {
+    return voter == node.id() || node.NextHop(voter) != NodeId{};
+  };
+  return 2 * std::ranges::count_if(voters, is_reached) > std::ssize(voters);
+}
+
+}  // namespace
+
+bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
+                    const Error& failure) {
+  const Code code = failure.code();
+  const bool was_not_served =
+      code == Code::kUnavailable || code == Code::kNotLeader || code == Code::kCorruption;
+  return cluster::NoLocalReplicaOf(failure) != nullptr ||
+         (was_not_served && closing.stop_possible() &&
+          (closing.stop_requested() || node.FindOpenRepository(name) == nullptr));
+}
+
+Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& context,
+                                 const std::string& name, Effect effect, ReplicaRequest& request) {
+  constexpr int kLooksMax = 5;
+  for (int look = 1;; ++look) {
+    Result<RepositoryHandle> found = co_await request.Find();
+    const bool is_here = found.has_value();
+    Status answered = is_here ? Ok() : found.error();
+    if (is_here) {
+      const std::stop_token closing = *found == nullptr ? std::stop_token() : (*found)->closing();
+      answered = co_await request.ServeHere(*std::move(found));
+      if (answered || !request.Rewind()) {
+        co_return answered;
+      }
+      if (const Error& error = answered.error(); cluster::NoLocalReplicaOf(error) == nullptr) {
+        // Without its files, a replica may fail a read in any way.
+        const bool reads = effect == Effect::kReads;
+        if (look < kLooksMax &&
+            ((reads && closing.stop_requested()) || HasLostReplica(node, name, closing, error))) {
+          continue;
+        }
+        if (!reads || error.code() != Code::kUnavailable || !ReachesMajority(node, name)) {
+          co_return answered;
+        }
+        answered = node.ReferElsewhere(error, name);
+      }
+    }
+    if (cluster::NoLocalReplicaOf(answered.error()) != nullptr) {
+      answered = co_await request.PassOn(answered.error());
+      if (answered || cluster::NoLocalReplicaOf(answered.error()) != nullptr) {
+        co_return answered;
+      }
+      // Meanwhile the replica may have come here, or the repository was deleted and a push creates it again.
+      const Code code = answered.error().code();
+      bool has_changed = code == Code::kUnavailable && node.FindOpenRepository(name) != nullptr;
+      if (code == Code::kNotFound) {
+        const Result<txn::Snapshot> catalog = co_await TakeSnapshot(node.meta());
+        has_changed = catalog.has_value();
+      }
+      if (has_changed && !is_here && look == 1 && request.Rewind()) {
+        continue;
+      }
+    }
+    co_return context.may_be_committed ? Error(Code::kOutcomeUnknown, answered.error().message())
+                                       : answered;
+  }
+}
 
 Status CheckServesHere(cluster::Node& node, const RequestNeeds& needs) {
   Status serves = needs.node_stops ? Status(Error(Code::kUnavailable, "the node is stopping"))

@@ -69,12 +69,18 @@ test_expect_success 'the leader stands still, and the others go on without it' '
 # readiness NODE: the status of GET /readyz.
 readiness() { curl --silent --output /dev/null --write-out '%{http_code}' "${url_of[$1]}/readyz"; }
 has_readiness() { same "$(readiness "$1")" "$2"; }
+# A node whose own connections still work passes the read on. Otherwise it refuses.
+lists_nothing_old() {
+  local listed
+  listed=$(git ls-remote "${url_of[$1]}/group/project.git" refs/heads/main) || return 0
+  same "$(cut -f1 <<<"$listed")" "$(git -C w rev-parse main)"
+}
 cut_off() { local node; for node in "$@"; do kill -USR1 "$(<"$work/$node.proxy.pid")"; done; }
 connect() { local node; for node in "$@"; do kill -USR2 "$(<"$work/$node.proxy.pid")"; done; }
 
 test_expect_success 'a leader that nobody reaches answers nothing old' '
   gone=$(leader group/project a) && other=$(other "$gone") && kill -USR1 "$(<"$work/$gone.proxy.pid")" &&
-  push_through "$other" && test_must_fail git ls-remote "${url_of[$gone]}/group/project.git" &&
+  push_through "$other" && lists_nothing_old "$gone" &&
   test_must_fail "$QUORATE" repo list --server "${url_of[$gone]}" && eventually has_readiness "$gone" 503 && has_readiness "$other" 200 &&
   kill -USR2 "$(<"$work/$gone.proxy.pid")" && eventually sees "$gone" && eventually has_readiness "$gone" 200'
 

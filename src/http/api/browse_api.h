@@ -13,7 +13,7 @@ Status ShowBlame(Browser& browser);
 
 // Makes a Route::Streaming of one of them.
 template <Browser::Handler kHandler>
-Awaitable<void> Browse(Request& request, Exchange& exchange) {
+Awaitable<Status> Browse(Request& request, Exchange& exchange) {
   return Browser::Run(request, exchange, kHandler);
 }
 

@@ -91,7 +91,7 @@ std::string Cursor::ToText() const {
   return fmt::format("{}.{}{}", commit.ToHex(), offset, base ? "." + base->ToHex() : "");
 }
 
-Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handler) {
+Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler handler) {
   service::Admission& admission = request.services.admission;
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
@@ -99,7 +99,7 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
       co_await admission.Admit(service::WorkClass::kQuery, exchange.client(), gone.get_token());
   if (!grant) {
     watch.reset();
-    co_return co_await SendJsonError(exchange, grant.error());
+    co_return grant.error();
   }
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   const AnswerDeadline deadline(executor, exchange, gone);
@@ -119,10 +119,10 @@ Awaitable<void> Browser::Run(Request& request, Exchange& exchange, Handler handl
   } else if (answer) {
     static_cast<void>(
         co_await exchange.response().Finish());  // A client that left needs no answer.
-  } else if (!exchange.response().started()) {   // Otherwise the missing end tells the client.
-    const Error error = deadline.Explain(answer.error());
-    co_await SendJsonError(exchange, error);
+  } else {
+    co_return deadline.Explain(answer.error());
   }
+  co_return Ok();
 }
 
 Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchange,

@@ -35,7 +35,7 @@ class Browser {
   using Handler = Status (*)(Browser& browser);
 
   // Answers the request, also with the error of `handler`. REQUIRES: the route runs at a replica.
-  static Awaitable<void> Run(Request& request, Exchange& exchange, Handler handler);
+  static Awaitable<Status> Run(Request& request, Exchange& exchange, Handler handler);
 
   const Request& request() const { return request_; }
   query::Repo& repo() { return repo_; }

@@ -154,11 +154,11 @@ Result<Json> ShowConsumer(cluster::Repository& repository, const std::string& co
 
 }  // namespace
 
-Awaitable<void> ShowChanges(Request& request, Exchange& exchange) {
+Awaitable<Status> ShowChanges(Request& request, Exchange& exchange) {
   const service::Services& services = request.services;
   const Result<ChangesQuery> parsed = ParseChangesQuery(request);
   if (!parsed) {
-    co_return co_await SendJsonError(exchange, parsed.error());
+    co_return parsed.error();
   }
   const std::chrono::nanoseconds deadline =
       services.deps.clock.Monotonic() + std::chrono::seconds(parsed->wait_seconds);
@@ -171,13 +171,13 @@ Awaitable<void> ShowChanges(Request& request, Exchange& exchange) {
   }
   const Result<std::string> lines = page ? ChangeLines(page->changes) : page.error();
   if (!lines) {
-    co_await SendJsonError(exchange, lines.error());
-    co_return;
+    co_return lines.error();
   }
   ResponseHead head;
   head.content_type = "application/x-ndjson";
   head.headers.emplace_back("Cache-Control", "no-store");
   co_await SendWhole(exchange, std::move(head), *lines);
+  co_return Ok();
 }
 
 Result<Json> ListConsumers(Request& request) {

@@ -7,7 +7,7 @@ namespace quorate::http {
 
 // If the client asks to wait and there are no changes, waits until there are some, the time is over,
 // the client disconnects, or the server stops.
-Awaitable<void> ShowChanges(Request& request, Exchange& exchange);
+Awaitable<Status> ShowChanges(Request& request, Exchange& exchange);
 
 Result<Json> ListConsumers(Request& request);
 Result<Json> CreateConsumer(Request& request);

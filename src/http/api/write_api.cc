@@ -21,6 +21,7 @@
 #include "net/fiber.h"
 #include "query/write/file_actions.h"
 #include "service/read/worker.h"
+#include "service/route.h"
 #include "service/write/branch_changes.h"
 #include "service/write/branch_write.h"
 #include "service/write/commit_queue.h"
@@ -60,7 +61,7 @@ class JsonWrite {
   JsonWrite(Request& request, Exchange& exchange)
       : request_(request), exchange_(exchange), memory_{request.services.admission} {}
 
-  Awaitable<void> Run(Work work);
+  Awaitable<Status> Run(Work work);
 
   Result<Json> Commit(service::Worker& worker) {
     return OnBranch(worker, ParseCommitRequest, &service::BranchChanges::Commit);
@@ -88,22 +89,29 @@ class JsonWrite {
   int relays_left_ = 8;
 };
 
-Awaitable<void> JsonWrite::Run(Work work) {
+Awaitable<Status> JsonWrite::Run(Work work) {
   const bool is_read = co_await Read();
   if (!is_read) {
-    co_return;
+    co_return Ok();
   }
   for (;;) {
     if (work != &JsonWrite::MoveRefs && !is_from_replica_ && relays_left_ > 0) {
       const bool answered = co_await PassToLeader();
       if (answered) {
-        co_return;
+        co_return Ok();
       }
     }
     const Result<Json> result = co_await WorkHere(work);
+    if (!result && !request_.context.may_be_committed &&
+        service::HasLostReplica(request_.node(), request_.name, request_.repository->closing(),
+                                result.error())) {
+      exchange_.body().Restore(std::move(request_.body));
+      co_return result.error();
+    }
     if (result || result.error().code() != Code::kNotLeader || is_from_replica_ ||
         relays_left_ == 0) {
-      co_return co_await Answer(result);
+      co_await Answer(result);
+      co_return Ok();
     }
   }
 }
@@ -216,22 +224,22 @@ Json JsonWrite::AnswerOf(const service::Written& written) const {
       {"transaction", transaction_}, {"lsn", written.lsn.value}, {"messages", written.messages}};
 }
 
-Awaitable<void> RunJsonWrite(Request& request, Exchange& exchange, JsonWrite::Work work) {
+Awaitable<Status> RunJsonWrite(Request& request, Exchange& exchange, JsonWrite::Work work) {
   JsonWrite write(request, exchange);
-  co_await write.Run(work);
+  co_return co_await write.Run(work);
 }
 
 }  // namespace
 
-Awaitable<void> PostCommit(Request& request, Exchange& exchange) {
+Awaitable<Status> PostCommit(Request& request, Exchange& exchange) {
   return RunJsonWrite(request, exchange, &JsonWrite::Commit);
 }
 
-Awaitable<void> PostMerge(Request& request, Exchange& exchange) {
+Awaitable<Status> PostMerge(Request& request, Exchange& exchange) {
   return RunJsonWrite(request, exchange, &JsonWrite::Merge);
 }
 
-Awaitable<void> PostRefs(Request& request, Exchange& exchange) {
+Awaitable<Status> PostRefs(Request& request, Exchange& exchange) {
   return RunJsonWrite(request, exchange, &JsonWrite::MoveRefs);
 }
 

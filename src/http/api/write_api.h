@@ -7,8 +7,8 @@
 namespace quorate::http {
 
 // REQUIRES: the route runs at a replica.
-Awaitable<void> PostCommit(Request& request, Exchange& exchange);
-Awaitable<void> PostMerge(Request& request, Exchange& exchange);
-Awaitable<void> PostRefs(Request& request, Exchange& exchange);
+Awaitable<Status> PostCommit(Request& request, Exchange& exchange);
+Awaitable<Status> PostMerge(Request& request, Exchange& exchange);
+Awaitable<Status> PostRefs(Request& request, Exchange& exchange);
 
 }  // namespace quorate::http

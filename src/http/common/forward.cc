@@ -62,15 +62,6 @@ bool HasTransactionId(Exchange& exchange, bool is_write) {
   return is_write || exchange.notes().service == "git-receive-pack";
 }
 
-service::Effect EffectOfRequest(Exchange& exchange, bool is_write) {
-  if (OnlyReads(exchange)) {
-    return service::Effect::kReads;
-  }
-  return HasTransactionId(exchange, is_write) || exchange.notes().service == "lfs upload"
-             ? service::Effect::kWritesOnce
-             : service::Effect::kWrites;
-}
-
 std::string ServerOf(const cluster::Referral& referral) {
   return referral.http_address + "#" + referral.certificate;
 }
@@ -275,6 +266,15 @@ bool Forwarding::CanResend() const {
 
 }  // namespace
 
+service::Effect EffectOfRequest(Exchange& exchange, bool is_write) {
+  if (OnlyReads(exchange)) {
+    return service::Effect::kReads;
+  }
+  return HasTransactionId(exchange, is_write) || exchange.notes().service == "lfs upload"
+             ? service::Effect::kWritesOnce
+             : service::Effect::kWrites;
+}
+
 bool MayBeCommitted(const Exchange& exchange) {
   return !exchange.head().Find(kAgainHeader).empty();
 }
@@ -303,29 +303,9 @@ std::optional<std::string> ForwardedId(const Exchange& exchange) {
   return id ? std::optional(*std::move(id)) : std::nullopt;
 }
 
-Awaitable<Status> Forward(const Frontend& frontend, Exchange& exchange,
+Awaitable<Status> Forward(std::vector<Header> headers, const Frontend& frontend, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
                           SendFailure send_failure, bool is_write) {
-  return ForwardWith({}, frontend, exchange, context, elsewhere, send_failure, is_write);
-}
-
-Awaitable<bool> ForwardIfReferred(const Frontend& frontend, Exchange& exchange,
-                                  const service::RequestContext& context, const Status& disks,
-                                  SendFailure send_failure) {
-  if (disks) {
-    co_return false;
-  }
-  const Status answered =
-      co_await Forward(frontend, exchange, context, disks.error(), send_failure);
-  co_return answered.has_value();
-}
-
-Awaitable<Status> ForwardWith(std::vector<Header> headers, const Frontend& frontend,
-                              Exchange& exchange, const service::RequestContext& context,
-                              const Error& elsewhere, SendFailure send_failure, bool is_write) {
-  if (!exchange.head().Find(kForwardedHeader).empty()) {
-    co_return elsewhere;
-  }
   Forwarding forwarding(frontend, exchange, context, *cluster::NoLocalReplicaOf(elsewhere),
                         is_write);
   forwarding.AddHeaders(std::move(headers));

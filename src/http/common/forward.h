@@ -11,6 +11,7 @@
 #include "http/transport/exchange.h"
 #include "http/transport/response_writer.h"
 #include "service/request_context.h"
+#include "service/retry_policy.h"
 
 namespace quorate::http {
 
@@ -24,27 +25,18 @@ using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 // Answers the request through another node. `elsewhere` is the error of FindRepository().
 //
 // If a node is lost before it answers, short requests are sent to the next one: those that only read,
-// LFS uploads, and pushes and JSON writes (`is_write`), whose transaction id keeps them from being committed twice. A request
-// that another node has passed on is not passed on again.
+// LFS uploads, and pushes and JSON writes (`is_write`), whose transaction id keeps them from being committed twice.
 //
 // After an error nothing was done, the body is unread and nothing was answered. `send_failure` answers
 // if something fails later.
 //
-// REQUIRES: cluster::NoLocalReplicaOf() finds something, and the body was not read.
-Awaitable<Status> Forward(const Frontend& frontend, Exchange& exchange,
+// The other node may trust `headers`, because no client can send a request with a ticket.
+//
+// REQUIRES: cluster::NoLocalReplicaOf() finds something, and RequestBody::is_kept().
+Awaitable<Status> Forward(std::vector<Header> headers, const Frontend& frontend, Exchange& exchange,
                           const service::RequestContext& context, const Error& elsewhere,
-                          SendFailure send_failure, bool is_write = false);
-// The same with more headers. The other node may trust them, because no client can send a request with a ticket.
-Awaitable<Status> ForwardWith(std::vector<Header> headers, const Frontend& frontend,
-                              Exchange& exchange, const service::RequestContext& context,
-                              const Error& elsewhere, SendFailure send_failure,
-                              bool is_write = false);
-
-// Forwards a request if cluster::Node::CheckDisksServe() refers it to another node. Returns false if this node must
-// answer it after all. REQUIRES: the body was not read.
-Awaitable<bool> ForwardIfReferred(const Frontend& frontend, Exchange& exchange,
-                                  const service::RequestContext& context, const Status& disks,
-                                  SendFailure send_failure);
+                          SendFailure send_failure, bool is_write);
+service::Effect EffectOfRequest(Exchange& exchange, bool is_write);
 
 // Passes a JSON write from this replica to the leader. `body` is all of its body. Returns false if the client still waits
 // for an answer, and then updates `context.may_be_committed`. REQUIRES: `context` has a forwarded transaction.
@@ -66,7 +58,8 @@ inline constexpr std::string_view kAcceptedHeader = "Quorate-Leader";
 // Returns the transaction id that another node gave to a push, unless the client names one.
 std::optional<std::string> ForwardedId(const Exchange& exchange);
 
-// In a 503 of a node that has no replica of the repository any more: nothing was done, and another node has one.
+// In the refusal of a node whose replica does not serve: nothing was done, and another node may take the request. Its
+// value is 1, or the reason with percent escapes.
 inline constexpr std::string_view kMovedHeader = "Quorate-Moved";
 
 // Whether another node may have committed the push before it was lost. Then no failure here means that

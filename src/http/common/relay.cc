@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/percent.h"
 #include "http/common/forward.h"
 #include "http/transport/uri.h"
 #include "net/side_tasks.h"
@@ -254,8 +255,11 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   };
   moved_ = has(kMovedHeader) || (!required_.empty() && !has(required_));
   if (moved_) {
-    co_return NoAnswer(required_.empty() ? "its replica has moved"
-                                         : "it does not take such a request");
+    const std::string reason = PercentDecodeLeniently(
+        FromBeast(parser.get()[boost::string_view(kMovedHeader.data(), kMovedHeader.size())]));
+    co_return NoAnswer(reason.size() > 1   ? reason
+                       : required_.empty() ? "its replica has moved"
+                                           : "it does not take such a request");
   }
   for (const auto& field : parser.get()) {
     const std::string_view name = FromBeast(field.name_string());

@@ -30,15 +30,9 @@ Awaitable<bool> GitChannel::Accept() {
   co_return true;
 }
 
-Awaitable<void> GitChannel::Fail(const Error& error) {
-  if (started()) {
-    co_return;  // The missing end shows the client that the answer is incomplete.
-  }
-  if (service::IsRequestFault(error)) {
-    co_await SendBodyError(exchange_, error);
-  } else {
-    co_await SendError(exchange_, error);
-  }
+Awaitable<void> SendGitError(Exchange& exchange, const Error& error) {
+  return service::IsRequestFault(error) ? SendBodyError(exchange, error)
+                                        : SendError(exchange, error);
 }
 
 Awaitable<Result<std::string_view>> GitChannel::Read() {

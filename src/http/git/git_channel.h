@@ -30,8 +30,6 @@ class GitChannel final : public service::Channel {
   void Unread(std::string_view bytes) { unread_ = bytes; }
   // Git shows this line if the answer has a side band. REQUIRES: no answer has begun.
   void Warn(std::string line) { notice_ = git::SidebandNotice(std::move(line)); }
-  // Answers with the error, unless an answer has begun.
-  Awaitable<void> Fail(const Error& error);
 
   Awaitable<Result<std::string_view>> Read() override;
   void StopReading() override { exchange_.StopReading(); }
@@ -52,5 +50,7 @@ class GitChannel final : public service::Channel {
   git::SidebandNotice notice_;
   bool ended_ = false;
 };
+
+Awaitable<void> SendGitError(Exchange& exchange, const Error& error);
 
 }  // namespace quorate::http

@@ -10,6 +10,7 @@
 #include "http/git/push_answer.h"
 #include "service/push/first_push.h"
 #include "service/push/push_session.h"
+#include "service/route.h"
 
 namespace quorate::http {
 namespace {
@@ -77,16 +78,19 @@ Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend
   co_return co_await service::CreateUnasked(frontend.services, name, *request);
 }
 
-Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
-                                  service::RequestContext context, const std::string& name,
-                                  Result<service::RepositoryHandle> repository) {
+Awaitable<Status> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
+                                    service::RequestContext context, const std::string& name,
+                                    Result<service::RepositoryHandle> repository) {
+  const bool is_refused = !repository;
+  const std::stop_token closing =
+      is_refused || *repository == nullptr ? std::stop_token() : (*repository)->closing();
   service::PushTarget target{.name = name,
                              .repository = std::move(repository),
                              .began = frontend.services.deps.clock.Monotonic()};
   GitChannel channel(exchange, git::Service::kReceivePack);
   const bool accepted = co_await channel.Accept();
   if (!accepted) {
-    co_return;
+    co_return Ok();
   }
   Result<git::PushRequest> request = co_await ReadCommands(channel, target.repository);
   if (!request) {
@@ -94,22 +98,27 @@ Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
     // error of the look-up is then the useful one.
     const bool by_format = !target.repository && request.error().code() != Code::kCancelled;
     const Error& error = by_format ? target.repository.error() : request.error();
-    co_await channel.Fail(error);
-    co_return;
+    co_await SendGitError(exchange, error);
+    co_return Ok();
   }
   exchange.notes().session = request->capabilities.session_id;
   // Before a large push Git sends an empty request, to find out whether it would be accepted.
   if (request->commands.empty() && !request->refusal) {
     const Status sent = co_await channel.Finish("");
     static_cast<void>(sent);  // A client that left needs no answer.
-    co_return;
+    co_return Ok();
   }
   context.named_transaction = exchange.head().Find(kTransactionHeader);
   PushAnswer answer(frontend, exchange, channel, request->capabilities);
   service::PushOutcome outcome = co_await service::RunPush(
       frontend.services, context, std::move(target), *std::move(request), channel, answer);
+  if (outcome.failure && !is_refused && !channel.started() && exchange.body().is_kept() &&
+      service::HasLostReplica(frontend.services.deps.node, name, closing, *outcome.failure)) {
+    co_return *outcome.failure;
+  }
   outcome.messages += DescribeNewUrl(frontend, exchange, context, name);
   co_await answer.Send(name, outcome);
+  co_return Ok();
 }
 
 }  // namespace quorate::http

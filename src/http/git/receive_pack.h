@@ -15,8 +15,9 @@ Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend
                                                                   const std::string& name);
 
 // `repository` is that of PushTarget: an error refuses the push, in a report that Git shows.
-Awaitable<void> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
-                                  service::RequestContext context, const std::string& name,
-                                  Result<service::RepositoryHandle> repository);
+// Returns an error, and sends nothing, only if the push has lost its replica and can go to another one.
+Awaitable<Status> HandleReceivePack(const Frontend& frontend, Exchange& exchange,
+                                    service::RequestContext context, const std::string& name,
+                                    Result<service::RepositoryHandle> repository);
 
 }  // namespace quorate::http

@@ -187,27 +187,25 @@ class BatchAnswer {
 
 }  // namespace
 
-Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
-  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kAdmit);
-  if (!is_here) {
-    co_return;
-  }
+Awaitable<Status> ServeLfsBatch(Request& request, Exchange& exchange) {
   BodyMemory memory{.admission = request.services.admission, .factor = 32};  // Each id gets a link.
   const std::optional<std::string> body = co_await ReadLfsJson(exchange, kBatchBytesMax, &memory);
   if (!body) {
-    co_return;
+    co_return Ok();
   }
   Result<BatchRequest> batch = co_await net::OnPool(request.services.deps.lfs_bytes,
                                                     [&body] { return ParseBatchRequest(*body); });
   if (!batch) {
     const unsigned status = batch.error().code() == Code::kConflict ? 409 : 422;
-    co_return co_await SendLfsMessage(exchange, status, batch.error().message());
+    co_await SendLfsMessage(exchange, status, batch.error().message());
+    co_return Ok();
   }
   const std::size_t excess = std::max(request.lfs.url.size(), kUsualUrlBytes) - kUsualUrlBytes;
   if (excess > 0 && batch->objects.size() > kExcessUrlBytesMax / excess) {
     const std::string message = fmt::format("with a URL of {} bytes a batch has at most {} objects",
                                             request.lfs.url.size(), kExcessUrlBytesMax / excess);
-    co_return co_await SendLfsMessage(exchange, 413, message);
+    co_await SendLfsMessage(exchange, 413, message);
+    co_return Ok();
   }
   BatchAnswer answer(request, *std::move(batch), ChooseLfsLinkForm(request, exchange));
   const Result<Json> json = co_await answer.Make();
@@ -216,8 +214,9 @@ Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange) {
   } else if (json.error().code() == Code::kResourceExhausted) {
     co_await SendLfsMessage(exchange, 507, json.error().message());  // git-lfs shows the message.
   } else {
-    co_await SendLfsError(exchange, json.error());
+    co_return json.error();
   }
+  co_return Ok();
 }
 
 }  // namespace quorate::http

@@ -7,6 +7,6 @@
 
 namespace quorate::http {
 
-Awaitable<void> ServeLfsBatch(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLfsBatch(Request& request, Exchange& exchange);
 
 }  // namespace quorate::http

@@ -10,45 +10,15 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/common/no_local_replica.h"
 #include "http/common/browser_site.h"
 #include "http/common/error_map.h"
-#include "http/common/forward.h"
-#include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
-#include "http/lfs/lfs_caller.h"
 #include "http/transport/uri.h"
-#include "service/authorize.h"
-#include "service/push/first_push.h"
-#include "service/read_repository.h"
 
 namespace quorate::http {
 namespace {
 
 constexpr std::string_view kLfsJsonType = "application/vnd.git-lfs+json";
-
-// Returns null for a repository that a push would create, unless it creates it.
-Awaitable<Result<service::RepositoryHandle>> FindOrCreateForLfs(const Request& request,
-                                                                IfCreatable if_creatable) {
-  Result<service::RepositoryHandle> found =
-      co_await service::FindRepository(request.services, request.name);
-  if (if_creatable != IfCreatable::kRefuse) {
-    found = co_await service::FoundForPush(request.services, request.context, request.name,
-                                           std::move(found));
-  }
-  if (found && *found == nullptr && if_creatable == IfCreatable::kCreate) {
-    found = co_await service::CreateForPush(request.services, request.context, request.name);
-    if (!found && found.error().code() == Code::kUnavailable) {
-      // The client's other uploads may have created it on other nodes.
-      Result<service::RepositoryHandle> again =
-          co_await service::FindRepository(request.services, request.name);
-      if (again || cluster::NoLocalReplicaOf(again.error()) != nullptr) {
-        co_return again;
-      }
-    }
-  }
-  co_return found;
-}
 
 }  // namespace
 
@@ -100,37 +70,6 @@ Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_
     co_await SendLfsError(exchange, body.error());
   }
   co_return std::nullopt;
-}
-
-Awaitable<bool> FindLfsReplica(Request& request, Exchange& exchange, IfCreatable if_creatable) {
-  Result<service::RepositoryHandle> found = co_await FindOrCreateForLfs(request, if_creatable);
-  if (found && *found != nullptr && (*found)->name() != request.name) {
-    request.former_name = std::exchange(request.name, (*found)->name());
-    if (Status allowed = service::Authorize(request.node().access(), request.context,
-                                            request.lfs.action, request.name);
-        !allowed) {
-      found = std::move(allowed).error();
-    }
-  }
-  if (found) {
-    request.repository = *std::move(found);
-    AllowStaleAnswer(request, exchange, request.repository);
-    co_return true;
-  }
-  Status answered = found.error();
-  if (cluster::NoLocalReplicaOf(found.error()) != nullptr) {
-    std::vector<Header> headers = ForwardedLfsClient(request);
-    answered = co_await ForwardWith(std::move(headers), request.frontend, exchange, request.context,
-                                    found.error(), SendLfsError);
-  }
-  if (!answered) {
-    if (cluster::NoLocalReplicaOf(answered.error()) !=
-        nullptr) {  // Another node has passed the request on.
-      exchange.response().AddHeader(kMovedHeader, "1");
-    }
-    co_await SendLfsError(exchange, answered.error());
-  }
-  co_return false;
 }
 
 }  // namespace quorate::http

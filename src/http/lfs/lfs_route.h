@@ -1,9 +1,7 @@
 // What the routes below NAME.git/info/lfs share.
 //
-// Their rows in routes.cc begin with "/{repository}/info/lfs/", run kHere and have a Route::Streaming handler. The
-// dispatcher matches the path with and without ".git", identifies the caller, also by a signed credential
-// (service/lfs/credential.h), and authorizes the action of the row. A handler then calls FindLfsReplica() before it
-// reads the body.
+// Their rows in routes.cc begin with "/{repository}/info/lfs/". The dispatcher matches the path with and without
+// ".git", and also identifies a caller by a signed credential (service/lfs/credential.h).
 #pragma once
 
 #include <cstddef>
@@ -30,16 +28,5 @@ Awaitable<void> SendLfsError(Exchange& exchange, const Error& error);
 // Returns the JSON body. Returns nothing if it cannot be read; the function has then answered the client.
 Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max,
                                                   BodyMemory* memory = nullptr);
-
-// What FindLfsReplica() does if there is no such repository, and a push of the caller would create it.
-enum class IfCreatable : std::uint8_t {
-  kRefuse,  // Answers 404.
-  kAdmit,   // Leaves `request.repository` null.
-  kCreate,  // As a push does. After a failure the handler calls service::ReleaseUnchanged().
-};
-
-// Sets `request.repository`. Returns false if the request is answered, by another node or with an error.
-// REQUIRES: the body was not read.
-Awaitable<bool> FindLfsReplica(Request& request, Exchange& exchange, IfCreatable if_creatable);
 
 }  // namespace quorate::http

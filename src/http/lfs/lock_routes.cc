@@ -133,19 +133,13 @@ Awaitable<Result<LockAnswer>> RunLockAnswer(Request& request, LockAccess access,
                                              std::move(read));
 }
 
-Awaitable<void> ServeLocks(Request& request, Exchange& exchange, LockAccess access,
-                           AnswerLocks answer) {
+Awaitable<Status> ServeLocks(Request& request, Exchange& exchange, LockAccess access,
+                             AnswerLocks answer) {
   constexpr std::size_t kBodyBytesMax = 64 << 10;
-  const IfCreatable if_creatable =
-      access == LockAccess::kReads ? IfCreatable::kAdmit : IfCreatable::kRefuse;
-  const bool is_here = co_await FindLfsReplica(request, exchange, if_creatable);
-  if (!is_here) {
-    co_return;
-  }
   if (exchange.head().method() == "POST") {
     std::optional<std::string> body = co_await ReadLfsJson(exchange, kBodyBytesMax);
     if (!body) {
-      co_return;
+      co_return Ok();
     }
     request.body = *std::move(body);
   }
@@ -153,12 +147,14 @@ Awaitable<void> ServeLocks(Request& request, Exchange& exchange, LockAccess acce
   if (!result && access == LockAccess::kWrites &&
       result.error().code() == Code::kResourceExhausted) {
     // git-lfs hides the message of a 429.
-    co_return co_await SendLfsMessage(exchange, 507, result.error().message());
+    co_await SendLfsMessage(exchange, 507, result.error().message());
+    co_return Ok();
   }
   if (!result) {
-    co_return co_await SendLfsError(exchange, result.error());
+    co_return result.error();
   }
   co_await SendLfsJson(exchange, result->status, result->json);
+  co_return Ok();
 }
 
 }  // namespace
@@ -171,19 +167,19 @@ Json LockJson(const txn::LfsLock& lock) {
           {"owner", {{"name", service::NameOf(lock.owner)}}}};
 }
 
-Awaitable<void> ServeLockList(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeLockList(Request& request, Exchange& exchange) {
   return ServeLocks(request, exchange, LockAccess::kReads, &AnswerLockList);
 }
 
-Awaitable<void> ServeLockVerify(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeLockVerify(Request& request, Exchange& exchange) {
   return ServeLocks(request, exchange, LockAccess::kReads, &AnswerLockVerify);
 }
 
-Awaitable<void> ServeLock(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeLock(Request& request, Exchange& exchange) {
   return ServeLocks(request, exchange, LockAccess::kWrites, &AnswerLock);
 }
 
-Awaitable<void> ServeUnlock(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeUnlock(Request& request, Exchange& exchange) {
   return ServeLocks(request, exchange, LockAccess::kWrites, &AnswerUnlock);
 }
 

@@ -12,9 +12,9 @@ namespace quorate::http {
 // {"id":...,"path":...,"locked_at":...,"owner":{"name":...}}
 Json LockJson(const txn::LfsLock& lock);
 
-Awaitable<void> ServeLockList(Request& request, Exchange& exchange);
-Awaitable<void> ServeLockVerify(Request& request, Exchange& exchange);
-Awaitable<void> ServeLock(Request& request, Exchange& exchange);
-Awaitable<void> ServeUnlock(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLockList(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLockVerify(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLock(Request& request, Exchange& exchange);
+Awaitable<Status> ServeUnlock(Request& request, Exchange& exchange);
 
 }  // namespace quorate::http

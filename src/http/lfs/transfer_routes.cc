@@ -126,25 +126,12 @@ Awaitable<Status> StoreLfsFile(const Request& request, Exchange& exchange, const
                                              upload);
 }
 
-Awaitable<void> RefuseLfsUpload(const Request& request, Exchange& exchange, const Error& error) {
-  if (error.code() != Code::kResourceExhausted) {
-    co_return co_await SendLfsError(exchange, error);
-  }
-  // A chunked body has not announced its size.
-  const bool too_large = !service::CheckLfsSize(request.services, exchange.body().bytes());
-  co_await SendLfsMessage(exchange, too_large ? 413 : 507, error.message());
-}
-
 }  // namespace
 
-Awaitable<void> ServeLfsDownload(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeLfsDownload(Request& request, Exchange& exchange) {
   const Result<Sha256Digest> id = AuthorizeTransfer(request, "download");
   if (!id) {
-    co_return co_await SendLfsError(exchange, id.error());
-  }
-  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kRefuse);
-  if (!is_here) {
-    co_return;
+    co_return id.error();
   }
   const Status sent = co_await SendLfsFile(request, exchange, *id);
   if (!sent && sent.error().code() != Code::kCancelled && sent.error().code() != Code::kNotFound) {
@@ -152,31 +139,43 @@ Awaitable<void> ServeLfsDownload(Request& request, Exchange& exchange) {
         "LFS file not sent",
         {{"repository", request.name}, {"id", id->ToHex()}, {"reason", sent.error().message()}});
   }
-  if (!sent && !exchange.response().started()) {
-    co_await SendLfsError(exchange, sent.error());
-  }
+  co_return sent;
 }
 
-Awaitable<void> ServeLfsUpload(Request& request, Exchange& exchange) {
+Awaitable<Status> ServeLfsUpload(Request& request, Exchange& exchange) {
   const Result<Sha256Digest> id = AuthorizeTransfer(request, "upload");
   if (!id) {
-    co_return co_await SendLfsError(exchange, id.error());
+    co_return id.error();
   }
   const std::optional<std::uint64_t> size = ParseNumber(exchange.head().Find("content-length"));
   if (const Status fits = service::CheckLfsSize(request.services, size.value_or(0)); !fits) {
-    co_return co_await SendLfsMessage(exchange, 413, fits.error().message());
+    co_await SendLfsMessage(exchange, 413, fits.error().message());
+    co_return Ok();
   }
-  const bool is_here = co_await FindLfsReplica(request, exchange, IfCreatable::kCreate);
-  if (!is_here) {
-    co_return;
+  if (request.repository == nullptr) {
+    Result<service::RepositoryHandle> made =
+        co_await service::CreateForPush(request.services, request.context, request.name);
+    if (!made ||
+        (*made)->name() != request.name) {  // Another repository has had the name meanwhile.
+      co_return made ? Error(Code::kUnavailable, request.name + " has just been renamed; try again")
+                     : made.error();
+    }
+    request.repository = *std::move(made);
   }
-  const Status stored = co_await StoreLfsFile(request, exchange, *id, size);
+  Status stored = co_await StoreLfsFile(request, exchange, *id, size);
   if (stored) {
     ResponseHead head;
-    co_return co_await SendWhole(exchange, std::move(head), "");
+    co_await SendWhole(exchange, std::move(head), "");
+    co_return Ok();
   }
   co_await service::ReleaseUnchanged(request.services, std::move(request.repository));
-  co_await RefuseLfsUpload(request, exchange, stored.error());
+  if (stored.error().code() != Code::kResourceExhausted) {
+    co_return stored;
+  }
+  // A chunked body has not announced its size.
+  const bool too_large = !service::CheckLfsSize(request.services, exchange.body().bytes());
+  co_await SendLfsMessage(exchange, too_large ? 413 : 507, stored.error().message());
+  co_return Ok();
 }
 
 }  // namespace quorate::http

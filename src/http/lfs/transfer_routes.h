@@ -8,8 +8,8 @@
 namespace quorate::http {
 
 // Obeys `Range`.
-Awaitable<void> ServeLfsDownload(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLfsDownload(Request& request, Exchange& exchange);
 // Never answers 422: git-lfs would end with success, and without the file.
-Awaitable<void> ServeLfsUpload(Request& request, Exchange& exchange);
+Awaitable<Status> ServeLfsUpload(Request& request, Exchange& exchange);
 
 }  // namespace quorate::http

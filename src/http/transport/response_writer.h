@@ -51,6 +51,7 @@ class ResponseWriter {
   // Adds a header to the answer, whatever it will be. REQUIRES: nothing was started, and `value`
   // has no bytes from a client.
   void AddHeader(std::string_view name, std::string value);
+  std::vector<Header>& added_headers() { return headers_; }
 
   // Sends "100 Continue" with one header, before the answer. REQUIRES: as AddHeader().
   Awaitable<Status> SendInterim(std::string_view name, std::string value);

@@ -90,9 +90,9 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
     }
     Result<RepositoryHandle> found = co_await FindRepository(services, name);
     if (!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) {
-      // The request cannot go there any more, because its first part has been read.
-      co_return Error(Code::kUnavailable,
-                      "another push has just created the repository; push again");
+      co_return services.deps.node.ReferElsewhere(
+          Error(Code::kUnavailable, "another push has just created the repository; push again"),
+          name);
     }
     if (found || found.error().code() != Code::kNotFound) {
       co_return found;

@@ -9,30 +9,43 @@
 #include "service/fetch/ref_answers.h"
 #include "service/forwarder.h"
 #include "service/read_repository.h"
+#include "service/route.h"
 #include "service/testing/memory_client.h"
 #include "txn/commit_lfs_files.h"
 
 namespace quorate::sim {
 namespace {
 
-Status ServeAt(NodeLife& life, const SimulatedRequest& request,
-               const service::RequestContext& context) {
-  Result<service::RepositoryHandle> open = request.find(life);
-  if (!open) {
-    const bool unknown =
-        context.may_be_committed && cluster::NoLocalReplicaOf(open.error()) == nullptr;
-    return unknown ? Error(Code::kOutcomeUnknown, open.error().message()) : open.error();
+// One request at one node.
+class MemoryDispatcher final : private service::ReplicaRequest {
+ public:
+  using Forward = std::function<Status(const Error& elsewhere)>;
+
+  MemoryDispatcher(NodeLife& life, const SimulatedRequest& request,
+                   const service::RequestContext& context, Forward forward)
+      : life_(life), request_(request), context_(context), forward_(std::move(forward)) {}
+
+  Status Run() {
+    return service::CoroutineRunner().Run(
+        service::ServeAtReplica(life_.node(), context_, name_, request_.effect, *this));
   }
-  const Status served = request.serve({.life = life, .open = *open, .context = context});
-  // As `http` does for references: the replica may have moved away or begun to lag during the read.
-  if (!served && served.error().code() == Code::kUnavailable &&
-      request.effect == service::Effect::kReads &&
-      service::HasLostReplica(life.node(), (*open)->name(), (*open)->closing(), served.error())) {
-    *open = nullptr;
-    QUORATE_TRY(request.find(life));
+
+ private:
+  Awaitable<Result<service::RepositoryHandle>> Find() override { co_return request_.find(life_); }
+  Awaitable<Status> ServeHere(service::RepositoryHandle open) override {
+    name_ = open->name();
+    const Status served = request_.serve({.life = life_, .open = open, .context = context_});
+    co_return life_.dead() ? Error(Code::kOutcomeUnknown, "the node is dead") : served;
   }
-  return life.dead() ? Error(Code::kOutcomeUnknown, "the node is dead") : served;
-}
+  Awaitable<Status> PassOn(Error elsewhere) override { co_return forward_(elsewhere); }
+  bool Rewind() override { return !life_.dead(); }
+
+  NodeLife& life_;
+  const SimulatedRequest& request_;
+  const service::RequestContext& context_;
+  const Forward forward_;
+  std::string name_;
+};
 
 // A forwarded request meets the cuts and delays of the links between the nodes.
 class MemoryForwarder final : public service::Forwarder {
@@ -90,7 +103,9 @@ class MemoryForwarder final : public service::Forwarder {
     }
     NoteBegun();
     context_.may_be_committed = policy().may_be_committed();
-    answer_ = ServeAt(*to, request_, context_);
+    answer_ = MemoryDispatcher(*to, request_, context_, [](const Error& elsewhere) {
+                return elsewhere;
+              }).Run();
     if (!Travel((*node)->network(), *to, from_) || (referral.is_signed && KeptConnectionBreaks())) {
       return Error(Code::kOutcomeUnknown, name + " has not answered");
     }
@@ -132,15 +147,16 @@ class PausingGate final : public service::PushGate {
 
 Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedRequest& request) {
   const service::RequestContext context{.caller = {.unrestricted = true}, .actor = "story"};
-  Status here = ServeAt(through, request, context);
-  const cluster::NoLocalReplica* const elsewhere =
-      here ? nullptr : cluster::NoLocalReplicaOf(here.error());
-  if (elsewhere == nullptr) {
-    return here;
-  }
-  MemoryForwarder forwarder(place, through, *elsewhere, request, context);
-  QUORATE_TRY(service::CoroutineRunner().Run(forwarder.Run()));
-  return forwarder.answer();
+  Status answer = Ok();  // Of another node.
+  const auto forward = [&](const Error& elsewhere) -> Status {
+    MemoryForwarder forwarder(place, through, *cluster::NoLocalReplicaOf(elsewhere), request,
+                              context);
+    QUORATE_TRY(service::CoroutineRunner().Run(forwarder.Run()));
+    answer = forwarder.answer();
+    return Ok();
+  };
+  QUORATE_TRY(MemoryDispatcher(through, request, context, forward).Run());
+  return answer;
 }
 
 Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& name) {

@@ -368,6 +368,15 @@ Error Node::ReferElsewhere(Error reason, const std::string& name) {
              : impl_->others()->services().locator().Elsewhere(std::move(reason), name);
 }
 
+Node::Membership Node::FindMembership() const {
+  const std::vector<NodeDescription> nodes = DescribeNodes();
+  const auto self = std::ranges::find(nodes, id(), &NodeDescription::id);
+  if (self == nodes.end()) {
+    return nodes.empty() ? Membership::kStays : Membership::kRemoved;
+  }
+  return self->leaving ? Membership::kLeaves : Membership::kStays;
+}
+
 bool Node::is_read_replica() const {
   return impl_->others() != nullptr && impl_->others()->services().is_read_replica();
 }

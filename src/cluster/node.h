@@ -156,6 +156,8 @@ class Node {
   // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
   // of its disk, for some seconds. Cheap.
   Status CheckContact() const;
+  enum class Membership : std::uint8_t { kStays, kLeaves, kRemoved };
+  Membership FindMembership() const;
   // For how long this node has lacked a majority of the group, if it may still serve reads. Reads memory only.
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   // This node writes an archive, or with empty hooks does not any more. Safe from any thread.

@@ -330,6 +330,7 @@ Awaitable<Status> Dispatcher::ServeHere(service::RepositoryHandle repository) {
   if (std::exchange(is_rewound_, false)) {  // The handler gets the first message with the request.
     const Result<std::optional<std::string_view>> first = co_await exchange_.Read();
     QUORATE_CHECK(first && *first);
+    request_->message = **first;
   }
   Request request = *request_;
   request.repository = std::move(repository);
@@ -430,7 +431,11 @@ Awaitable<Result<CallStatus>> Dispatcher::RelayTo(NodeId node) {
       own.emplace_back(kTransactionKey, HexEncode(*transaction_));
       own.emplace_back(kRepeatedKey, policy_.may_be_committed() ? "1" : "");
     }
-    std::function<bool()> is_alive = [this, node] { return backend_.referrals.IsAlive(node); };
+    std::function<bool()> is_alive = [this, node] {
+      // A removed node hears no other one, but its running calls can still end well.
+      return backend_.referrals.IsAlive(node) ||
+             deps_.node.FindMembership() == cluster::Node::Membership::kRemoved;
+    };
     outcome =
         co_await Relay(served_, exchange_, *endpoint, std::move(own), std::move(is_alive), deps_);
   }

@@ -70,6 +70,10 @@ struct NodeOptions {
   std::function<void()> on_old_copy = [] {};
   // The node must not continue: the process is to end at once, without an orderly stop. Any thread.
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
+  // How long a node that leaves its cluster still serves, so that load balancers notice it. Any thread.
+  std::function<std::chrono::milliseconds()> leave_notice = [] {
+    return std::chrono::milliseconds(0);
+  };
   // For the status of the cluster. Any thread; must not block.
   std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
   ProbePort probe_port{};  // Null: the ports of other nodes are not checked.

@@ -43,6 +43,7 @@ std::vector<NodeId> ListLeaving(const NodesForReplicas& nodes) {
 }  // namespace
 
 void Departures::Poll() {
+  OwesNotice();  // Starts or resets its time.
   FinishLeaving(deps_.roles.Sort(NodeRoles::Silent::kLeftOut));
   TakeBack();
 }
@@ -50,6 +51,16 @@ void Departures::Poll() {
 bool Departures::IsEmptied(NodeId node) const {
   const MutexLock lock(mutex_);
   return emptied_.contains(node);
+}
+
+// Without the catalog this node serves nothing, so it keeps that until it has been unready for long enough.
+bool Departures::OwesNotice() {
+  const NodeRecord::State state = deps_.nodes.List()[deps_.roles.self()].state;
+  const bool leaves = state == NodeRecord::State::kLeaving || state == NodeRecord::State::kRemoved;
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  leaves_since_ = leaves ? std::optional(leaves_since_.value_or(now)) : std::nullopt;
+  return now - leaves_since_.value_or(now) < deps_.leave_notice();
 }
 
 // Nodes that were replaced while they were away, and run again.
@@ -107,9 +118,9 @@ void Departures::FinishLeaving(const NodesForReplicas& nodes) {
 }
 
 // Whether the node has no replica of a repository.
-bool Departures::IsEmpty(NodeId node) const {
+bool Departures::IsEmpty(NodeId node) {
   if (node == deps_.roles.self()) {
-    return CountReplicas(/*with_meta=*/false) == 0;
+    return CountReplicas(/*with_meta=*/OwesNotice()) == 0;
   }
   const Result<std::string> replicas =
       internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
@@ -141,7 +152,8 @@ std::size_t Departures::CountReplicas(bool with_meta) const {
 
 void Departures::Register(RpcServer& rpc) {
   rpc.Handle({internal::kCountReplicas}, Pool::kRemote, [this](const Call& call) {
-    return std::to_string(CountReplicas(/*with_meta=*/call.request != internal::kOfRepositories));
+    return std::to_string(
+        CountReplicas(/*with_meta=*/OwesNotice() || call.request != internal::kOfRepositories));
   });
 }
 

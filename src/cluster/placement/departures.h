@@ -2,6 +2,9 @@
 // repositories first, then that of the catalog, and then it is removed. Safe from any thread.
 #pragma once
 
+#include <chrono>
+#include <functional>
+#include <optional>
 #include <set>
 
 #include "base/ids.h"
@@ -29,6 +32,7 @@ class Departures {
     NodeCommands& commands;
     const GroupSurvey& survey;
     peer::Links& links;
+    std::function<std::chrono::milliseconds()> leave_notice;
   };
   explicit Departures(const Deps& deps) : deps_(deps) {}
 
@@ -43,14 +47,16 @@ class Departures {
  private:
   void FinishLeaving(const NodesForReplicas& nodes);
   void TakeBack();
+  bool OwesNotice();
   bool HasMemberOfMeta(NodeId node) const;
-  bool IsEmpty(NodeId node) const;
+  bool IsEmpty(NodeId node);
   // Of this node that are members of their groups. Those of closed partitions count, too.
   std::size_t CountReplicas(bool with_meta) const;
 
   const Deps deps_;
 
   mutable Mutex mutex_;
+  std::optional<std::chrono::nanoseconds> leaves_since_ QUORATE_GUARDED_BY(mutex_);  // This node.
   std::set<NodeId> emptied_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -250,7 +250,10 @@ Awaitable<void> Forwarding::WatchLife(NodeId node, Watch& watch) {
     if (!serves && is_heard && IsRepeatable()) {
       break;  // Its disk hangs. A request that cannot be repeated waits, because the disk may return.
     }
-    missed = is_heard ? 0 : missed + 1;
+    // A removed node hears no other one, but the requests that it has passed on can still end well.
+    missed = is_heard || services_.deps.node.FindMembership() == cluster::Node::Membership::kRemoved
+                 ? 0
+                 : missed + 1;
   }
 }
 

@@ -19,11 +19,11 @@ class StopNotice {
   // A client has asked for /readyz over the network.
   void NoteProbe() { watched_until_ = clock_.Monotonic() + std::chrono::minutes(1); }
 
-  // From now on Check() fails. Returns whether a load balancer is likely to notice that.
-  bool Give() {
-    given_ = true;
-    return clock_.Monotonic() < watched_until_.load();
-  }
+  // Whether a load balancer is likely to see a change of /readyz.
+  bool IsWatched() const { return clock_.Monotonic() < watched_until_.load(); }
+
+  // From now on Check() fails.
+  void Give() { given_ = true; }
 
   Status Check() const { return given_ ? Status(Error(Code::kUnavailable, "stopping")) : Ok(); }
 

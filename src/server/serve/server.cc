@@ -40,19 +40,17 @@ using std::chrono::milliseconds;
 // Members call a node that they miss every second. An older cluster is no accident, whatever calls it.
 constexpr std::chrono::minutes kNewFor(10);
 
-bool WasRemoved(const cluster::Node& node) {
-  const std::vector<cluster::NodeDescription> nodes = node.DescribeNodes();
-  return !nodes.empty() &&
-         std::ranges::find(nodes, node.id(), &cluster::NodeDescription::id) == nodes.end();
-}
-
-// A load balancer sends nobody to a node that was removed, or that is cut off.
+// A load balancer must avoid a node that leaves, was removed, or is cut off.
 Status CheckServes(const cluster::Node& node) {
-  return WasRemoved(node)
-             ? Status(Error(Code::kUnavailable,
-                            "this node was removed from its cluster; it can join again with an "
-                            "empty data directory"))
-             : node.CheckContact();
+  const cluster::Node::Membership membership = node.FindMembership();
+  if (membership == cluster::Node::Membership::kStays) {
+    return node.CheckContact();
+  }
+  return Error(Code::kUnavailable,
+               membership == cluster::Node::Membership::kLeaves
+                   ? "this node is leaving its cluster"
+                   : "this node was removed from its cluster; it can join again with an "
+                     "empty data directory");
 }
 
 // An orderly stop would write and send more, or wait for a disk that does not answer.
@@ -99,7 +97,8 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
 }
 
 milliseconds Server::AnnounceStop() {
-  if (!stop_notice_.Give() || config_.announce_stop_ms == 0) {
+  stop_notice_.Give();
+  if (!stop_notice_.IsWatched() || config_.announce_stop_ms == 0) {
     return {};
   }
   deps_.logger.Info("stop announced: /readyz answers 503, and the node still serves",
@@ -161,6 +160,9 @@ Status Server::StartNode(const Options& options) {
     return StartWaiting(
         "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "
         "one node");
+  };
+  node_options.leave_notice = [this] {
+    return milliseconds(stop_notice_.IsWatched() ? config_.announce_stop_ms : 0);
   };
   node_options.describe_process = [this] { return DescribeProcess(); };
   node_options.probe_port = std::bind_front(&net::PortProber::Probe, &prober_);
@@ -485,7 +487,7 @@ Status Server::StartArchiver() {
   rehearser_->Start();
   OnStop("archive", [this] {
     // Without a URL the start has failed, and there was no push. A removed node has no replica.
-    if (!url_.empty() && !WasRemoved(*node_)) {
+    if (!url_.empty() && node_->FindMembership() != cluster::Node::Membership::kRemoved) {
       archiver_->Finish(kLastRound);
     }
     archive_cancelled_.request_stop();

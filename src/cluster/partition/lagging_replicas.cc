@@ -145,7 +145,7 @@ void LaggingReplicas::NoteCopied(PartitionId partition) {
   const MutexLock lock(mutex_);
   Lag& lag = Use(partition);
   lag.offers = {};
-  lag.leaves_until = {};
+  lag.leaves_until = lag.leaves_unopened ? lag.leaves_until : std::chrono::nanoseconds(0);
   lag.too_large = 0;
   lag.damaged = false;
 }
@@ -163,10 +163,12 @@ void LaggingReplicas::NoteNoOtherServes(PartitionId partition) {
 }
 
 std::chrono::nanoseconds LaggingReplicas::NoteLeaving(PartitionId partition) {
+  const bool is_open = deps_.registry.Find(partition) != nullptr;
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const MutexLock lock(mutex_);
   Lag& lag = Use(partition);
   lag.leaves_since = lag.leaves_until > now ? lag.leaves_since : now;
+  lag.leaves_unopened = !is_open;
   lag.leaves_until = now + kLeavesFor;
   return now - lag.leaves_since;
 }

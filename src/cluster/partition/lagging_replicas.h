@@ -94,6 +94,7 @@ class LaggingReplicas {
     std::chrono::nanoseconds needed_until{0};
     std::chrono::nanoseconds leaves_since{0};
     std::chrono::nanoseconds leaves_until{0};
+    bool leaves_unopened = false;  // A running copy would open the replica that leaves.
     bool damaged = false;
     std::chrono::nanoseconds serves_until{0};  // Although it is damaged.
     std::uint64_t too_large = 0;

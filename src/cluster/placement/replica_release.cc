@@ -30,11 +30,11 @@ void ReplicaRelease::Register(RpcServer& rpc) {
 
 bool ReplicaRelease::IsInUse(PartitionId partition) {
   const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
-  if (open == nullptr || !deps_.catalog.FindName(partition)) {
+  if (!deps_.catalog.FindName(partition)) {
     return false;
   }
   const std::chrono::nanoseconds waited = deps_.lagging.NoteLeaving(partition);
-  return deps_.repositories.IsUsedSince(partition, deps_.clock.Monotonic()) &&
+  return open != nullptr && deps_.repositories.IsUsedSince(partition, deps_.clock.Monotonic()) &&
          (waited < kRequestsMax || (waited < kLargePushMax && open->IsReceiving()));
 }
 

@@ -32,8 +32,11 @@ Status ArchiveWait::Await(const std::string& name) const {
   if (!record || record->state == CatalogRecord::State::kDeleting || record->is_unfinished_fork()) {
     return Ok();
   }
-  const bool is_here = QUORATE_TRY(AwaitHere(record->partition));
-  return is_here || deps_.links == nullptr ? Ok() : AskOthers(record->partition);
+  const auto asks_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  const Result<bool> here = AwaitHere(record->partition);
+  const Status own = here ? Ok() : here.error();
+  return (here && *here) || deps_.links == nullptr ? own
+                                                   : AskOthers(record->partition, own, asks_until);
 }
 
 // False: this node has no replica, or writes no archive.
@@ -47,12 +50,17 @@ Result<bool> ArchiveWait::AwaitHere(PartitionId partition) const {
 }
 
 // Ok, too, if no node can wait: none has a replica, or those that have run an earlier release.
-Status ArchiveWait::AskOthers(PartitionId partition) const {
+// An early refusal comes from a replica that leaves or stops, so the next node is asked. A late one comes from the archive.
+Status ArchiveWait::AskOthers(PartitionId partition, Status refusal,
+                              std::chrono::steady_clock::time_point asks_until) const {
   constexpr std::chrono::seconds kCallTimeout(20);
   proto::PartitionRequest request;
   request.set_partition(partition.value);
   Status failure = Ok();
   for (const peer::PeerState& peer : deps_.links->Peers()) {
+    if (!refusal && std::chrono::steady_clock::now() > asks_until) {
+      break;
+    }
     if (!deps_.links->Reaches(peer.node)) {
       failure =
           Error(Code::kUnavailable, fmt::format("node {} cannot be reached", peer.node.value));
@@ -61,11 +69,15 @@ Status ArchiveWait::AskOthers(PartitionId partition) const {
     const Result<std::string> answer =
         internal::WaitForCall(*deps_.links, peer.node, peer::Channel::kCalls,
                               internal::kAwaitArchived, request.SerializeAsString(), kCallTimeout);
-    if (!internal::IsUnknownCall(answer) &&
-        QUORATE_TRY(internal::ParseResponse<proto::AwaitArchivedResponse>(answer)).archived()) {
+    const auto response = internal::ParseResponse<proto::AwaitArchivedResponse>(answer);
+    if (response && response->archived()) {
       return Ok();
     }
+    if (!response && !internal::IsUnknownCall(answer)) {
+      refusal = response.error();
+    }
   }
+  QUORATE_TRY(refusal);
   return deps_.archive.is_set() ? failure : Ok();
 }
 

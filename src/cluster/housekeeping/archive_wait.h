@@ -3,6 +3,7 @@
 // Safe from any thread. Calls block.
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "base/result.h"
@@ -34,7 +35,8 @@ class ArchiveWait {
 
  private:
   Result<bool> AwaitHere(PartitionId partition) const;
-  Status AskOthers(PartitionId partition) const;
+  Status AskOthers(PartitionId partition, Status refusal,
+                   std::chrono::steady_clock::time_point asks_until) const;
 
   const Deps deps_;
 };

@@ -80,7 +80,17 @@ Result<bool> LacksReferences(Repository& repository) {
 
 Status Node::Impl::Fork(const ForkOptions& options) {
   unfinished_->BeginFork(options.to);
-  Status made = MakeFork(options);
+  // Pruning, a moving replica or a stopping node may spoil an attempt, which then frees the name again.
+  Status made;
+  env::RetryUntil({.pause = kPause,
+                   .attempts = 3,
+                   .timeout = std::chrono::seconds(10),
+                   .cancelled = env::OnStop(options.cancelled)},
+                  [&] {
+                    made = MakeFork(options);
+                    return made || made.error().code() != Code::kUnavailable ||
+                           NoLocalReplicaOf(made.error()) != nullptr || catalog_->Find(options.to);
+                  });
   unfinished_->EndFork(options.to);
   return made;
 }

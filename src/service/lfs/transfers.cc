@@ -302,10 +302,27 @@ Awaitable<Status> LfsDownload::Repair() {
   return net::OnPool(services_.deps.lfs_waits, [this] { return repository_.RepairLfsFile(id_); });
 }
 
+// Blocks. A mapping keeps the file if the replica moves away. Only then is it read, so a purge still ends the download.
+Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset, std::size_t size_max) {
+  const objects::LfsStore& store = repository_.objects().lfs();
+  if (held_ == nullptr && offset + size_max < size_) {
+    if (auto mapped = env::MappedFile::Open(store.PathOf(id_));
+        mapped && (*mapped)->bytes().size() == size_) {
+      held_ = *std::move(mapped);
+    }
+  }
+  Result<std::string> piece = store.Read(id_, offset, size_max);
+  if (piece || held_ == nullptr || !repository_.closing().stop_requested()) {
+    return piece;
+  }
+  std::string kept(held_->bytes().substr(offset, size_max));
+  return held_->failed() ? piece : std::move(kept);
+}
+
 // Blocks.
 Result<std::string> LfsDownload::ReadAndCheck(std::uint64_t offset, std::uint64_t end) {
   const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
-  std::string piece = QUORATE_TRY(repository_.objects().lfs().Read(id_, offset, size_max));
+  std::string piece = QUORATE_TRY(ReadPiece(offset, size_max));
   if (offset == 0 && end == size_) {
     hasher_ = std::make_unique<Sha256Hasher>();
   }

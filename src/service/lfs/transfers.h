@@ -15,6 +15,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
+#include "env/posix/mapped_file.h"
 #include "net/asio.h"
 #include "net/client.h"
 #include "service/admission/admission.h"
@@ -90,10 +91,12 @@ class LfsDownload {
         permit_(std::move(permit)) {}
 
   Awaitable<Status> Repair();
+  Result<std::string> ReadPiece(std::uint64_t offset, std::size_t size_max);
   Result<std::string> ReadAndCheck(std::uint64_t offset, std::uint64_t end);
 
   const Services& services_;
   cluster::Repository& repository_;
+  std::unique_ptr<env::MappedFile> held_;
   Sha256Digest id_;
   std::uint64_t size_;
   Admission::Grant permit_;

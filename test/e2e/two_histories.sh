@@ -16,20 +16,25 @@ serves() {
   at=$(sed -n 's/^quorate: serving \(http:[^ ]*\).*/\1/p' "$work/$1.out" | tail -n 1)
   same "$(git ls-remote "$at/$2.git" refs/heads/main | cut -f1)" "$(git -C "$3" rev-parse main)"
 }
-holds() { on "$1" cluster status --json | python3 -c 'import json, sys
-sys.exit(any(int(sys.argv[1]) not in group["learners"] for group in json.load(sys.stdin)["partitions"]))' "$1"; }
+forwarded() { curl --silent --unix-socket "$work/data-$1/admin.sock" http://localhost/metrics | grep '^quorate_http_forwarded_total'; }
+# holds NODE REPOSITORY WORK_TREE: it serves from its own replica. A learner passes requests on until its copy is complete.
+holds() {
+  local before
+  before=$(forwarded "$1")
+  serves "$@" && same "$(forwarded "$1")" "$before"
+}
 # diverge NODE WORK_TREE: a commit for `shared`, and a new repository with the name of the work tree.
 diverge() {
   git clone --quiet base "$2" && test_commit "$2" "$2" && git -C "$2" push --quiet "${url_of[1]}/shared.git" main &&
-    git -C "$2" push --quiet "${url_of[1]}/$2.git" main && eventually holds "$1" && eventually serves "$1" shared "$2" && eventually serves "$1" "$2" "$2"
+    git -C "$2" push --quiet "${url_of[1]}/$2.git" main && eventually holds "$1" shared "$2" && eventually holds "$1" "$2" "$2"
 }
 refused() { test_must_fail "${@:2}" >plan 2>said && grep -e "$1" said; }
 folder_of() { on 2 cluster status | grep --only-matching "$1 in [^;]*/partitions/unchosen-[0-9]*" | cut -d ' ' -f 3; }
 
 test_expect_success 'the read replicas get two histories' '
   start_member 1 && git init --quiet base && test_commit base base && git -C base push --quiet "${url_of[1]}/shared.git" main &&
-  start_member 2 --read-replica && start_member 3 --read-replica && eventually holds 2 && eventually holds 3 &&
-  eventually serves 2 shared base && eventually serves 3 shared base && lose 3 1 && cp -a "$work/data-1" snapshot &&
+  start_member 2 --read-replica && start_member 3 --read-replica &&
+  eventually holds 2 shared base && eventually holds 3 shared base && lose 3 1 && cp -a "$work/data-1" snapshot &&
   start_member 1 && diverge 2 left && lose 1 2 && rm -r "$work/data-1" && mv snapshot "$work/data-1" &&
   start_member 1 && start_member 3 && diverge 3 right'
 

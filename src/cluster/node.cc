@@ -472,8 +472,15 @@ access::AccessChanges Node::ChangeAccess(std::string by) {
 }
 
 std::vector<NodeId> Node::ShareAccess() {
-  return impl_->others() == nullptr ? std::vector<NodeId>()
-                                    : impl_->others()->services().notices().ShareCatalog();
+  std::vector<NodeId> missed = impl_->others() == nullptr
+                                   ? std::vector<NodeId>()
+                                   : impl_->others()->services().notices().ShareCatalog();
+  // A change counts as committed even if this node cannot apply it.
+  if (!env::Await<Result<txn::Snapshot>>(
+          [this](auto done) { meta().ReadKnown(std::move(done)); })) {
+    missed.push_back(id());
+  }
+  return missed;
 }
 
 Status Node::CheckWritable() const {

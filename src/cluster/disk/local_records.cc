@@ -383,6 +383,7 @@ Status LocalRecords::SaveRejoined(const NodeIdentity& identity,
 }
 
 void LocalRecords::PutNumber(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {
+  QUORATE_CHECK(PartitionOf(number) == partition);
   std::string value(1, kLocalRecordVersion);
   AppendBigEndian64(value, number.value);
   batch.Put(Family::kState, LocalKey(LocalKind::kNumber, partition), std::move(value));

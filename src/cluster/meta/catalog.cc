@@ -410,6 +410,7 @@ void Catalog::ReserveIds() {
 void Catalog::Reserved(const Status& committed, PartitionId first) {
   reserving_ = false;
   if (committed) {
+    QUORATE_CHECK(first >= end_of_ids_);  // No id is handed out twice.
     next_id_ = first;
     end_of_ids_ = PartitionId{first.value + kReservedIds};
     TakeIds();
@@ -514,6 +515,7 @@ void Catalog::Change(std::function<Result<Edit>(txn::Transaction&)> plan, Change
 }
 
 void Catalog::NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done) {
+  QUORATE_CHECK(!edit.before || !edit.after || edit.before->partition == edit.after->partition);
   // Former names go when the entry is applied. Until then the name must stay in use
   // here, or they would lead to its next repository.
   if (!edit.after && edit.before && edit.before->renames != 0) {

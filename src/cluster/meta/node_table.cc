@@ -258,6 +258,9 @@ Status NodeTable::Edit(const std::function<Status(Nodes&)>& edit) {
     QUORATE_TRY(edit(after));
     for (const auto& [id, record] : after) {
       if (const std::optional<NodeRecord> stored = RecordIn(before, id); stored != record) {
+        // Its replicas were replaced, so a removed node must never vote again.
+        constexpr auto kRemoved = NodeRecord::State::kRemoved;
+        QUORATE_CHECK(!stored || stored->state != kRemoved || record.state == kRemoved);
         const auto expected = stored ? std::optional(stored->Encode()) : std::nullopt;
         QUORATE_TRY(
             transaction.StageKey(NodeRecordKey(id), std::make_optional(expected), record.Encode()));

@@ -1,9 +1,11 @@
 #include "cluster/placement/group_plan.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "access/names.h"
+#include "base/check.h"
 #include "cluster/common/replica_ids.h"
 
 namespace quorate::cluster {
@@ -66,11 +68,33 @@ void PlanReadReplica(const GroupState& group, const ReadReplica& reader, bool ho
   }
 }
 
+// Raft commits any change that a leader proposes, so a wrong plan would cost a group its majority or its data.
+void CheckChange(const GroupState& group, const consensus::ConfChange& change) {
+  using Kind = consensus::ConfChangeKind;
+  QUORATE_CHECK(!group.members.joint());
+  std::set<ReplicaId> voters(group.members.voters.begin(), group.members.voters.end());
+  for (const consensus::ConfChange::Single& step : change.changes) {
+    // A new replica has no data, so it must learn before it votes.
+    QUORATE_CHECK(step.kind == Kind::kAddLearner || group.members.Contains(step.replica));
+    QUORATE_CHECK(std::ranges::count(change.changes, step.replica,
+                                     &consensus::ConfChange::Single::replica) == 1);
+    if (step.kind == Kind::kAddVoter) {
+      voters.insert(step.replica);
+    } else {
+      voters.erase(step.replica);
+    }
+  }
+  QUORATE_CHECK(!voters.empty());
+}
+
 }  // namespace
 
 GroupPlan PlanGroup(const GroupState& group, const std::optional<std::string>& name,
                     const NodesForReplicas& nodes, const Weights& weights) {
   GroupPlan plan{.members = PlanFullNodes(group, nodes, weights)};
+  if (plan.members.change) {
+    CheckChange(group, *plan.members.change);
+  }
   if (plan.members.change || plan.members.hand_over || group.members.joint() ||
       (!name && group.partition != kMetaPartition)) {
     return plan;

@@ -246,6 +246,8 @@ Status PutOnlyMember(const RecoveryPlan::Group& group, const LocalRecords& recor
   }
   consensus::ConfState alone;
   alone.voters = {log.stored.identity.replica};
+  QUORATE_CHECK(NodeOf(alone.voters.front()) == self &&
+                LocalRecords::PartitionOf(number) == partition);
   log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
   // Deleting is safe: this replica can never apply them, and the plan has announced where its log ends.
   if (log.mixed) {

@@ -78,11 +78,15 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
   Lsn last = copied.lsn;
   if (old && before != change.number && !QUORATE_INJECTED(injected_bugs, install_old_copies)) {
     last = QUORATE_TRY(FindLastKept(change, before, *old, logs));
+    QUORATE_CHECK(last >= copied.lsn);
     hard.commit = std::clamp(old->hard_state.commit, copied.lsn, last);
     if (old->hard_state.term >= hard.term) {
       hard.term = old->hard_state.term;
       hard.vote = old->hard_state.vote;
     }
+    // The group counts on the term and the commits that a sound replica has reported.
+    QUORATE_CHECK(hard.term >= old->hard_state.term);
+    QUORATE_CHECK(damaged || hard.commit >= old->hard_state.commit);
   }
   QUORATE_TRY(logs.Install(change.number, {.replica = change.replica, .incarnation = random.Next()},
                            hard, copied, change.state.conf_state));

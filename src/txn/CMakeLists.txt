@@ -78,6 +78,7 @@ quorate_module(txn
     pace_test.cc
     large_transactions_test.cc
     push_options_test.cc
+    run_transaction_test.cc
     snapshot_test.cc
     testing/audit_test.cc
     testing/script_test.cc
@@ -94,7 +95,7 @@ quorate_module(txn
 quorate_testing(txn
   HEADERS testing/audit.h testing/await_commit.h testing/log_mode.h testing/node.h testing/pack_journal.h testing/peek.h
           testing/scenario.h testing/script.h testing/script_words.h testing/scripted_log.h testing/stage.h
-          testing/test_ids.h
+          testing/test_ids.h testing/threaded_partition.h
     testing/world.h
   SOURCES testing/audit.cc testing/log_mode.cc testing/node.cc testing/pack_journal.cc
           testing/peek.cc testing/scenario.cc testing/scenario_staging.cc testing/scenario_telling.cc

@@ -239,6 +239,7 @@ quorate_module(service
     admission/admission_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc
+    push/push_session_test.cc
     push/transaction_name_test.cc
     remote/remote_test.cc
     retry_policy_test.cc

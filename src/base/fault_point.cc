@@ -1,7 +1,11 @@
 #include "base/fault_point.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <charconv>
 #include <chrono>
 #include <csignal>
@@ -14,12 +18,13 @@
 namespace quorate {
 namespace {
 
-enum class Action { kCrash, kFail, kDelay };
+enum class Action { kCrash, kFail, kDelay, kFiles };
 
 struct Fault {
   Action action;
   std::chrono::milliseconds delay{0};
   int passage = 0;  // 0 is every passage.
+  std::string folder{};
 };
 
 // Global, because a fault point is a place in the code and not in an object.
@@ -44,6 +49,9 @@ Result<int> ParseNumber(std::string_view text) {
 }
 
 Result<Fault> ParseFault(std::string_view text) {
+  if (text.starts_with("files:")) {  // A path may contain '@'.
+    return Fault{.action = Action::kFiles, .folder = std::string(text.substr(6))};
+  }
   Fault fault{.action = Action::kCrash};
   if (const std::size_t at = text.find('@'); at != std::string_view::npos) {
     fault.passage = QUORATE_TRY(ParseNumber(text.substr(at + 1)));
@@ -62,7 +70,21 @@ Result<Fault> ParseFault(std::string_view text) {
     return fault;
   }
   return Error(Code::kInvalidArgument,
-               fmt::format("fault action '{}' is not crash, fail or delay:MS", text));
+               fmt::format("fault action '{}' is not crash, fail, delay:MS or files:FOLDER", text));
+}
+
+// Lets a test in another process control a point (docs/developing.md). Returns whether the file exists.
+bool PassFaultFile(const std::string& path) {
+  const int file = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
+  if (file < 0) {
+    return false;
+  }
+  if (::write(file, ".", 1) == 1) {
+    while (::flock(file, LOCK_SH) != 0 && errno == EINTR) {
+    }
+  }
+  ::close(file);
+  return true;
 }
 
 }  // namespace
@@ -72,12 +94,13 @@ namespace internal {
 std::atomic<bool> faults_armed = false;
 
 Status PassFaultPoint(std::string_view name) {
+  const std::string_view point = name.substr(0, name.find(':'));  // Without its subject.
   Fault fault{};
   {
     Registry& all = registry();
     const MutexLock lock(all.mutex);
-    const int passage = ++all.passages[std::string(name)];
-    const auto found = all.faults.find(name);
+    const int passage = ++all.passages[std::string(point)];
+    const auto found = all.faults.find(point);
     if (found == all.faults.end()) {
       return Ok();
     }
@@ -90,6 +113,11 @@ Status PassFaultPoint(std::string_view name) {
     case Action::kCrash:
       std::raise(SIGKILL);  // Like kill -9: no destructor, no flush.
       break;
+    case Action::kFiles:
+      if (!PassFaultFile(fmt::format("{}/{}", fault.folder, name))) {
+        break;
+      }
+      [[fallthrough]];
     case Action::kFail:
       return Error(Code::kInternal, fmt::format("fault point {}", name));
     case Action::kDelay:

@@ -1,6 +1,11 @@
 #include "base/fault_point.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
 
 namespace quorate {
 namespace {
@@ -24,10 +29,32 @@ TEST_F(FaultPointTest, FailsOnTheNamedPassageOnly) {
   EXPECT_EQ(FaultPointPassages("a"), 3);
 }
 
+TEST_F(FaultPointTest, ActsForEverySubject) {
+  ASSERT_TRUE(ArmFaultPoints("a=fail@2"));
+
+  EXPECT_TRUE(QUORATE_FAULT_STATUS("a:7"));
+  EXPECT_FALSE(QUORATE_FAULT_STATUS("a:8"));
+  EXPECT_EQ(FaultPointPassages("a"), 2);
+}
+
+TEST_F(FaultPointTest, AFileFailsAndCountsThePassagesOfItsSubject) {
+  const std::string name = "quorate-fault:" + std::to_string(::getpid());
+  const std::string path = testing::TempDir() + name;
+  ASSERT_TRUE(ArmFaultPoints("quorate-fault=files:" + testing::TempDir()));
+  std::ofstream(path).close();
+
+  EXPECT_FALSE(QUORATE_FAULT_STATUS(name));
+  EXPECT_FALSE(QUORATE_FAULT_STATUS(name));
+  EXPECT_TRUE(QUORATE_FAULT_STATUS("quorate-fault:other"));
+  EXPECT_EQ(std::filesystem::file_size(path), 2U);
+  std::filesystem::remove(path);
+  EXPECT_TRUE(QUORATE_FAULT_STATUS(name));
+}
+
 TEST_F(FaultPointTest, RefusesWhatItCannotRead) {
   EXPECT_EQ(ArmFaultPoints("a").error().message(), "fault 'a' is not NAME=ACTION");
   EXPECT_EQ(ArmFaultPoints("a=explode").error().message(),
-            "fault action 'explode' is not crash, fail or delay:MS");
+            "fault action 'explode' is not crash, fail, delay:MS or files:FOLDER");
   EXPECT_FALSE(ArmFaultPoints("a=fail@x"));
 }
 

@@ -1,7 +1,10 @@
 #include "cluster/raft_router.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
@@ -10,7 +13,11 @@
 namespace quorate::cluster {
 namespace {
 
-// A replica that was removed while it was away hears of no leader, and asks for votes.
+std::string FaultPointOf(const raft::Message& message) {
+  const auto header = consensus::PeekMessage(message.bytes);
+  return fmt::format("cluster.deliver:{}:{}", message.partition.value, header ? header->type : 0);
+}
+
 }  // namespace
 
 void RaftRouter::ExpectMetaOffer(Callback<MetaOffer> done) {
@@ -37,11 +44,14 @@ void RaftRouter::OnMessage(NodeId from, const std::string& bytes) {
                          .is_checkpoint = message->is_checkpoint,
                          .checkpoint = message->checkpoint,
                          .truncated = message->truncated};
-  Deliver(std::move(received));
+  if (QUORATE_FAULT_STATUS(FaultPointOf(received))) {
+    Deliver(std::move(received));
+  }
 }
 
 void RaftRouter::Deliver(raft::Message message) {
   const Helpers* const helpers = helpers_;
+  // A replica that was removed while it was away hears of no leader, and asks for votes.
   if (helpers != nullptr && consensus::IsVoteRequest(message.bytes)) {
     helpers->gc.NoteQuestion(message.partition, message.from);
   }

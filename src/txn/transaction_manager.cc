@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/apply/apply_queue.h"
@@ -141,6 +142,7 @@ Result<Transaction> TransactionManager::Begin(TransactionOptions options) {
 
 TransactionManager::PendingCommit TransactionManager::Commit(Transaction&& transaction,
                                                              CommitDone done) {
+  QUORATE_FAULT(fmt::format("txn.before_commit:{}", deps_.partition.value));
   // Made first: when Post() returns, `done` may have run and released this manager.
   PendingCommit pending(weak_from_this(), std::make_shared<internal::CommitInterest>());
   deps_.strand.Post([self = shared_from_this(), staged = transaction.TakeState(),

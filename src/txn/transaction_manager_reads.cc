@@ -1,4 +1,6 @@
 // What TransactionManager answers to readers.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <iterator>
@@ -6,6 +8,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/apply/apply_queue.h"
@@ -22,6 +25,13 @@ namespace {
 constexpr std::chrono::seconds kReadTimeout(10);
 // An entry arrives after its pack, which may be large.
 constexpr std::chrono::seconds kMissingEntriesTimeout(60);
+
+// The time by which waiting readers are judged. A test can skip the timeouts above.
+std::chrono::nanoseconds TimeForReaders(const TransactionManagerDeps& deps) {
+  const Status waits =
+      QUORATE_FAULT_STATUS(fmt::format("txn.reader_waits:{}", deps.partition.value));
+  return deps.clock.Monotonic() + std::chrono::hours(waits ? 0 : 1);
+}
 
 // What the state says of an id; failing that, what is known besides.
 Result<TransactionOutcome> OutcomeIn(const TransactionManager& manager, const Snapshot& snapshot,
@@ -91,6 +101,7 @@ void TransactionManager::FindSettled(std::string id, Callback<Result<Transaction
 }
 
 void TransactionManager::ReadSnapshot(ReadDone done) {
+  QUORATE_FAULT(fmt::format("txn.before_barrier:{}", deps_.partition.value));
   deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
     if (Status serving = self->status_->Serving(); !serving) {
       std::move(done)(std::move(serving).error());
@@ -160,7 +171,7 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
 void TransactionManager::RefuseOverdueReaders() {
   deps_.strand.AssertCurrent();
   const std::chrono::nanoseconds stands =
-      deps_.clock.Monotonic() - std::max(apply_moved_at_, apply_->advanced_at());
+      TimeForReaders(deps_) - std::max(apply_moved_at_, apply_->advanced_at());
   const std::chrono::seconds work = TimeForBytes(apply_->applying_bytes() + large_->bytes());
   if (apply_->idle()) {
     RefuseReadersOfMissingEntries();
@@ -185,7 +196,7 @@ void TransactionManager::RefuseReadersOfMissingEntries() {
   deps_.strand.AssertCurrent();
   const auto is_overdue = [this](Lsn needed, std::chrono::nanoseconds since) {
     const std::chrono::nanoseconds waited =
-        deps_.clock.Monotonic() - since - TimeForBytes(large_->bytes());
+        TimeForReaders(deps_) - since - TimeForBytes(large_->bytes());
     if (waited < pace().Extend(kReadTimeout)) {
       return false;
     }

@@ -1,8 +1,11 @@
 #include "cluster/placement/replica_release.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
+#include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
@@ -55,7 +58,11 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
     const auto response = internal::ParseResponse<proto::ReleaseResponse>(
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kReleaseReplica,
                               request.SerializeAsString(), kReleaseTimeout));
-    return response && response->in_use();
+    if (response &&
+        !QUORATE_FAULT_STATUS(fmt::format("cluster.release_replica:{}", partition.value))) {
+      return true;
+    }
+    return response && response->in_use() && QUORATE_FAULT_STATUS("cluster.await_requests");
   });
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/fault_point.h"
 #include "txn/internal/formats/transaction_codec.h"
 #include "txn/life_cycle.h"
 #include "txn/usage.h"
@@ -220,6 +221,9 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     return;  // Its caller gave up.
   }
   Commit& commit = found->second;
+  if (!QUORATE_FAULT_STATUS(fmt::format("txn.commit_answer:{}", env_.partition.value))) {
+    result = Error(Code::kOutcomeUnknown, "the leader's answer was lost at a fault point");
+  }
   commit.under_way = commit.here = false;
   waiting_ = true;
   const Code code = result ? Code::kInternal : result.error().code();

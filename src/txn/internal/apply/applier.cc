@@ -260,7 +260,7 @@ bool IsMismatch(const Error& error) {
 }
 
 void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done, const OnStaged& on_staged) {
-  QUORATE_FAULT("txn.before_apply");
+  QUORATE_FAULT(fmt::format("txn.before_apply:{}", partition_.value));
   Status staged = Stage(items, on_staged);
   const std::optional<Position> position = state_.position();
   if (!position) {

@@ -295,11 +295,9 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
   }
   request_.context.may_be_stale = MayBeStale(exchange_.head(), route.action);
   lasting_headers_ = exchange_.response().added_headers().size();
-  auto serve = route.runs < Runs::kAtReplica
-                   ? ServeHere(nullptr)
-                   : service::ServeAtReplica(request_.node(), request_.context, request_.name,
-                                             EffectOfRequest(exchange_, /*is_write=*/false), *this);
-  const Status answered = co_await std::move(serve);
+  const Status answered =
+      co_await service::ServeAtReplica(request_.node(), request_.context, request_.name,
+                                       EffectOfRequest(exchange_, /*is_write=*/false), *this);
   if (!answered &&
       !exchange_.response().started()) {  // Otherwise the missing end tells the client.
     co_await Refuse(answered.error());
@@ -336,6 +334,9 @@ Awaitable<void> Dispatcher::Refuse(Error error) {
 }
 
 Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
+  if (route_->runs < Runs::kAtReplica) {
+    co_return service::RepositoryHandle();
+  }
   const service::Services& services = request_.services;
   if (is_push_ && exchange_.head().Find(kTransactionHeader).empty() &&
       service::MayCreateUnasked(services, request_.context, request_.name)) {

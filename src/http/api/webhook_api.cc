@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/common/no_local_replica.h"
 #include "hooks/allowed_hosts.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -102,8 +103,13 @@ Result<Json> PostRedelivery(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"repository", "from"}));
   const std::string repository = QUORATE_TRY(json.RequiredText("repository"));
   const std::int64_t from = std::max<std::int64_t>(0, QUORATE_TRY(json.Number("from")).value_or(0));
-  QUORATE_TRY(service::Redeliver(request.services, request.context, request.arguments[0],
-                                 repository, static_cast<std::uint64_t>(from)));
+  const Status moved = service::Redeliver(request.services, request.context, request.arguments[0],
+                                          repository, static_cast<std::uint64_t>(from));
+  // The ticket for a repository counts only if the URL names that. So the request tries the nodes in turn.
+  if (!moved && cluster::NoLocalReplicaOf(moved.error()) != nullptr && request.name != repository) {
+    return request.node().ReferElsewhere(Error(Code::kUnavailable, moved.error().message()), "");
+  }
+  QUORATE_TRY(moved);
   return Json{{"webhook", request.arguments[0]}, {"repository", repository}};
 }
 

@@ -264,7 +264,7 @@ bool Forwarding::IsRepeatable() const {
 }
 
 bool Forwarding::CanResend() const {
-  return !begun() || IsRepeatable();
+  return !begun() || (!exchange_.response().started() && exchange_.body().is_kept_whole());
 }
 
 }  // namespace

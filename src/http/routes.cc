@@ -89,7 +89,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}.git/commits", kPush, kAtReplica, &PostCommit},
     {"POST",   "/api/v1/repositories/{repository}.git/merges", kPush, kAtReplica, &PostMerge},
     {"POST",   "/api/v1/repositories/{repository}.git/refs", kPush, kAtReplica, &PostRefs},
-    {"GET",    "/api/v1/repositories/{repository}.git/lfs/files", kRead, kAtReplica, &ShowLfsFiles},
+    {"GET",    "/api/v1/repositories/{repository}.git/lfs/files", kRead, kAtCurrentReplica, &ShowLfsFiles},
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/locks", kRead, kAtCurrentReplica, &ShowLfsLocks},
     {"DELETE", "/api/v1/repositories/{repository}.git/lfs/locks", kPush, kAtReplica, &RemoveLfsLock},
     {"GET",    "/api/v1/repositories/{repository}.git/import", kPush, kAtCurrentReplica, &ShowImport},

@@ -151,16 +151,22 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   if (report.still_reached.empty() && (!purges || !options.named.empty())) {
     report = QUORATE_TRY(DropObjects(options, retention, cancelled.get_token()));
   }
+  Status files = Ok();
   if (!purges) {
     const auto confirm = [&](const std::set<Sha256Digest>& ids,
                              const std::function<Result<bool>()>& still_holds) {
       return AskWitness(retention, {.lfs_files = ids}, still_holds, cancelled.get_token());
     };
-    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_, retention, confirm, cancelled.get_token(),
-                              report));
-    Report(Finding::kPruned);
+    files =
+        PruneLfsFiles(*transactions_, *objects_, retention, confirm, cancelled.get_token(), report);
   } else if (report.still_reached.empty()) {
-    QUORATE_TRY(PurgeLfsFiles(*transactions_, options.named_lfs_files, report));
+    files = PurgeLfsFiles(*transactions_, options.named_lfs_files, report);
+  }
+  QUORATE_TRY(report.entry != Lsn{} && !files && files.error().code() == Code::kUnavailable
+                  ? txn::AfterCommit(files)
+                  : files);
+  if (!purges) {
+    Report(Finding::kPruned);
   }
   if (report.lfs_files > 0) {
     env_.logger.Info(

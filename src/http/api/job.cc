@@ -97,12 +97,13 @@ Awaitable<void> JobRunner::Run() {
 }
 
 Json JobRunner::Conclude(Result<Json> result) const {
-  // Without its files, a repository looks damaged.
-  if (repository_.closing().stop_requested()) {
-    return ErrorJson(Error(Code::kUnavailable, "the repository is being closed"));
+  // Work that was cut off may have committed a part. Without its files, a repository looks damaged to a reader.
+  const Code cut_off = job_.only_reads ? Code::kUnavailable : Code::kOutcomeUnknown;
+  if ((!result || job_.only_reads) && repository_.closing().stop_requested()) {
+    return ErrorJson(Error(cut_off, "the repository is being closed"));
   }
   if (!result && services_.stopping.load()) {
-    return ErrorJson(Error(Code::kUnavailable, "the server is stopping"));
+    return ErrorJson(Error(cut_off, "the server is stopping"));
   }
   return result ? Json{{"result", std::move(*result)}} : ErrorJson(result.error());
 }

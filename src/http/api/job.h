@@ -29,6 +29,7 @@ struct Job {
   std::function<Result<Json>(const JobHandle& job)> work;
   std::function<void()> afterwards{};  // On the same pool, when the answer is sent. May be null.
   service::WorkClass work_class = service::WorkClass::kJob;
+  bool only_reads = false;
 };
 
 // REQUIRES: the body was read to its end.

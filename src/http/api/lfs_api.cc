@@ -83,7 +83,8 @@ Result<Job> ShowLfsFiles(Request& request) {
   return Job{.repository = request.repository,
              .work = [&request,
                       query](const JobHandle& job) { return ReadLfsFilePage(request, query, job); },
-             .work_class = service::WorkClass::kListingJob};
+             .work_class = service::WorkClass::kListingJob,
+             .only_reads = true};
 }
 
 Result<Json> ShowLfsLocks(Request& request) {

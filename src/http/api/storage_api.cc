@@ -203,6 +203,9 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
                               .cancelled = job.cancelled,
                               .on_step = job.on_step,
                               .without_archive = without_archive});
+  if (!removed && removed.error().code() == Code::kOutcomeUnknown) {
+    return removed.error();
+  }
   if (!removed) {  // Packs can be joined all the same.
     job.on_step("nothing removed: " + removed.error().message());
   }
@@ -322,7 +325,8 @@ Result<Job> CheckObjects(Request& request) {
       request.node().ReplaceReplica(*request.repository);
     }
   };
-  return Job{.repository = request.repository, .work = work, .afterwards = afterwards};
+  return Job{
+      .repository = request.repository, .work = work, .afterwards = afterwards, .only_reads = true};
 }
 
 Result<Job> RestoreFromArchive(Request& request) {

@@ -10,6 +10,7 @@
 #include "oidc/signed_token.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -91,7 +92,8 @@ Result<NewSession> SignInPerson(const Services& services, const access::Person& 
   const access::Session session{.user = staged.user,
                                 .user_created_unix_micros = staged.created_unix_micros,
                                 .expires_unix = SessionClock(services) + lifetime.count()};
-  return StoreSession(services, session, staged.user, "provider");
+  Result<NewSession> stored = StoreSession(services, session, staged.user, "provider");
+  return staged.changes.empty() ? stored : txn::AfterCommit(stored);
 }
 
 Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view secret) {

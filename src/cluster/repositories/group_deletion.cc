@@ -82,8 +82,15 @@ Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
   if (deps_.catalog.FindName(meant).value_or(name) != name) {
     return internal::RenamedMeanwhile(name);
   }
-  const Status committed =
+  Status committed =
       current->state == CatalogRecord::State::kDeleting ? Ok() : Commit(current->partition);
+  // Another deletion has closed the replicas under this one.
+  if (!committed && internal::WaitUntilCurrent(deps_.meta, kMetaTimeout)) {
+    if (const auto now = deps_.catalog.Find(meant);
+        !now || now->state == CatalogRecord::State::kDeleting) {
+      committed = Ok();
+    }
+  }
   if (!committed && without_majority == WithoutMajority::kRefuse) {
     return Error(committed.error().code() == Code::kOutcomeUnknown ? Code::kOutcomeUnknown
                                                                    : Code::kUnavailable,

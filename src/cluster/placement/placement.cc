@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "base/fault_point.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
@@ -119,7 +120,8 @@ void Placement::PlaceMembers() {
       continue;
     }
     const PartitionId id = partition->id();
-    const bool may_go = !fitter.empty() && !IsUnfinishedFork(id);
+    const bool may_go =
+        !fitter.empty() && !IsUnfinishedFork(id) && QUORATE_FAULT_STATUS("cluster.hand_over");
     if (next_attempts_.contains(id)) {
       continue;
     }

@@ -76,3 +76,17 @@ quorate_testing(env
           testing/power_cut_files.h testing/scripted_children.h testing/scripted_http_server.h testing/fake_mounts.h testing/temporary_folder.h
   SOURCES testing/fake_metrics.cc testing/gated_strand.cc testing/loggers.cc testing/manual_env.cc
           testing/power_cut_files.cc)
+
+# quorate_scheduler replaces functions of the C library in the whole program that links it, shared libraries included.
+if(BUILD_TESTING)
+  add_library(quorate_scheduler STATIC testing/scheduler/baton.cc testing/scheduler/scheduler.cc)
+  if(QUORATE_SANITIZE OR QUORATE_CHECK_ONLY)  # tools/lint reads both files.
+    target_sources(quorate_scheduler PRIVATE testing/scheduler/free_threads.cc)
+  endif()
+  if(NOT QUORATE_SANITIZE)
+    target_sources(quorate_scheduler PRIVATE testing/scheduler/scheduler_libc.cc)
+    target_link_options(quorate_scheduler INTERFACE -rdynamic)
+  endif()
+  target_link_libraries(quorate_scheduler PUBLIC quorate::base)
+  quorate_precompile(quorate_scheduler)
+endif()

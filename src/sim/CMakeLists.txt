@@ -72,28 +72,22 @@ endif()
 add_test(NAME sim.seeds COMMAND sim_seeds --seeds ${seeds})
 set_tests_properties(sim.seeds PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1200)
 
-# Whole clusters, on real files. runtime/synced_files.cc and runtime/scheduler_libc.cc replace functions of the whole program.
+# Whole clusters, on real files. runtime/synced_files.cc and quorate_scheduler replace functions of the whole program.
 if(QUORATE_SANITIZE)
-  set(threads runtime/free_threads.cc)
   set(runs 24)  # Their time is real.
 else()
-  set(threads runtime/scheduler_libc.cc)
   set(runs 200)
 endif()
 set(year cluster/year/checks.cc cluster/year/incidents.cc cluster/year/ledger.cc cluster/year/team.cc cluster/year/year.cc)
 set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
-add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc runtime/baton.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
+add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
-                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc runtime/scheduler.cc ${threads})
+                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc)
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
-target_link_libraries(cluster_seeds PRIVATE quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
+target_link_libraries(cluster_seeds PRIVATE quorate_scheduler quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(cluster_seeds)
 quorate_unity(cluster_seeds)
-if(QUORATE_CHECK_ONLY)  # tools/lint reads the file for sanitizers, too.
-  add_library(cluster_free_threads OBJECT runtime/free_threads.cc)
-  target_link_libraries(cluster_free_threads PRIVATE quorate::cluster)
-endif()
 add_test(NAME cluster_sim.quick COMMAND cluster_seeds --seeds 1..${runs} --jobs 2)
 set_tests_properties(cluster_sim.quick PROPERTIES LABELS sim PROCESSORS 2 TIMEOUT 1800)
 if(NOT QUORATE_SANITIZE)

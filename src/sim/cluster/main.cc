@@ -13,12 +13,12 @@
 #include <string>
 #include <string_view>
 
+#include "env/testing/scheduler/baton.h"
 #include "env/testing/temporary_folder.h"
 #include "git/object/libgit2.h"
 #include "sim/cluster/bugs.h"
 #include "sim/cluster/simulate.h"
 #include "sim/cluster/simulation_run.h"
-#include "sim/runtime/baton.h"
 #include "sim/runtime/read_arguments.h"
 #include "sim/runtime/seed_runner.h"
 
@@ -110,7 +110,7 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                   [&](std::uint64_t seed) -> SeedReport {
                     ::alarm(kSecondsMax);
                     if (arguments.kernel_threads) {
-                      Baton::UseKernelThreads();
+                      env::Baton::UseKernelThreads();
                     }
                     ClusterRunOptions options{.seed = seed,
                                               .folder = fmt::format("{}/{}", folder.path(), seed),

@@ -12,10 +12,10 @@
 
 #include "base/check.h"
 #include "cluster/testing/rot.h"
+#include "env/testing/scheduler/scheduler.h"
 #include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
 #include "sim/cluster/year/year.h"
-#include "sim/runtime/scheduler.h"
 
 namespace quorate::sim {
 namespace {
@@ -110,7 +110,7 @@ void SimulationRun::Idle(milliseconds time) const {
   }
   for (milliseconds left = time; left.count() > 0; left -= kRuns) {
     if (const milliseconds stride = std::min(left, kStride);
-        DeterministicScheduler::Mine()->TryLeap(stride)) {
+        env::DeterministicScheduler::Mine()->TryLeap(stride)) {
       left -= stride;
     }
     Pause(kRuns);
@@ -433,7 +433,7 @@ void SimulationRun::CheckEnd() {
 }
 
 ClusterRunResult SimulateCluster(const ClusterRunOptions& options) {
-  const DeterministicScheduler* const turns = BeginScheduling(options.seed);
+  const env::DeterministicScheduler* const turns = env::BeginScheduling(options.seed);
   if ((options.grey || options.year) && turns == nullptr) {
     return {.failure = "this run needs simulated time, which a build with a sanitizer lacks"};
   }

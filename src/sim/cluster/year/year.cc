@@ -12,8 +12,8 @@
 
 #include "base/check.h"
 #include "env/testing/paths_below.h"
+#include "env/testing/scheduler/scheduler.h"
 #include "sim/cluster/checks.h"
-#include "sim/runtime/scheduler.h"
 
 namespace quorate::sim {
 namespace {
@@ -173,7 +173,8 @@ void SimulatedYear::Leap(seconds time) {
   }
   CheckKept();
   checks_.NoteArchiveFiles();
-  for (milliseconds waited(0); !DeterministicScheduler::Mine()->TryLeap(time); waited += kPause) {
+  for (milliseconds waited(0); !env::DeterministicScheduler::Mine()->TryLeap(time);
+       waited += kPause) {
     if (waited > kBusyMax) {
       Expect("the nodes are never idle");
       return;

@@ -25,12 +25,12 @@
 #include <set>
 
 #include "base/check.h"
-#include "sim/runtime/scheduler.h"
+#include "env/testing/scheduler/scheduler.h"
 
 // NOLINTBEGIN(performance-no-int-to-ptr): the C library passes pointers as numbers.
 namespace {
 
-using quorate::sim::DeterministicScheduler;
+using quorate::env::DeterministicScheduler;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
@@ -196,14 +196,14 @@ void FillWithRandom(DeterministicScheduler& turns, void* buffer, std::size_t siz
 
 }  // namespace
 
-namespace quorate::sim {
+namespace quorate::env {
 
 DeterministicScheduler* BeginScheduling(std::uint64_t seed) {
   DeterministicScheduler::Begin(seed);
   return DeterministicScheduler::Mine();
 }
 
-}  // namespace quorate::sim
+}  // namespace quorate::env
 
 extern "C" {
 

@@ -17,7 +17,7 @@
 
 #include "base/prng.h"
 
-namespace quorate::sim {
+namespace quorate::env {
 
 class DeterministicScheduler {
  public:
@@ -84,4 +84,4 @@ class DeterministicScheduler {
 // With scheduler_libc.cc: calls DeterministicScheduler::Begin(). With free_threads.cc: returns null, and threads run as they like.
 DeterministicScheduler* BeginScheduling(std::uint64_t seed);
 
-}  // namespace quorate::sim
+}  // namespace quorate::env

@@ -1,4 +1,4 @@
-#include "sim/runtime/baton.h"
+#include "env/testing/scheduler/baton.h"
 
 #include <linux/futex.h>
 #include <sys/auxv.h>
@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 
-namespace quorate::sim {
+namespace quorate::env {
 namespace {
 
 #ifdef __x86_64__
@@ -134,4 +134,4 @@ void Baton::LeaveTo(Baton& next) {
   ::swapcontext(&context_, &next.context_);
 }
 
-}  // namespace quorate::sim
+}  // namespace quorate::env

@@ -1,11 +1,11 @@
 // In the place of scheduler_libc.cc where a sanitizer replaces the same functions, and wants to see threads run
 // beside each other.
-#include "sim/runtime/scheduler.h"
+#include "env/testing/scheduler/scheduler.h"
 
-namespace quorate::sim {
+namespace quorate::env {
 
 DeterministicScheduler* BeginScheduling(std::uint64_t /*seed*/) {
   return nullptr;
 }
 
-}  // namespace quorate::sim
+}  // namespace quorate::env

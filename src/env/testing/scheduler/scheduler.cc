@@ -1,4 +1,4 @@
-#include "sim/runtime/scheduler.h"
+#include "env/testing/scheduler/scheduler.h"
 
 #include <malloc.h>
 
@@ -8,9 +8,9 @@
 #include <memory>
 
 #include "base/check.h"
-#include "sim/runtime/baton.h"
+#include "env/testing/scheduler/baton.h"
 
-namespace quorate::sim {
+namespace quorate::env {
 
 class DeterministicScheduler::Thread {
  public:
@@ -175,4 +175,4 @@ void DeterministicScheduler::ReportDeadlock() const {
   std::abort();
 }
 
-}  // namespace quorate::sim
+}  // namespace quorate::env

@@ -12,7 +12,7 @@
 #include <atomic>
 #include <cstdint>
 
-namespace quorate::sim {
+namespace quorate::env {
 
 class Baton {
  public:
@@ -44,4 +44,4 @@ class Baton {
   std::array<char, 32 << 10> parking_;  // The stack of the kernel thread meanwhile.
 };
 
-}  // namespace quorate::sim
+}  // namespace quorate::env

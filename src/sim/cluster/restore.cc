@@ -39,10 +39,7 @@ void SimulationRun::CheckTargets() {
     end = SimulatedArchive::End(place_);
     return end ? "" : end.error().ToString();
   });
-  // Each lost answer costs a pause, so the hundreds of LFS files of a busy simulation run take minutes.
-  const std::uint64_t files = targets_->archive.CountLfsFiles();
-  Eventually([this] { return FindLag(place_); },
-             [&] { return targets_->archive.CountLfsFiles() - files; });
+  Eventually([this] { return FindLag(place_); });
   if (place_.failure()) {
     return;
   }

@@ -27,10 +27,11 @@ constexpr std::chrono::milliseconds kBusyRest(100);
 constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 constexpr std::uint64_t kQuotasOneIn = 4;
-// For a cluster that comes to rest within seconds, unless a copy waits a minute for its source.
+// A wait fails after so long without progress. A copy may wait a minute for its source.
 constexpr std::chrono::seconds kTimeout(90);
-// While slowed copies advance. A busy simulation run's take six minutes a node, and new nodes take turns at one source.
+// Copies or restarts that go on for so long are a loop. A slowed copy takes up to six minutes.
 constexpr std::chrono::minutes kTimeoutMax(30);
+constexpr std::chrono::seconds kProgressPeriod(10);  // Most waits end before the first measurement.
 constexpr std::chrono::seconds kRestart(2);
 constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr int kWaitsOfYearMax = 1000;
@@ -50,8 +51,9 @@ ClusterRunResult SimulationRun::Play() {
     for (int waits = 0; options_.year && waits < kWaitsOfYearMax && !ends_within(kEventMax);) {
       ++waits;
     }
-    QUORATE_CHECK(ends_within(kEventMax * (options_.events + 2)) ||
-                  (slow_copies_ && ends_within(kTimeoutMax * options_.events)));
+    for (int seen = 0; !ends_within(kEventMax * (options_.events + 2)); seen = advances_) {
+      QUORATE_CHECK(advances_ != seen);
+    }
   });
   if (options_.year) {
     SimulatedYear(*this).Play();
@@ -269,6 +271,7 @@ void SimulationRun::Tend() {
   for (const auto& node : place_.all_nodes()) {
     if (node->WantsRestart()) {
       Tell(node->name() + " restarts by itself");
+      restarts_ += node.get() == leaving_ ? 0 : 1;
       node->EndForRestart(prng_);
       Start(*node);
     }
@@ -381,19 +384,22 @@ void SimulationRun::CheckAgain() {
   }
 }
 
-void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {
-  Eventually(find_trouble, [this] { return slow_copies_ ? CountBytesOfCopies(place_) : 0; });
+// New uploads would keep the archive busy for ever, so it counts only after the clients have stopped.
+SimulationRun::Progress SimulationRun::MeasureProgress() {
+  const bool drains = targets_ != nullptr && clients_.empty();
+  return {.bytes_of_copies = CountBytesOfCopies(place_),
+          .archived_files = drains ? targets_->archive.CountLfsFiles() : 0,
+          .restarts = restarts_};
 }
 
-// The time is extended as long as `count_progress` changes.
-void SimulationRun::Eventually(const std::function<std::string()>& find_trouble,
-                               const std::function<std::uint64_t()>& count_progress) {
+void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
-  std::chrono::seconds timeout = kTimeout;
-  std::uint64_t progress = 0;
+  Progress progress{.restarts = restarts_};
+  milliseconds measured(0);
+  milliseconds advanced(0);
+  Tend();
   while (!place_.failure()) {
-    Tend();
     const std::string trouble = IsRestartDue() ? "a node restarts" : find_trouble();
     if (trouble.empty()) {
       return;
@@ -404,18 +410,22 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble,
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
-    if (waited > timeout && timeout == kTimeout && IsRestartDue()) {
-      // A server restarts at once. Here the restart waits for this thread, whose call may have waited for that node.
-      timeout += std::chrono::ceil<std::chrono::seconds>(waited);
-    } else if (waited > timeout) {
-      const std::uint64_t now = count_progress();
-      if (now == 0 || now == std::exchange(progress, now) || waited > kTimeoutMax) {
-        place_.Fail("the cluster does not come to rest: " + trouble);
-      }
-      timeout += kTimeout;
+    Idle(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
+    Tend();  // Before the verdict, because `find_trouble` may have waited for a restart.
+    if (waited - measured < kProgressPeriod) {
+      continue;
+    }
+    measured = waited;
+    if (const Progress now = MeasureProgress(); now != std::exchange(progress, now)) {
+      advanced = waited;
+      ++advances_;
+    }
+    if (waited - advanced >= kTimeout || waited > kTimeoutMax) {
+      place_.Fail("the cluster does not come to rest: " + trouble);
+    }
+    if (waited > kTimeout) {
       rest_ = kRest;  // Busy clients write faster than a slowed copy reads.
     }
-    Idle(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
   }
 }
 

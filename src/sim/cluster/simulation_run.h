@@ -83,9 +83,16 @@ class SimulationRun {
   void Calm();
   void CheckAgain();
   void ExpectReaders();
+  struct Progress {
+    std::uint64_t bytes_of_copies = 0;
+    std::uint64_t archived_files = 0;
+    int restarts = 0;
+
+    friend bool operator==(const Progress&, const Progress&) = default;
+  };
+  Progress MeasureProgress();
+  // Waits until `find_trouble` returns nothing. Fails the run after 90 seconds without progress.
   void Eventually(const std::function<std::string()>& find_trouble);
-  void Eventually(const std::function<std::string()>& find_trouble,
-                  const std::function<std::uint64_t()>& count_progress);
   void CheckEnd();
 
   // events.cc
@@ -230,6 +237,8 @@ class SimulationRun {
   SimulatedNode::Store store_ = SimulatedNode::Store::kMemory;
   int last_repository_ = 0;
   int last_node_ = 0;
+  int restarts_ = 0;                        // Those that nodes have asked for.
+  std::atomic<int> advances_{0};            // How often a wait has seen progress.
   std::unique_ptr<ClientTargets> targets_;  // Null: the nodes have no archive and no webhook.
   std::vector<SimulatedArchive::Moment> moments_;  // One after each event.
 

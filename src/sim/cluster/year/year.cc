@@ -218,18 +218,24 @@ void SimulatedYear::CheckKept() {
 
 // As long as they make progress. Returns what is left.
 std::string SimulatedYear::RunJobs(UnixTime due) {
+  constexpr minutes kRunMax(30);
+  const UnixTime begun = TrueNow();
   std::string left;
-  UnixTime changed = TrueNow();
-  run_.Eventually(
-      [&]() -> std::string {
-        if (std::string now = fmt::format("{}", fmt::join(checks_.ListOverdue(due), "; "));
-            now != left) {
-          left = std::move(now);
-          changed = TrueNow();
-        }
-        return TrueNow() - changed > kStalledAfter + kWalksForAll * git_times_.walk ? "" : left;
-      },
-      [] { return static_cast<std::uint64_t>(TrueNow().count()); });
+  for (UnixTime changed = begun; !failed(); run_.Idle(milliseconds(500))) {
+    run_.Eventually([&] {  // Waits for nodes that restart.
+      if (std::string now = fmt::format("{}", fmt::join(checks_.ListOverdue(due), "; "));
+          now != left) {
+        left = std::move(now);
+        changed = TrueNow();
+        Tell("still due: " + (left.empty() ? "nothing" : left));
+      }
+      return "";
+    });
+    if (left.empty() || TrueNow() - changed > kStalledAfter + kWalksForAll * git_times_.walk) {
+      break;
+    }
+    Expect(TrueNow() - begun > kRunMax ? "the jobs do not end: " + left : "");
+  }
   return left;
 }
 

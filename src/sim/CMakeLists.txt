@@ -81,7 +81,7 @@ endif()
 set(year cluster/year/checks.cc cluster/year/incidents.cc cluster/year/ledger.cc cluster/year/team.cc cluster/year/year.cc)
 set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
 add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
-                           cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/place.cc
+                           cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc)
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.

@@ -114,7 +114,7 @@ archive::ArchiveFiles SimulatedArchive::OpenFor(NodeLife& life) {
 }
 
 // What was known before the moment must be restored, and nothing that was sent after it.
-SimulatedArchive::Moment SimulatedArchive::Now(const RunFolder& place) {
+SimulatedArchive::Moment SimulatedArchive::Now(const RunState& place) {
   constexpr std::chrono::microseconds kInstant(2);
   Moment moment;
   for (const auto& repository : place.repositories()) {
@@ -137,7 +137,7 @@ SimulatedArchive::Moment SimulatedArchive::Now(const RunFolder& place) {
   return moment;
 }
 
-Result<SimulatedArchive::Moment> SimulatedArchive::End(RunFolder& place) {
+Result<SimulatedArchive::Moment> SimulatedArchive::End(RunState& place) {
   Moment moment = Now(place);
   moment.until = {};
   moment.is_end = true;
@@ -283,7 +283,7 @@ std::uint64_t SimulatedArchive::CountLfsFiles() const {
   return stems.size();
 }
 
-std::string FindLag(const RunFolder& place) {
+std::string FindLag(const RunState& place) {
   for (const auto& node : place.all_nodes()) {  // A read replica may lead after a recovery.
     if (node->life() == nullptr) {
       continue;

@@ -15,7 +15,7 @@
 #include "archive/format/archive_files.h"
 #include "archive/format/contents.h"
 #include "env/posix/file_system.h"
-#include "sim/cluster/place.h"
+#include "sim/cluster/run_state.h"
 
 namespace quorate::sim {
 
@@ -42,9 +42,9 @@ class SimulatedArchive {
   archive::ArchiveFiles OpenFor(NodeLife& life);
   std::atomic<bool> away{false};
 
-  static Moment Now(const RunFolder& place);
+  static Moment Now(const RunState& place);
   // REQUIRES: the clients have stopped.
-  static Result<Moment> End(RunFolder& place);
+  static Result<Moment> End(RunState& place);
 
   // A node's clock is wrong from now on, or all are right again.
   void NoteWrongClock(std::chrono::microseconds ahead);
@@ -75,6 +75,6 @@ class SimulatedArchive {
 };
 
 // A node does not say that the archive has everything.
-std::string FindLag(const RunFolder& place);
+std::string FindLag(const RunState& place);
 
 }  // namespace quorate::sim

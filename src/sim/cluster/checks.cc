@@ -17,7 +17,7 @@ constexpr std::size_t kWantedVoters = 3;
 constexpr std::size_t kMetaVoters = 5;
 
 // By every replica on these nodes, because some may have missed changes of the members.
-bool HasMajority(const RunLog& log, const RunFolder::Nodes& nodes, const SimulatedNode* harmed,
+bool HasMajority(const RunLog& log, const RunState::Nodes& nodes, const SimulatedNode* harmed,
                  PartitionId partition) {
   std::vector<std::vector<NodeId>> views;
   std::set<NodeId> intact;
@@ -44,7 +44,7 @@ bool HasMajority(const RunLog& log, const RunFolder::Nodes& nodes, const Simulat
 
 }  // namespace
 
-std::string FindUnrest(const RunFolder& place, const RunLog& log) {
+std::string FindUnrest(const RunState& place, const RunLog& log) {
   const std::size_t size = place.nodes().size();
   const std::size_t odd = size - (size % 2 == 0 ? 1 : 0);
   std::set<NodeId> ids;
@@ -101,7 +101,7 @@ std::string FindUnrest(const RunFolder& place, const RunLog& log) {
   return {};
 }
 
-std::string FindAwakeOrBehind(const RunFolder& place) {
+std::string FindAwakeOrBehind(const RunState& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
@@ -120,7 +120,7 @@ std::string FindAwakeOrBehind(const RunFolder& place) {
   return {};
 }
 
-std::string FindDifference(RunFolder& place, SimulatedRepository& repository) {
+std::string FindDifference(RunState& place, SimulatedRepository& repository) {
   SimulatedClient client(place, 0);
   std::map<std::string, std::string> readers;  // By what they read.
   std::size_t replicas = 0;
@@ -145,7 +145,7 @@ std::string FindDifference(RunFolder& place, SimulatedRepository& repository) {
              : std::string();
 }
 
-std::string FindNoReader(RunFolder& place, SimulatedRepository& repository) {
+std::string FindNoReader(RunState& place, SimulatedRepository& repository) {
   SimulatedClient client(place, 0);
   std::string trouble;
   for (const auto& node : place.nodes()) {
@@ -161,7 +161,7 @@ std::string FindNoReader(RunFolder& place, SimulatedRepository& repository) {
   return repository.name + " cannot be read: " + trouble;
 }
 
-std::string FindKept(RunFolder& place) {
+std::string FindKept(RunState& place) {
   for (const auto& node : place.nodes()) {
     const Result<std::size_t> discarded = node->life()->node().admin().DiscardKept(node->id());
     if (!discarded || *discarded > 0) {
@@ -171,7 +171,7 @@ std::string FindKept(RunFolder& place) {
   return {};
 }
 
-std::string FindRemains(RunFolder& place, const SimulatedRepository& repository) {
+std::string FindRemains(RunState& place, const SimulatedRepository& repository) {
   const bool reused = std::ranges::any_of(place.repositories(), [&repository](const auto& other) {
     return other->reuses_name && other->name == repository.name &&
            other->state != SimulatedRepository::State::kGone;
@@ -189,7 +189,7 @@ std::string FindRemains(RunFolder& place, const SimulatedRepository& repository)
   return {};
 }
 
-std::string FindUndecided(RunFolder& place, const SimulatedRepository& repository) {
+std::string FindUndecided(RunState& place, const SimulatedRepository& repository) {
   std::map<bool, std::string> nodes;  // By whether they find it.
   for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
@@ -206,9 +206,9 @@ std::string FindUndecided(RunFolder& place, const SimulatedRepository& repositor
                           : std::string();
 }
 
-std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::Nodes& connected,
+std::string FindUnserved(RunState& place, const RunLog& log, const RunState::Nodes& connected,
                          const SimulatedNode* harmed, SimulatedRepository& repository) {
-  RunFolder::Nodes running = connected;
+  RunState::Nodes running = connected;
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   const auto must_serve = [&] {
     return repository.state == SimulatedRepository::State::kThere &&
@@ -216,7 +216,7 @@ std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::N
            HasMajority(log, running, harmed, repository.partition);
   };
   SimulatedClient client(place, 0);
-  for (const auto& node : must_serve() ? running : RunFolder::Nodes()) {
+  for (const auto& node : must_serve() ? running : RunState::Nodes()) {
     if (const Status read = client.Read(*node->life(), repository); !read) {
       return fmt::format("{} has a majority, and {} does not serve it: {}", repository.name,
                          node->name(), read.error().ToString());
@@ -225,7 +225,7 @@ std::string FindUnserved(RunFolder& place, const RunLog& log, const RunFolder::N
   return {};
 }
 
-std::uint64_t CountBytesOfCopies(RunFolder& place) {
+std::uint64_t CountBytesOfCopies(RunState& place) {
   std::uint64_t bytes = 0;
   for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();

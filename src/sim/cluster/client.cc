@@ -143,7 +143,7 @@ Result<txn::Snapshot> SimulatedClient::ReadCurrent(NodeLife& life, cluster::Repo
 // Refusals are no fault here: checks.h says when a repository must serve.
 void SimulatedClient::Act() {
   const std::shared_ptr<SimulatedRepository> repository = place_.Choose(prng_);
-  const RunFolder::Nodes nodes = place_.all_nodes();
+  const RunState::Nodes nodes = place_.all_nodes();
   const SimulatedNode& node = *nodes[prng_.Below(nodes.size())];
   const std::shared_ptr<NodeLife> life = node.life();
   if (place_.quiet || &node == place_.avoided || repository == nullptr || repository->left_alone ||

@@ -13,8 +13,8 @@
 #include "git/object/object_id.h"
 #include "git/testing/pack_builder.h"
 #include "sim/cluster/grey_check.h"
-#include "sim/cluster/place.h"
 #include "sim/cluster/requests.h"
+#include "sim/cluster/run_state.h"
 #include "txn/lfs_locks.h"
 
 namespace quorate::sim {
@@ -22,7 +22,7 @@ namespace quorate::sim {
 class SimulatedClient {
  public:
   // `place` outlives it.
-  SimulatedClient(RunFolder& place, std::uint64_t seed) : place_(place), prng_(seed) {}
+  SimulatedClient(RunState& place, std::uint64_t seed) : place_(place), prng_(seed) {}
 
   // Reads or changes something through any node. Blocks.
   void Act();
@@ -84,7 +84,7 @@ class SimulatedClient {
   Result<std::string> CheckLfs(NodeLife& life, cluster::Repository& open,
                                SimulatedRepository& repository);
 
-  RunFolder& place_;
+  RunState& place_;
   Prng prng_;
   const GreyCheck* grey_ = nullptr;
   const SimulatedRepository* repository_ = nullptr;  // Of the present request.

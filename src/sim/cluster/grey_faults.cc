@@ -133,7 +133,7 @@ void SimulationRun::WatchSlowFailover() {
 // The fault has just begun. It ends after the last request.
 void SimulationRun::Watch(const GreyFault& fault) {
   const GreyCheck check(fault, size());
-  RunFolder::Nodes running = place_.nodes();
+  RunState::Nodes running = place_.nodes();
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   const auto end = std::chrono::steady_clock::now() + kGreyWatched;
   const auto use = [this, &check, end](NodeLife& life, Prng prng) {

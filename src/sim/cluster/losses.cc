@@ -67,7 +67,7 @@ bool OnlyALearnerHasLog(const cluster::Survivors& survivors,
 }
 
 // Empty once every node has compared the result of its recovery with the plan, and has discarded what was set aside.
-std::string FinishRecoveries(RunFolder& place) {
+std::string FinishRecoveries(RunState& place) {
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     if (life == nullptr) {
@@ -132,7 +132,7 @@ void SimulationRun::LoseMajority() {
 
 // `intact` has the voters of each group of which most have survived. False: the cluster needs no recovery.
 bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& intact) {
-  RunFolder::Nodes running = place_.nodes();
+  RunState::Nodes running = place_.nodes();
   std::erase_if(running, [](const auto& node) { return node->life() == nullptr; });
   std::stable_partition(running.begin(), running.end(), [](const auto& node) {
     return !node->life()->node().meta().status().fenced;
@@ -253,7 +253,7 @@ void SimulationRun::SplitHistory() {
     return;
   }
   SimulatedNode& unaware = AnyOther(*old);
-  const RunFolder::Nodes nodes = place_.nodes();
+  const RunState::Nodes nodes = place_.nodes();
   SimulatedNode& witness = **std::ranges::find_if(
       nodes, [&](const auto& node) { return node.get() != old && node.get() != &unaware; });
   const auto serve = [this] {

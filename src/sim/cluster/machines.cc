@@ -207,7 +207,7 @@ void SimulationRun::RotOne() {
 }
 
 void SimulationRun::CheckRotStays() {
-  for (const auto& node : rotten_ == nullptr ? RunFolder::Nodes() : place_.nodes()) {
+  for (const auto& node : rotten_ == nullptr ? RunState::Nodes() : place_.nodes()) {
     if (node.get() != rotten_ && cluster::HasRottenPack(node->data())) {
       place_.Fail(fmt::format("the damage of {} has spread to {}", rotten_->name(), node->name()));
     }

@@ -214,7 +214,7 @@ void SimulationRun::LoseIdleLeader() {
 void SimulationRun::Endure() {
   network_.Heal();
   std::vector<const SimulatedNode*> part;
-  RunFolder::Nodes connected;
+  RunState::Nodes connected;
   for (const auto& node : place_.nodes()) {
     if (prng_.OneIn(5) || node.get() == leaving_) {
       part.push_back(node.get());

@@ -15,7 +15,7 @@ namespace quorate::sim {
 namespace {
 
 // It has a replica that serves exactly if it should hold the repository. Otherwise it forwards.
-std::string FindWrongHolding(RunFolder& place, NodeLife& life, SimulatedRepository& repository) {
+std::string FindWrongHolding(RunState& place, NodeLife& life, SimulatedRepository& repository) {
   SimulatedClient client(place, 0);
   if (const Status read = client.Read(life, repository); !read) {
     return fmt::format("{} does not serve {}: {}", life.name(), repository.name,
@@ -83,7 +83,7 @@ void SimulationRun::AddReadReplica() {
 }
 
 SimulatedNode& SimulationRun::AnyReadReplica() {
-  const RunFolder::Nodes readers = place_.read_replicas();
+  const RunState::Nodes readers = place_.read_replicas();
   return *readers[prng_.Below(readers.size())];
 }
 
@@ -158,7 +158,7 @@ void SimulationRun::CheckReadReplicasOnlyLearn() {
   if (!options_.read_replicas) {
     return;
   }
-  const RunFolder::Nodes readers = place_.read_replicas();
+  const RunState::Nodes readers = place_.read_replicas();
   const auto only_reads = [&readers](NodeId id) {
     return id != NodeId{} && std::ranges::count(readers, id, &SimulatedNode::id) > 0;
   };

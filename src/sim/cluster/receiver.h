@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "hooks/delivery.h"
-#include "sim/cluster/place.h"
+#include "sim/cluster/run_state.h"
 
 namespace quorate::sim {
 

@@ -50,7 +50,7 @@ class MemoryDispatcher final : private service::ReplicaRequest {
 // A forwarded request meets the cuts and delays of the links between the nodes.
 class MemoryForwarder final : public service::Forwarder {
  public:
-  MemoryForwarder(const RunFolder& place, NodeLife& from, const cluster::NoLocalReplica& elsewhere,
+  MemoryForwarder(const RunState& place, NodeLife& from, const cluster::NoLocalReplica& elsewhere,
                   const SimulatedRequest& request, service::RequestContext context)
       : Forwarder(elsewhere, {.actor = context.actor}, request.effect, from.logger()),
         place_(place),
@@ -90,7 +90,7 @@ class MemoryForwarder final : public service::Forwarder {
 
   Status Exchange(const cluster::Referral& referral) {
     const std::string& name = referral.http_address;
-    const RunFolder::Nodes nodes = place_.nodes();
+    const RunState::Nodes nodes = place_.nodes();
     const auto node = std::ranges::find(nodes, name, &SimulatedNode::name);
     const std::shared_ptr<NodeLife> to = node == nodes.end() ? nullptr : (*node)->life();
     if (to == nullptr || !Travel((*node)->network(), from_, *to)) {
@@ -117,7 +117,7 @@ class MemoryForwarder final : public service::Forwarder {
     return Ok();
   }
 
-  const RunFolder& place_;
+  const RunState& place_;
   NodeLife& from_;
   const SimulatedRequest& request_;
   service::RequestContext context_;
@@ -145,7 +145,7 @@ class PausingGate final : public service::PushGate {
 
 }  // namespace
 
-Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedRequest& request) {
+Status SendRequest(const RunState& place, NodeLife& through, const SimulatedRequest& request) {
   const service::RequestContext context{.caller = {.unrestricted = true}, .actor = "story"};
   Status answer = Ok();  // Of another node.
   const auto forward = [&](const Error& elsewhere) -> Status {

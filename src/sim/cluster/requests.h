@@ -13,7 +13,7 @@
 #include "service/request_context.h"
 #include "service/retry_policy.h"
 #include "service/services.h"
-#include "sim/cluster/place.h"
+#include "sim/cluster/run_state.h"
 
 namespace quorate::sim {
 
@@ -35,7 +35,7 @@ struct SimulatedRequest {
 // All of these block.
 
 // Returns what the client hears.
-Status SendRequest(const RunFolder& place, NodeLife& through, const SimulatedRequest& request);
+Status SendRequest(const RunState& place, NodeLife& through, const SimulatedRequest& request);
 
 Result<service::RepositoryHandle> ServeFind(NodeLife& life, const std::string& name);
 

@@ -256,7 +256,7 @@ class SimulationRun {
   env::PosixTimers timers_;
   env::PosixClock clock_;
   peer::MemoryNetwork network_{pool_, timers_, clock_};
-  RunFolder place_;
+  RunState place_;
   std::vector<std::jthread> clients_;
   std::vector<std::jthread> errands_;  // Creations and deletions under way.
 };

@@ -101,7 +101,7 @@ std::int64_t SecondsOf(UnixTime time) {
 
 }  // namespace
 
-YearChecks::YearChecks(const RunFolder& place, const YearLedger& ledger, std::string archive_folder)
+YearChecks::YearChecks(const RunState& place, const YearLedger& ledger, std::string archive_folder)
     : place_(place),
       ledger_(ledger),
       archive_folder_(std::move(archive_folder)),
@@ -112,7 +112,7 @@ std::string YearChecks::FindPrunedEarly() const {
   for (const YearRepository& repository : ledger_.repositories) {
     for (const YearRepository::Abandoned& abandoned : repository.abandoned) {
       const bool is_kept = abandoned.kept_until > TrueNow();
-      for (const auto& node : is_kept ? place_.all_nodes() : RunFolder::Nodes()) {
+      for (const auto& node : is_kept ? place_.all_nodes() : RunState::Nodes()) {
         const std::optional<ObjectFiles> files = ReadReplica(*node, repository.partition);
         const auto is_gone = [&](const YearRepository::Push& push) {
           if (!files || (files->Serves(push.commit) &&
@@ -241,7 +241,7 @@ void YearChecks::AddUnpruned(UnixTime cutoff, Overdue& overdue) const {
         old.insert(old.end(), abandoned.pushes.begin(), abandoned.pushes.end());
       }
     }
-    for (const auto& node : old.empty() ? RunFolder::Nodes() : place_.all_nodes()) {
+    for (const auto& node : old.empty() ? RunState::Nodes() : place_.all_nodes()) {
       const std::optional<ObjectFiles> files = ReadReplica(*node, repository.partition);
       const auto has_any = [&](const char* what, const auto& has) {
         const bool found = files && std::ranges::any_of(old, has);

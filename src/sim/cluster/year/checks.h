@@ -12,7 +12,7 @@
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
 #include "env/posix/file_system.h"
-#include "sim/cluster/place.h"
+#include "sim/cluster/run_state.h"
 #include "sim/cluster/year/ledger.h"
 
 namespace quorate::sim {
@@ -20,7 +20,7 @@ namespace quorate::sim {
 class YearChecks {
  public:
   // The references outlive it.
-  YearChecks(const RunFolder& place, const YearLedger& ledger, std::string archive_folder);
+  YearChecks(const RunState& place, const YearLedger& ledger, std::string archive_folder);
 
   // Before each leap. The time in the name of an archive's file may be that of a wrong clock.
   void NoteArchiveFiles();
@@ -48,7 +48,7 @@ class YearChecks {
   Status AddOldSegments(const YearRepository& repository, UnixTime cutoff, Overdue& overdue) const;
   Status AddUnexpired(UnixTime cutoff, Overdue& overdue) const;
 
-  const RunFolder& place_;
+  const RunState& place_;
   const YearLedger& ledger_;
   const std::string archive_folder_;
   env::PosixFileSystem files_;

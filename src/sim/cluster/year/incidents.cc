@@ -30,7 +30,7 @@ constexpr hours kNextDay(25);
 constexpr std::chrono::milliseconds kUntilManifest(1500);
 
 // A replica lacks entries of another one.
-std::string FindBehind(const RunFolder& place) {
+std::string FindBehind(const RunState& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.all_nodes()) {
     const auto partitions = node->life()->node().DescribePartitions();
@@ -47,7 +47,7 @@ std::string FindBehind(const RunFolder& place) {
   return {};
 }
 
-std::string FindUncheckedRecovery(RunFolder& place) {
+std::string FindUncheckedRecovery(RunState& place) {
   for (const auto& node : place.all_nodes()) {
     const Result<cluster::RecoveryReport> report =
         node->life()->node().admin().DescribeRecovery().at(node->id());
@@ -91,7 +91,7 @@ void SimulatedYear::Happen() {
 }
 
 void SimulatedYear::CutPowerOfOne() {
-  const RunFolder::Nodes nodes = place_.all_nodes();
+  const RunState::Nodes nodes = place_.all_nodes();
   const std::shared_ptr<SimulatedNode>& node = nodes[prng_.Below(nodes.size())];
   team_.Work();
   Tell(node->name() + " loses power");
@@ -135,7 +135,7 @@ void SimulatedYear::LetPositionsBeListed() {
 
 // The jobs get a chance to do harm, and then must come due as if nothing had happened.
 void SimulatedYear::RunWithWrongClock() {
-  const RunFolder::Nodes nodes = place_.all_nodes();
+  const RunState::Nodes nodes = place_.all_nodes();
   SimulatedNode& node = *nodes[prng_.Below(nodes.size())];
   const WrongClock clock = ChooseWrongClock();
   const bool is_believed =
@@ -319,7 +319,7 @@ void SimulatedYear::FollowPlan(const cluster::RecoveryPlan& plan, const Historie
 // Until then no job may delete it.
 void SimulatedYear::DiscardSetAside() {
   CheckKept();
-  for (const auto& node : set_aside_.empty() ? RunFolder::Nodes() : place_.all_nodes()) {
+  for (const auto& node : set_aside_.empty() ? RunState::Nodes() : place_.all_nodes()) {
     Insist(node->name() + " discards what is set aside", [&node]() -> Status {
       QUORATE_TRY(node->life()->node().admin().DiscardKept(node->id()));
       return Ok();

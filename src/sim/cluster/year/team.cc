@@ -33,7 +33,7 @@ std::string YearTeam::NewName(const char* kind) {
   return fmt::format("{}-{}", kind, ++last_number_);
 }
 
-std::shared_ptr<NodeLife> YearTeam::AnyLife(const RunFolder::Nodes& nodes) {
+std::shared_ptr<NodeLife> YearTeam::AnyLife(const RunState::Nodes& nodes) {
   std::vector<std::shared_ptr<NodeLife>> running;
   for (const auto& node : nodes) {
     if (std::shared_ptr<NodeLife> life = node->life()) {

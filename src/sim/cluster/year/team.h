@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/prng.h"
-#include "sim/cluster/place.h"
 #include "sim/cluster/requests.h"
+#include "sim/cluster/run_state.h"
 #include "sim/cluster/year/ledger.h"
 
 namespace quorate::sim {
@@ -20,7 +20,7 @@ class YearTeam {
   using Insist = std::function<void(const std::string& what, const std::function<Status()>&)>;
 
   // All references outlive it.
-  YearTeam(RunFolder& place, YearLedger& ledger, Prng& prng, Insist insist)
+  YearTeam(RunState& place, YearLedger& ledger, Prng& prng, Insist insist)
       : place_(place), ledger_(ledger), prng_(prng), insist_(std::move(insist)) {}
 
   // All calls block.
@@ -36,7 +36,7 @@ class YearTeam {
  private:
   YearRepository& AnyRepository();
   std::string NewName(const char* kind);
-  std::shared_ptr<NodeLife> AnyLife(const RunFolder::Nodes& nodes);
+  std::shared_ptr<NodeLife> AnyLife(const RunState::Nodes& nodes);
   Status Send(const std::string& name, service::Effect effect,
               std::function<Status(const ServedRequest&)> serve);
   Result<std::optional<git::ObjectId>> ReadTip(const std::string& name);
@@ -46,7 +46,7 @@ class YearTeam {
   void Fork();
   void Delete();
 
-  RunFolder& place_;
+  RunState& place_;
   YearLedger& ledger_;
   Prng& prng_;
   const Insist insist_;

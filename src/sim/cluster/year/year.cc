@@ -112,7 +112,7 @@ void SimulatedYear::Begin() {
   Start({});
 }
 
-void SimulatedYear::Stop(const RunFolder::Nodes& nodes) {
+void SimulatedYear::Stop(const RunState::Nodes& nodes) {
   for (const auto& node : nodes) {
     if (node->life() != nullptr) {
       run_.errands_.emplace_back([node] { node->Stop(); });
@@ -122,7 +122,7 @@ void SimulatedYear::Stop(const RunFolder::Nodes& nodes) {
 }
 
 // Returns when all groups have their voters.
-void SimulatedYear::Start(const RunFolder::Nodes& nodes) {
+void SimulatedYear::Start(const RunState::Nodes& nodes) {
   for (const auto& node : nodes) {
     run_.errands_.emplace_back([this, node] { run_.Start(*node); });
   }

@@ -34,8 +34,8 @@ class SimulatedYear {
   void Insist(const std::string& what, const std::function<Status()>& request);
 
   void Begin();
-  void Stop(const RunFolder::Nodes& nodes);
-  void Start(const RunFolder::Nodes& nodes);
+  void Stop(const RunState::Nodes& nodes);
+  void Start(const RunState::Nodes& nodes);
   void RestartAll();
   void Work();
   void NoteMoment();
@@ -70,7 +70,7 @@ class SimulatedYear {
   void DiscardSetAside();
 
   SimulationRun& run_;
-  RunFolder& place_;
+  RunState& place_;
   Prng& prng_;
   const UnixTime begun_ = TrueNow();
   bool restarts_nightly_ = false;

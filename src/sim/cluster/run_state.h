@@ -1,4 +1,4 @@
-// RunFolder: the nodes and repositories of a simulation run, and what its threads tell each other.
+// RunState: the nodes and repositories of a simulation run, and what its threads tell each other.
 #pragma once
 
 #include <array>
@@ -57,7 +57,7 @@ struct SimulatedRepository {
 };
 
 // Safe from any thread.
-class RunFolder {
+class RunState {
  public:
   using Nodes = std::vector<std::shared_ptr<SimulatedNode>>;
 

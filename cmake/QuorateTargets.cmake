@@ -2,6 +2,7 @@
 #   quorate_module(<name> HEADERS ... SOURCES ... TESTS ... TEST_DEPS <targets> DEPS <modules>
 #                  EXTERNAL <targets in our headers> PRIVATE_EXTERNAL <targets in .cc files only>
 #                  COLD if it mostly waits for other modules or programs, so that -O1 is enough
+#                  SIMULATED_TESTS if its tests run on simulated time, which excludes sockets
 #                  INJECTED_BUGS <sources for tests that inject bugs; not in a build without tests>
 #                  PRECOMPILE <headers that most of its .cc files include and other modules do not>)
 #   quorate_testing(<name> HEADERS ... SOURCES ... DEPS <targets>)   fakes for other modules' tests
@@ -69,7 +70,7 @@ include(QuorateUnity)
 include(QuorateFuzzer)
 
 function(quorate_module name)
-  cmake_parse_arguments(M "COLD" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(M "COLD;SIMULATED_TESTS" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
   list(TRANSFORM M_DEPS PREPEND quorate::)
   if(BUILD_TESTING)
     list(APPEND M_SOURCES ${M_INJECTED_BUGS})
@@ -99,9 +100,13 @@ function(quorate_module name)
   if(M_TESTS AND BUILD_TESTING)
     include(GoogleTest)
     list(TRANSFORM M_TEST_DEPS PREPEND quorate::)
+    set(main GTest::gtest_main)
+    if(M_SIMULATED_TESTS)
+      set(main quorate_simulated_main)
+    endif()
     add_executable(${name}_test ${M_TESTS})
     target_link_libraries(${name}_test PRIVATE quorate::${name} ${M_TEST_DEPS}
-                          GTest::gtest GTest::gmock GTest::gtest_main)
+                          GTest::gtest GTest::gmock ${main})
     quorate_precompile_test(${name}_test)
     quorate_unity(${name}_test)
     gtest_discover_tests(${name}_test TEST_PREFIX ${name}. WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}

@@ -1,6 +1,6 @@
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
-quorate_module(cluster COLD
+quorate_module(cluster COLD SIMULATED_TESTS
   HEADERS
     cluster_admin.h
     cluster_services.h

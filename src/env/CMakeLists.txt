@@ -89,4 +89,8 @@ if(BUILD_TESTING)
   endif()
   target_link_libraries(quorate_scheduler PUBLIC quorate::base)
   quorate_precompile(quorate_scheduler)
+
+  add_library(quorate_simulated_main STATIC testing/scheduler/test_main.cc)
+  target_link_libraries(quorate_simulated_main PUBLIC quorate_scheduler GTest::gtest GTest::gmock)
+  quorate_precompile_test(quorate_simulated_main)
 endif()

@@ -1,17 +1,25 @@
-// Crashes in the middle of creating and deleting: a child process is killed at a fault point, and
-// the next Open() finishes what it had begun.
+// A child process dies in the middle of creating, deleting or syncing, and the next Open() finishes
+// what it had begun.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
+#include <thread>
 #include <tuple>
+#include <utility>
 
 #include "base/fault_point.h"
 #include "cluster/testing/world.h"
+#include "env/testing/paths_below.h"
 #include "env/testing/temporary_folder.h"
+#include "git/testing/pack_builder.h"
+#include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {
@@ -87,6 +95,63 @@ TEST_P(DeleteCrashTest, NextOpenFinishesTheDeletion) {
   EXPECT_TRUE(world.Create("old"));
 }
 
+// The second parameter says whether the repository is "open" or "closed" during the sync.
+class FailedSyncTest : public NodeCrashTest {
+ protected:
+  // In the child. The objects have a disk of their own, and only its sync fails.
+  void PushAndFailToSync() {
+    World world(data_, mode());
+    world.options.sync_interval = std::chrono::hours(1);
+    world.options.transactions.log_bytes_kept = 0;
+    world.options.open_partitions_max = 1;
+    world.mounts.Mount(data_ + "/partitions");
+    QUORATE_CHECK(world.Open());
+    QUORATE_CHECK(Push(*world.Create("a").value()));
+    while (std::get<1>(GetParam()) == "closed" && !world.Create("b")) {
+      std::this_thread::yield();  // Another thread still holds the first repository.
+    }
+    world.mounts.FailSyncs(data_ + "/partitions");
+    world.mounts.on_sync = [] { std::fputs("syncing\n", stderr); };
+    world.Close();  // It syncs.
+  }
+
+  Status Push(Repository& repository) const {
+    const auto receiver = repository.objects().NewReceiver();
+    QUORATE_TRY(receiver->Write(push_.pack));
+    auto pack = QUORATE_TRY(receiver->Finish());
+    txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
+    QUORATE_TRY(transaction.StagePack(repository.id(), std::move(pack)));
+    QUORATE_TRY(txn::AwaitCommit(repository.transactions(), std::move(transaction)));
+    QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));  // Waits until it is applied.
+    return Ok();
+  }
+
+  const git::SmallPush push_ = git::MakeSmallPush(git::ObjectFormat::kSha1, "acknowledged");
+};
+
+TEST_P(FailedSyncTest, TheProcessEndsAndTheLogStillHasTheObjects) {
+  EXPECT_EXIT(PushAndFailToSync(), testing::KilledBySignal(SIGABRT), "syncing\n$");
+  // The kernel has dropped the pages that it could not write, so only the log has the push.
+  int emptied = 0;
+  for (const std::filesystem::path& path : env::PathsBelow(data_ + "/partitions")) {
+    if (path.extension() == ".pack") {
+      permissions(path, std::filesystem::perms::owner_all);
+      resize_file(path, 0);
+      ++emptied;
+    }
+  }
+  ASSERT_EQ(emptied, 1);
+
+  World world(data_, mode());
+  ASSERT_TRUE(world.Open());
+  const auto repository = world.Find("a");
+  ASSERT_TRUE(repository) << repository.error().ToString();
+  for (const git::ObjectId& id : {push_.commit, push_.tree, push_.blob}) {
+    EXPECT_TRUE((*repository)->objects().Read(id));
+  }
+  EXPECT_TRUE(World::Write(**repository, "k", "v"));
+}
+
 std::string TestName(const testing::TestParamInfo<std::tuple<LogMode, std::string>>& info) {
   return (std::get<0>(info.param) == LogMode::kRaft ? "raft_" : "local_") + std::get<1>(info.param);
 }
@@ -100,6 +165,10 @@ INSTANTIATE_TEST_SUITE_P(Points, DeleteCrashTest,
                          testing::Combine(testing::Values(LogMode::kRaft, LogMode::kLocal),
                                           testing::Values("delete_after_mark",
                                                           "delete_after_destroy")),
+                         TestName);
+INSTANTIATE_TEST_SUITE_P(Repositories, FailedSyncTest,
+                         testing::Combine(testing::Values(LogMode::kRaft, LogMode::kLocal),
+                                          testing::Values("open", "closed")),
                          TestName);
 
 }  // namespace

@@ -19,6 +19,7 @@ class FakeMounts final : public Mounts {
  public:
   struct Disk {
     Result<FreeSpace> space = FreeSpace{.bytes = 1ULL << 40, .files = 1ULL << 30};
+    bool fails_syncs = false;
     int syncs = 0;
     int questions = 0;  // Calls of GetFreeSpace().
   };
@@ -30,6 +31,10 @@ class FakeMounts final : public Mounts {
   void SetSpace(const std::string& disk, Result<FreeSpace> space) {
     const std::lock_guard lock(mutex_);
     disks_[disk].space = std::move(space);
+  }
+  void FailSyncs(const std::string& disk) {
+    const std::lock_guard lock(mutex_);
+    disks_[disk].fails_syncs = true;
   }
   Disk Inspect(const std::string& disk) {
     const std::lock_guard lock(mutex_);
@@ -50,8 +55,9 @@ class FakeMounts final : public Mounts {
     Status Sync() override {
       mounts_.on_sync();
       const std::lock_guard lock(mounts_.mutex_);
-      ++mounts_.disks_[name_].syncs;
-      return Ok();
+      Disk& disk = mounts_.disks_[name_];
+      ++disk.syncs;
+      return disk.fails_syncs ? Status(Error(Code::kInternal, "Input/output error")) : Ok();
     }
     Result<FreeSpace> GetFreeSpace() override {
       const std::lock_guard lock(mounts_.mutex_);

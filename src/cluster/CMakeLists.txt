@@ -16,6 +16,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/node_events.h
     common/node_options.h
     common/overdue_jobs.h
+    common/paused_tasks.h
     common/periodic_tasks.h
     common/replica_ids.h
     common/repository.h
@@ -166,6 +167,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_status.cc
     common/init_request.cc
     common/limited_pool.cc
+    common/paused_tasks.cc
     common/periodic_tasks.cc
     common/signed_tickets.cc
     disk/data_directory.cc

@@ -150,6 +150,8 @@ TEST_F(ClusterClockTest, ANodeThatStartsWithAWrongClockSaysSo) {
 }
 
 TEST_F(ClusterClockTest, SleepingGroupsArePrunedAndRepackedOnAllNodes) {
+  Resume("choose_repack");
+  Resume("find_prunable");
   idle_close_after_ = std::chrono::seconds(1);
   for (std::size_t index = 0; index < 3; ++index) {
     Start(index);

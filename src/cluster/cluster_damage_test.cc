@@ -13,6 +13,7 @@ class ClusterDamageTest : public ClusterTest {
  protected:
   // Each push becomes a pack.
   void ScrubEvery(std::chrono::seconds interval) {
+    Resume("scrub");
     configure_ = [interval](NodeOptions& options) {
       options.objects.inline_bytes_max = 1;
       options.scrub_interval = interval;
@@ -86,6 +87,7 @@ TEST_F(ClusterDamageTest, AMissingPackIsReported) {
 }
 
 TEST_F(ClusterDamageTest, ACopyTakesNoRottenPack) {
+  Resume("balance");
   ScrubEvery(std::chrono::seconds(0));
   const PartitionId partition = Replicate("a");
   ASSERT_TRUE(Push(*nodes_[0], "a", "text"));

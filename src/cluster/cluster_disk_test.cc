@@ -80,6 +80,7 @@ TEST_F(ClusterDiskTest, WithoutAMajorityThatHasRoomOnlyReadsGoOn) {
 }
 
 TEST_F(ClusterDiskTest, ReplicasLeaveANodeThatStaysFull) {
+  Resume("balance");
   configure_ = [](NodeOptions& options) { options.replace_after = std::chrono::seconds(2); };
   Replicate("a");
   Fill(2);

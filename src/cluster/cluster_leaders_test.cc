@@ -38,6 +38,7 @@ class ClusterLeadersTest : public ClusterTest {
 };
 
 TEST_F(ClusterLeadersTest, AFarNodeLeadsOnlyWhatItIsGivenWhileItIsFar) {
+  Resume("balance");
   const PartitionId partition = Replicate("a");
   ASSERT_TRUE(Eventually(
       [&] { return ChooseFirst(kMetaPartition) && ChooseFirst(partition) && FirstLeads(2); }));

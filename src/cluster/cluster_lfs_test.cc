@@ -253,6 +253,7 @@ TEST_F(ClusterLfsTest, ErasingLeavesNoPartOfAnInterruptedCopy) {
 }
 
 TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {
+  Resume("scrub");
   configure_ = [](NodeOptions& options) {
     options.scrub_interval = std::chrono::milliseconds(100);
   };
@@ -271,6 +272,7 @@ TEST_F(ClusterLfsTest, TheScrubberMendsDamagedAndLostFiles) {
 }
 
 TEST_F(ClusterLfsTest, TheScrubberDoesNotSuspectACopyThatLacksFilesYet) {
+  Resume("scrub");
   configure_ = [](NodeOptions& options) {
     options.scrub_interval = std::chrono::milliseconds(100);
     options.copy_bytes_per_second = 200'000;  // The copy lasts for several passes.

@@ -199,6 +199,7 @@ TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
 }
 
 TEST_F(ClusterNamesTest, ANodeForksWhileAReplicaMovesToIt) {
+  Resume("balance");
   const PartitionId origin = Replicate("a");
   World& fourth = Start(3);
   ASSERT_TRUE(Eventually([&] {

@@ -128,6 +128,7 @@ TEST_F(ClusterTest, AReplicaThatLagsGetsTheObjectsThatItLacks) {
 }
 
 TEST_F(ClusterTest, AFourthNodeGetsItsShare) {
+  Resume("balance");
   World& first = Start(0);
   Start(1);
   Start(2);
@@ -180,6 +181,7 @@ PartitionDescription DescribeNewestPartition(World& world) {
 }
 
 TEST_F(ClusterTest, AnOrderedMoveEnds) {
+  Resume("balance");
   World& first = Start(0);
   Start(1);
   Start(2);
@@ -199,6 +201,7 @@ TEST_F(ClusterTest, AnOrderedMoveEnds) {
 
 // With four voters, a split of the network into two and two would stop the repository.
 TEST_F(ClusterTest, AGroupHasThreeVotersWhileTheReplicaOfItsLeaderMoves) {
+  Resume("balance");
   World& first = Start(0);
   Start(1);
   Start(2);
@@ -223,6 +226,7 @@ TEST_F(ClusterTest, AGroupHasThreeVotersWhileTheReplicaOfItsLeaderMoves) {
 }
 
 TEST_F(ClusterTest, ANodeWithAWrongClockDoesNotLead) {
+  Resume("balance");
   World& first = Start(0);
   World& second = Start(1);
   Start(2);
@@ -471,6 +475,21 @@ TEST_F(ClusterTest, ANodeForgetsTheClosingOfADeletedRepositoryOnly) {
 
   ASSERT_TRUE(world.Delete("goes"));
   EXPECT_TRUE(Eventually([&] { return closed() == std::vector{stays}; }));
+}
+
+TEST_F(ClusterTest, APausedTaskRunsOnlyAfterItIsResumed) {
+  configure_ = [](NodeOptions& options) { options.scrub_interval = milliseconds(100); };
+  World& world = Start(0);
+  const auto runs = [&world](std::string_view task) {
+    return world.metrics.Value("quorate_task_runs_total", {{"task", std::string(task)}});
+  };
+  EXPECT_EQ(SetPausedTasks({"scrub", "balanse"}).error().code(), Code::kInvalidArgument);
+  ASSERT_TRUE(Eventually([&] { return runs("hibernate") >= 5; }));
+  for (const std::string_view task : kPausableTasks) {
+    EXPECT_EQ(runs(task), 0) << task;
+    Resume(task);
+    EXPECT_TRUE(Eventually([&] { return runs(task) > 0; })) << task;
+  }
 }
 
 TEST(PartitionRegistryTest, ForgetsTheLastLeaderOfADeletedPartitionOnly) {

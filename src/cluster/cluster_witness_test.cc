@@ -47,6 +47,7 @@ class ClusterWitnessTest : public ClusterTest {
 
  protected:
   ClusterWitnessTest() {
+    Resume("scrub");
     configure_ = [this](NodeOptions& options) { options.scrub_interval = scrub_interval_; };
   }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/catch_exceptions.h"
+#include "cluster/common/paused_tasks.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
@@ -50,6 +51,9 @@ void PeriodicTasks::RunTasks(const Round& round) {
   for (const Task& task : round.tasks) {
     if (cancelled_) {
       return;
+    }
+    if (IsTaskPaused(task.name)) {
+      continue;
     }
     const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
     bool returned = false;

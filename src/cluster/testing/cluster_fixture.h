@@ -1,4 +1,5 @@
 // Several nodes in one process, on real files and threads, that reach one another through memory.
+// Balancing, repacking, pruning and scrubbing are paused until a test resumes them.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -6,12 +7,15 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <iostream>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <vector>
 
 #include "cluster/cluster_admin.h"
+#include "cluster/common/paused_tasks.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
@@ -22,12 +26,17 @@ namespace quorate::cluster {
 
 class ClusterTest : public ::testing::Test {
  public:
+  ClusterTest() { QUORATE_CHECK(SetPausedTasks(paused_)); }
   ~ClusterTest() override {
+    if (HasFailure()) {
+      PrintLogs();
+    }
     for (auto& node : nodes_) {
       if (node != nullptr) {
         node->Close();
       }
     }
+    QUORATE_CHECK(SetPausedTasks({}));
   }
 
  protected:
@@ -35,6 +44,11 @@ class ClusterTest : public ::testing::Test {
   static constexpr std::chrono::seconds kWaitMax{60};
 
   static std::string AddressOf(std::size_t index) { return "node-" + std::to_string(index); }
+
+  void Resume(std::string_view task) {
+    QUORATE_CHECK(std::erase(paused_, task) == 1);
+    QUORATE_CHECK(SetPausedTasks(paused_));
+  }
 
   // A node that does not run yet. All but the first join it.
   World& Prepare(std::size_t index) {
@@ -182,6 +196,19 @@ class ClusterTest : public ::testing::Test {
   env::TemporaryFolder folder_;
   std::chrono::nanoseconds idle_close_after_ = NodeOptions().idle_close_after;
   std::vector<std::unique_ptr<World>> nodes_;
+
+ private:
+  void PrintLogs() const {
+    for (const auto& node : nodes_) {
+      if (node != nullptr) {
+        for (const std::string& line : node->logger.lines()) {
+          std::cout << node->options.peer_address << ": " << line << '\n';
+        }
+      }
+    }
+  }
+
+  std::vector<std::string> paused_{kPausableTasks.begin(), kPausableTasks.end()};
 };
 
 }  // namespace quorate::cluster

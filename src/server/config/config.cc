@@ -43,8 +43,9 @@ constexpr auto kFormerKeys = std::to_array<std::string_view>(
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
-constexpr auto kListKeys = std::to_array<std::string_view>(
-    {"server.join", "server.proxies", "auth.proxy_from", "webhooks.allow", "webhooks.no_proxy"});
+constexpr auto kListKeys =
+    std::to_array<std::string_view>({"server.join", "server.proxies", "auth.proxy_from",
+                                     "webhooks.allow", "webhooks.no_proxy", "unsafe.paused_tasks"});
 
 const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
@@ -155,6 +156,7 @@ const std::vector<Key>& Keys() {
       {"observability.log_format", &Config::log_format},
       {"observability.partition_metrics", &Config::partition_metrics},
       {"unsafe.fault_points", &Config::fault_points},
+      {"unsafe.paused_tasks", &Config::paused_tasks},
       {"unsafe.cluster_version", &Config::cluster_version, 0, 1000},
   };
   return keys;

@@ -169,6 +169,7 @@ struct Config {
 
   // [unsafe]
   std::string fault_points;
+  std::string paused_tasks;
   std::int64_t cluster_version = 0;  // 0: the newest.
 };
 

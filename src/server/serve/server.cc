@@ -13,6 +13,7 @@
 #include "base/fault_point.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
+#include "cluster/common/paused_tasks.h"
 #include "env/thread.h"
 #include "env/wait.h"
 #include "git/command.h"
@@ -57,6 +58,22 @@ Status CheckServes(const cluster::Node& node) {
 void EndAtOnce(const Error& why) {
   fmt::print(stderr, "quorate: {}\n", why.message());
   std::_Exit(1);
+}
+
+Status ApplyUnsafeKeys(const Config& config, env::Logger& logger) {
+  if (!config.fault_points.empty()) {
+    QUORATE_TRY(ArmFaultPoints(config.fault_points));
+    logger.Warn("fault points armed: this server will fail on purpose",
+                {{"points", config.fault_points}});
+  }
+  if (!config.paused_tasks.empty()) {
+    if (Status paused = cluster::SetPausedTasks(SplitList(config.paused_tasks)); !paused) {
+      return std::move(paused).error().Wrap("unsafe.paused_tasks");
+    }
+    logger.Warn("background tasks paused: this server is for tests only",
+                {{"tasks", config.paused_tasks}});
+  }
+  return Ok();
 }
 
 }  // namespace
@@ -124,11 +141,7 @@ void Server::OnStop(std::string_view name, std::function<void()> stop) {
 }
 
 Status Server::StartNode(const Options& options) {
-  if (!config_.fault_points.empty()) {
-    QUORATE_TRY(ArmFaultPoints(config_.fault_points));
-    deps_.logger.Warn("fault points armed: this server will fail on purpose",
-                      {{"points", config_.fault_points}});
-  }
+  QUORATE_TRY(ApplyUnsafeKeys(config_, deps_.logger));
   QUORATE_TRY(CreatePrivateDirectory(config_.data));
   if (const auto reason =
           QUORATE_TRY(GiveWay(config_, options.mistaken_by, files_, deps_.logger))) {

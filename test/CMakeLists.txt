@@ -1,11 +1,25 @@
 # End-to-end tests: real git against the real binary. crash.sh takes the number of random kills; the long one is "slow".
+
+# tools/test runs these scripts, one for each feature. The other quick ones get the label "extended", for tools/test --all.
+set(one_for_each_feature
+  push_and_clone fetch protocols shared_clones concurrency outcome ssh https
+  admin config follow rename forks import quotas fairness
+  access oidc sign_in
+  browse downloads json_writes page
+  lfs lfs_locks hooks webhooks mirrors gitlab_traffic
+  four_nodes replace_node certificates balance read_replicas stale_reads
+  backup damaged_replica recover upgrade earlier_releases)
+
 function(quorate_e2e name)
   cmake_parse_arguments(E "" "SCRIPT;LABEL;TIMEOUT;NODES" "ARGUMENTS" ${ARGN})
   if(NOT E_NODES)
     set(E_NODES 1)
   endif()
+  if(E_LABEL STREQUAL e2e AND NOT name IN_LIST one_for_each_feature)
+    list(APPEND E_LABEL extended)
+  endif()
   add_test(NAME e2e.${name} COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/e2e/${E_SCRIPT} ${E_ARGUMENTS})
-  set_tests_properties(e2e.${name} PROPERTIES LABELS ${E_LABEL} TIMEOUT ${E_TIMEOUT}
+  set_tests_properties(e2e.${name} PROPERTIES LABELS "${E_LABEL}" TIMEOUT ${E_TIMEOUT}
                        ENVIRONMENT "QUORATE=$<TARGET_FILE:quorate>;QUORATE_NODES=${E_NODES}")
 endfunction()
 
@@ -119,5 +133,5 @@ quorate_e2e(package SCRIPT package.sh LABEL slow TIMEOUT 3600)
 # Its nodes preload a library, which the runtime of a sanitizer does not allow.
 if(NOT QUORATE_SANITIZE)
   add_test(NAME e2e.damage COMMAND ${PROJECT_SOURCE_DIR}/tools/damage --binary $<TARGET_FILE:quorate> --seed 1 --seconds 15 --jobs 3)
-  set_tests_properties(e2e.damage PROPERTIES LABELS e2e TIMEOUT 1200)
+  set_tests_properties(e2e.damage PROPERTIES LABELS "e2e;extended" TIMEOUT 1200)
 endif()

@@ -4,6 +4,7 @@
 # usage: earlier_releases.sh [FIXTURE...]     default: all
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/../e2e/lib.sh"
+resume_all_tasks  # They must accept the old data, too.
 # shellcheck disable=SC2016  # Bodies are expanded when they run.
 
 fixtures=("$@")

@@ -4,6 +4,7 @@
 # usage: QUORATE=BINARY make_fixture.sh RELEASE     writes test/compat/RELEASE.tar.xz: data/, and expected/ with what clients see
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/../e2e/lib.sh"
+resume_all_tasks  # A former release cannot pause them.
 set -e
 
 [[ $# == 1 ]] || { sed -n 's/^# usage/usage/p' "$0" >&2; exit 2; }

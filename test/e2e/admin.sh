@@ -107,4 +107,10 @@ test_expect_success 'SIGTERM while a push is under way: the client sees no error
 test_expect_success 'completion scripts parse' '
   "$QUORATE" completion bash >c.bash && bash -n c.bash && grep "repo create" c.bash && "$QUORATE" completion zsh >/dev/null'
 
+test_expect_success 'a paused task is in the log, and a misspelled one ends the server' '
+  resume_all_tasks && printf "[unsafe]\npaused_tasks = [\"scrub\", \"balance\"]\n" >paused.toml && start_member paused --config paused.toml &&
+  grep "warn .*background tasks paused.*scrub,balance" "$work/paused.log" &&
+  sed -i s/balance/balanse/ paused.toml && same "$(exit_code "$QUORATE" serve --data "$work/bad" --config paused.toml 2>err)" 1 &&
+  grep "unsafe.paused_tasks: .balanse. is not one of" err'
+
 test_done

@@ -5,6 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/unpacked.sh
 source "$(dirname "$0")/unpacked.sh"
+resume_all_tasks  # Some alerts watch them.
 
 unpack promtool || exit 1
 promtool() { "$unpacked/usr/bin/promtool" "$@"; }

@@ -2,6 +2,7 @@
 # Replicas and leaderships move between nodes: when nodes are drained, are lost, or join.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_tasks balance
 
 # load NODE MEMBER: what NODE reports of a member.
 load() { curl --silent --fail "${url_of[$1]}/api/v1/cluster/nodes/$2" | python3 -c 'import json, sys

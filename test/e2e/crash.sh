@@ -4,6 +4,7 @@
 # usage: crash.sh [ROUNDS]     rounds at random moments, beside one at each fault point (default 3)
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks  # A kill may hit them, too.
 
 rounds=${1:-3}
 pushers=4

@@ -3,6 +3,7 @@
 # Scenarios: A-01, A-02, A-09, A-11, A-12, RC-14, M-35.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_tasks choose_repack find_prunable
 
 printf '[timeouts]\nhooks_ms = 120000\n' >"$work/config"
 start_server --create-on-push true --config "$work/config" || exit 1

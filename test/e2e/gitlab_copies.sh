@@ -4,6 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/gitlab/lib.sh
 source "$(dirname "$0")/gitlab/lib.sh"
+resume_tasks choose_repack find_prunable
 
 # Replicas move all the time, but nodes 1 and 2 keep theirs, because each is alone in its zone.
 zones=([1]=a b c c)

@@ -5,6 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/gitlab/lib.sh
 source "$(dirname "$0")/gitlab/lib.sh"
+resume_tasks choose_repack find_prunable
 
 name=gitlab/default/project
 hook_port=$(free_port)

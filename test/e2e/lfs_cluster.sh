@@ -20,13 +20,11 @@ at() { echo "http://ann:$token@${url_of[$1]#http://}/team/art.git"; }
 stored() { grep . <(find "$work/data-$1/partitions" -name "$(lfs_id "$2")"); } # find fails if a folder vanishes.
 lose() { kill -KILL "${pid[$1]}" && { wait "${pid[$1]}" || true; } 2>/dev/null; }
 
-# The fourth node is drained, or the balancer would give it the replica of a node whose disk was just full.
 test_expect_success 'the files of the first push create the repository' '
   for node in 1 2 3 4; do start_member $node || return 1; done &&
   token=$("$QUORATE" user create ann --admin --server "${url_of[1]}" | sed -n "s/^token: //p") &&
   for n in 1 2 3 4 5 6 7 8; do lfs_commit w $n.bin $((n * 30000)) || return 1; done &&
-  lfs_push w "$(at 1)" && find_replicas && [[ $fourth == [234] ]] &&
-  eventually "$QUORATE" cluster drain $fourth --server "unix:$work/data-1/admin.sock"'
+  lfs_push w "$(at 1)" && find_replicas && [[ $fourth == [234] ]]'
 
 test_expect_success 'the node without a replica takes files and serves them' '
   lfs_commit w large.bin 20000000 && lfs_push w "$(at $fourth)" && lfs_clones "$(at $fourth)" w && test_must_fail stored $fourth w/large.bin'

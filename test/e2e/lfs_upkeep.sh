@@ -3,6 +3,7 @@
 export QUORATE_NODES=3
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_tasks choose_repack find_prunable
 
 git lfs install --skip-repo >/dev/null || exit 1
 repo() { "$QUORATE" repo "$@" --server "$url"; }

@@ -5,6 +5,7 @@
 #   test_must_fail COMMAND...                       fails, but by exit code, not by a signal
 #   start_server [options of quorate serve]; stop_server; kill_server; $url, $server_pid, $data
 #   start_member NAME [options]; ${pid[NAME]}, ${url_of[NAME]}
+#   resume_tasks NAME...; resume_all_tasks          nodes that start afterwards run these background tasks
 #
 # The binary is $QUORATE (default: the debug build). With VERBOSE=1 the commands' output is shown. With QUORATE_NODES=3 the
 # server is a cluster of three nodes whose leaders change all the time.
@@ -57,6 +58,25 @@ cleanup() {
 }
 trap cleanup EXIT
 
+# These would move replicas and rewrite files under a test. A former release knows no pause, and needs an empty list.
+read -ra paused_tasks <<<"${QUORATE_PAUSED_TASKS-balance choose_repack find_prunable scrub}"
+resume_all_tasks() { paused_tasks=(); }
+resume_tasks() {
+  local task left=()
+  for task in "${paused_tasks[@]}"; do
+    [[ " $* " == *" $task "* ]] || left+=("$task")
+  done
+  paused_tasks=("${left[@]}")
+}
+
+# with_paused_tasks FILE: prints that configuration with the key unsafe.paused_tasks.
+with_paused_tasks() {
+  awk -v key="paused_tasks = \"${paused_tasks[*]}\"" '
+    { print }
+    $0 == "[unsafe]" { print key; added = 1 }
+    END { if (!added) print "[unsafe]\n" key }' <"$1"
+}
+
 # Starts the server on $data and waits until it is ready; $url is then its address.
 start_server() {
   start_node server "$data" "$@" || return
@@ -67,8 +87,16 @@ start_server() {
 
 # start_node NAME DATA [options]: $node_pid and $node_url; its files are $work/NAME.out and $work/NAME.log.
 start_node() {
-  local name=$1 directory=$2 tries
+  local name=$1 directory=$2 tries config=/dev/null options=()
   shift 2
+  if ((${#paused_tasks[@]})); then
+    while (($#)); do
+      if [[ $1 == --config ]]; then config=$2 && shift; else options+=("$1"); fi
+      shift
+    done
+    with_paused_tasks "$config" >"$work/$name.paused" || return
+    set -- "${options[@]}" --config "$work/$name.paused"
+  fi
   # Other nodes find a node that was restarted at the same address.
   [[ -s $work/$name.peer ]] || free_port >"$work/$name.peer"
   : >"$work/$name.out"

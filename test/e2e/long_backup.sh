@@ -2,6 +2,7 @@
 # After many pushes a restore reads few files.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_tasks choose_repack find_prunable
 
 archive=$work/archive
 mkdir "$archive"

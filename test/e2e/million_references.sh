@@ -2,6 +2,7 @@
 # A repository of a million references is archived, expired and restored. Its base exceeds the largest log entry.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks  # The limits hold beside them.
 
 references=${REFERENCES:-1000000}
 per_push=20000

@@ -5,6 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/mirror_lib.sh
 source "$(dirname "$0")/mirror_lib.sh"
+resume_all_tasks
 
 echo 'keep = "30d"' >>"$work/config"
 source_git=$work/trash/old/tool.git

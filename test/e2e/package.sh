@@ -5,6 +5,7 @@ export RUSTUP_HOME=${RUSTUP_HOME:-$HOME/.rustup} CARGO_HOME=${CARGO_HOME:-$HOME/
 CCACHE_DIR=$(ccache --get-config cache_dir) && export CCACHE_DIR
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks
 
 # One build serves both. It shares ccache with other builds, which needs their locale: ccache hashes LC_ALL.
 clone=$source_dir/build/package-clone

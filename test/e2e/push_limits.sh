@@ -3,6 +3,7 @@
 # Packs and objects get lower limits, which fit on a disk. The nodes need about 10 GB of memory together.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks  # The limits hold beside them.
 
 references=${REFERENCES:-1000000}
 if (($(awk '/^MemAvailable/ { print $2 }' /proc/meminfo) < references * 10)); then

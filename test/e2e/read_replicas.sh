@@ -4,6 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/lfs_lib.sh
 source "$(dirname "$0")/lfs_lib.sh"
+resume_tasks balance choose_repack find_prunable  # The balancer must respect the zone that should lead.
 
 printf '[cluster]\nleader_zones = ["zone-3"]\nhold = ["team/"]\n' >"$work/all.toml"
 start() { start_member "$1" --config "$work/all.toml" --zone "zone-$1" "${@:2}"; }

@@ -2,6 +2,7 @@
 # Nodes of two releases work together, and one after the other is upgraded while people push.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks  # They must keep to the formats of the former release.
 
 # A node with this behaves like the release before.
 printf '[unsafe]\ncluster_version = 1\n' >"$work/before"

@@ -5,6 +5,7 @@
 former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" "${1:-0f12dd34}")} || exit
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_all_tasks  # The former release cannot pause them.
 
 former=$(realpath "$former")
 present=$(realpath "$QUORATE")

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs ctest so that tests that only wait run side by side, and prints the time of the slowest. tools/test calls it.
 
-There are two slots for each core. A test that waits takes one slot and any other takes two. Long tests start first.
-test/schedule.txt lists the long tests and which of them wait.
+There are two slots for each core. A test that waits or a short unit test takes one slot, and any other takes two. Long tests start first.
+test/schedule.txt lists the long tests and which of them wait. Unit tests keep their files in memory, unless TMPDIR is set.
 """
 
 import argparse
@@ -21,6 +21,8 @@ SLOTS_PER_CORE = 2
 WAITING_SHARE_MAX = 0.4  # Of one core.
 LISTED_SECONDS_MIN = 2
 SLOWEST_COUNT = 25
+MEMORY_FOLDER = "/dev/shm"
+MEMORY_FOLDER_BYTES_MIN = 4 << 30
 
 # Arguments: the file of times, the number of the test, its command. The processor time includes the children that the test waited for.
 LAUNCHER = """TIMEFORMAT="time $2 %R %U %S"
@@ -32,7 +34,7 @@ exit "$status"
 
 SCHEDULE_HEADER = """\
 # The long tests, for tools/run_tests.py: whether each mostly waits or computes, and about how many seconds it takes.
-# A test that is not listed computes. `tools/run_tests.py --save` enters the times of the last run: use it on an idle machine.
+# A test that is not listed is short. `tools/run_tests.py --save` enters the times of the last run: use it on an idle machine.
 """
 
 
@@ -77,7 +79,21 @@ def scheduled(properties: dict[str, Any], plan: Plan) -> dict[str, Any]:
     if cores > 1:
         # It leaves a slot to a test that waits. It starts first, because later so many slots are hardly ever free at once.
         return properties | {"PROCESSORS": cores * SLOTS_PER_CORE - 1, "COST": 100_000 + plan.seconds}
-    return properties | {"PROCESSORS": 1 if plan.waits else SLOTS_PER_CORE, "COST": plan.seconds}
+    # Short tests spend much of their time on starting and on brief waits, which would leave their core idle.
+    is_light = plan.waits or (plan.seconds == 0 and is_unit_test(properties))
+    return properties | {"PROCESSORS": 1 if is_light else SLOTS_PER_CORE, "COST": plan.seconds}
+
+
+def is_unit_test(properties: dict[str, Any]) -> bool:
+    return "unit" in properties.get("LABELS", [])
+
+
+def has_memory_folder() -> bool:
+    """On a disk, unit tests mostly wait for syncs. A container's folder may be tiny, or forbid the scripts that tests write."""
+    if "TMPDIR" in os.environ or not os.access(MEMORY_FOLDER, os.W_OK):
+        return False
+    found = os.statvfs(MEMORY_FOLDER)
+    return found.f_bavail * found.f_frsize >= MEMORY_FOLDER_BYTES_MIN and not found.f_flag & os.ST_NOEXEC
 
 
 def list_tests(build: Path, *ctest_options: str) -> list[dict[str, Any]]:
@@ -100,6 +116,7 @@ def names_in_shard(shard: slice, tests: list[dict[str, Any]], schedule: dict[str
 def write_tests(build: Path, folder: Path, schedule: dict[str, Plan], only: set[str] | None) -> None:
     """Copies the tests of `build` to `folder`, each with its slots and within the launcher."""
     tests = list_tests(build)
+    in_memory = has_memory_folder()
     folder.mkdir(exist_ok=True)
     (folder / "launch").write_text(LAUNCHER)
     (folder / "times").write_text("")
@@ -111,6 +128,8 @@ def write_tests(build: Path, folder: Path, schedule: dict[str, Plan], only: set[
                 continue
             command = ["bash", folder / "launch", folder / "times", number, *test.get("command", ["the-program-is-not-built"])]
             properties = scheduled({item["name"]: item["value"] for item in test.get("properties", [])}, schedule.get(name, Plan()))
+            if in_memory and is_unit_test(properties):
+                properties["ENVIRONMENT"] = [f"TMPDIR={MEMORY_FOLDER}", *properties.get("ENVIRONMENT", [])]
             print(f"add_test({quoted(name)}", *map(quoted, command), ")", file=file)
             print(f"set_tests_properties({quoted(name)} PROPERTIES", *(f"{key} {quoted(value)}" for key, value in properties.items()), ")", file=file)
 

@@ -147,7 +147,7 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.often = "clock";
        injected_bugs.lead_when_unwell = true;
      }},
-    {"time-goes-back", "an entry has the time of a clock that was set back", 40,
+    {"time-goes-back", "an entry has the time of a clock that was set back", 300,
      [](ClusterRunOptions& options) {
        options.often = "clock";
        options.inject = [](NodeOptions& node) { node.transactions.testing.trust_the_clock = true; };

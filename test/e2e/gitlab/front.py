@@ -175,6 +175,9 @@ class Call:
         self.write(stream, b"ok")
         return self.greeting.removeprefix(GREETING)
 
+    def on_message(self, message):
+        return first_field(message)
+
     def on_http2(self, body):
         for event in self.http2.receive_data(body):
             if isinstance(event, h2.events.DataReceived):
@@ -188,7 +191,7 @@ class Call:
                 self.ended = True
         output = b""
         while len(self.messages) >= (end := 5 + int.from_bytes(self.messages[1:5], "big")):
-            output += first_field(self.messages[5:end])
+            output += self.on_message(self.messages[5:end])
             self.messages = self.messages[end:]
         return b"" if self.side else output
 

@@ -1,0 +1,192 @@
+"""Sends one request over HTTP or gRPC, and classifies its answer by what the manual promises for it."""
+
+import contextlib
+import dataclasses
+import enum
+import functools
+import json
+import os
+import re
+import socket
+import subprocess
+import sys
+import time
+import urllib.parse
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+
+from google.protobuf import descriptor_pb2, message_factory, text_format
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "test/e2e/gitlab"))
+import front  # noqa: E402
+
+PATIENCE = 120  # Seconds. Only a fault waits so long.
+GITALY_TOKEN = os.environ["GITALY_TOKEN"] = "the-token-of-the-walk"
+# The members in which an RPC with the status OK reports a refusal.
+REFUSING_FIELDS = {"pre_receive_error", "commit_error", "create_tree_error", "index_error", "git_error", "resolution_error"}
+
+
+class WalkError(Exception):
+    """The walk could not prepare, disturb or observe a request."""
+
+
+class Verdict(enum.Enum):
+    DONE = "done"
+    REFUSED = "refused"  # Nothing was done, and the request is at fault.
+    TRY_AGAIN = "try again"  # Nothing was done, and the server is at fault.
+    UNKNOWN = "outcome unknown"
+    BROKEN = "broken"  # An internal error, or no complete answer.
+
+
+OF_ERROR_CODE = {
+    **dict.fromkeys(["not_leader", "unavailable", "deadline_exceeded", "resource_exhausted", "corruption", "cancelled"], Verdict.TRY_AGAIN),
+    "outcome_unknown": Verdict.UNKNOWN,
+    "internal": Verdict.BROKEN,
+}
+OF_GRPC_STATUS = {
+    "0": Verdict.DONE,
+    **dict.fromkeys(["3", "5", "6", "7", "9", "10", "16"], Verdict.REFUSED),
+    **dict.fromkeys(["8", "14"], Verdict.TRY_AGAIN),
+}
+
+
+@dataclasses.dataclass
+class Answer:
+    verdict: Verdict
+    status: int | str
+    body: bytes
+    headers: object = None
+
+    @property
+    def is_done(self):
+        return self.verdict == Verdict.DONE
+
+    def require(self):
+        if not self.is_done:
+            raise WalkError(f"a request of the walk itself has failed: {self}")
+        return self
+
+    def json(self):
+        return json.loads(self.require().body.splitlines()[-1])
+
+    def __str__(self):
+        return f"{self.verdict.value} ({self.status} {repr(self.body.strip()[-220:])[2:-1]})"
+
+
+def judge_report(report):
+    """The answer to a push. `ng` has no code, so the words decide who is at fault."""
+    if b"outcome unknown" in report:
+        return Verdict.UNKNOWN
+    if b"ng refs/" in report:
+        return Verdict.REFUSED if re.search(rb"missing|failed to update|cannot lock|no repository", report) else Verdict.TRY_AGAIN
+    return Verdict.DONE if b"ok refs/" in report else Verdict.BROKEN
+
+
+def judge_http(status, kind, body):
+    if status in (408, 429, 503):
+        return Verdict.TRY_AGAIN
+    if status >= 500:
+        return Verdict.BROKEN if b'"code":"internal"' in body else Verdict.UNKNOWN
+    if status >= 400:
+        return Verdict.REFUSED
+    if kind == "application/x-git-receive-pack-result":
+        return judge_report(body)
+    if kind == "application/x-ndjson" and body and (error := json.loads(body.splitlines()[-1]).get("error")):
+        return OF_ERROR_CODE.get(error["code"], Verdict.REFUSED)
+    return Verdict.DONE
+
+
+def read_body(response):
+    """A job that waits sends progress, so the socket's timeout would never end it."""
+    end, body = time.monotonic() + PATIENCE, b""
+    while piece := response.read1():
+        body += piece
+        if time.monotonic() > end:
+            raise TimeoutError(piece)
+    return body + response.read()  # Fails if the body was cut off.
+
+
+def http(node, method, target, body=None, headers=None, over_socket=False):
+    sent = {"Authorization": f"Bearer {node.cluster.token}"} if node.cluster.token and not over_socket else {}
+    if isinstance(body, dict):
+        body, sent["Content-Type"] = json.dumps(body).encode(), "application/vnd.git-lfs+json" if "/info/lfs/" in target else "application/json"
+    elif service := re.search(r"/(git-[a-z-]+)$", target):
+        sent["Content-Type"] = f"application/x-{service[1]}-request"
+    with contextlib.closing(HTTPConnection("127.0.0.1", node.http, timeout=PATIENCE)) as connection:
+        try:
+            if over_socket:
+                connection.sock = socket.socket(socket.AF_UNIX)
+                connection.sock.settimeout(PATIENCE)
+                connection.sock.connect(str(node.socket))
+            connection.request(method, target, body, {name: value for name, value in (sent | (headers or {})).items() if value})
+            response = connection.getresponse()
+            content = read_body(response)
+        except (OSError, HTTPException) as error:
+            return Answer(Verdict.BROKEN, "no answer", repr(error).encode())
+    return Answer(judge_http(response.status, response.headers.get_content_type(), content), response.status, content, response.headers)
+
+
+@functools.cache
+def message_classes():
+    """The classes of the request and the response, by Service/Method."""
+    command = ["protoc", "--proto_path", ROOT / "proto", "--include_imports", "-o/dev/stdout", *(ROOT / "proto/gitaly").glob("*.proto")]
+    files = descriptor_pb2.FileDescriptorSet.FromString(subprocess.check_output(command)).file
+    classes = message_factory.GetMessages(files)
+    return {
+        f"{service.name}/{method.name}": (classes[method.input_type[1:]], classes[method.output_type[1:]])
+        for file in files
+        for service in file.service
+        for method in service.method
+    }
+
+
+class WholeCall(front.Call):
+    def __init__(self, port, rpc):
+        super().__init__(port, rpc)
+        self.responses = []
+
+    def on_message(self, message):
+        self.responses.append(message)
+        return message
+
+    def on_side(self, stream, body):
+        was_open, output = self.side, super().on_side(stream, body)
+        if self.side and not was_open:
+            self.send_side(self.side_input)
+            self.send_side(b"")
+        return output
+
+    def run(self, requests, confirmation, side_input):
+        self.side_input, output = side_input, b""
+        for request in requests:
+            self.send(request)
+        if not confirmation:
+            self.end_requests()
+        for piece in self.receive():
+            if confirmation and not output and not self.ended:
+                self.send(confirmation)
+                self.end_requests()
+            output += piece
+        return output
+
+
+def grpc(node, rpc, requests, confirmation="", side_input=b""):
+    """The messages are in protobuf's text format. `confirmation` follows the first response."""
+    request_class, response_class = message_classes()[rpc]
+    *encoded, last = (text_format.Parse(text, request_class()).SerializeToString() for text in [*requests, confirmation])
+    try:
+        call = WholeCall(node.grpc, rpc)
+        output = call.run(encoded, last, side_input)
+    except OSError as error:
+        return Answer(Verdict.BROKEN, "no answer", repr(error).encode())
+    except front.CallFailed:
+        status, text = call.status.get(b"grpc-status", b"none").decode(), urllib.parse.unquote_to_bytes(call.status.get(b"grpc-message", b""))
+        return Answer(OF_GRPC_STATUS.get(status, Verdict.UNKNOWN if b"outcome unknown" in text else Verdict.BROKEN), f"gRPC {status}", text)
+    responses = [response_class.FromString(response) for response in call.responses]
+    if not side_input:
+        output = " ".join(text_format.MessageToString(response, as_one_line=True) for response in responses).encode()
+    if rpc.endswith(("/PostReceivePack", "/SSHReceivePack")):
+        return Answer(judge_report(output), "gRPC 0", output)
+    refuses = any(field.name in REFUSING_FIELDS for response in responses for field, _ in response.ListFields())
+    return Answer(Verdict.REFUSED if refuses else Verdict.DONE, "gRPC 0", output)

@@ -12,9 +12,15 @@ from samples import At, Loser
 
 APPEND, SNAPSHOT, HEARTBEAT, READ_INDEX = 3, 7, 8, 15  # consensus::MessageType
 # A write may wait for the end of a fault, so the fault ends after so many seconds. No check depends on this time.
-FAULT_LASTS = 1
+FAULT_LASTS = 0.5
 RESERVED_IDS_MAX = 400  # Each node takes the ids of new partitions from its own range.
 TRUTHFUL = {Verdict.DONE, Verdict.TRY_AGAIN, Verdict.UNKNOWN}
+
+
+def await_commit(request, gate):
+    wait_for("the commit", lambda: gate.passages() or request.done())
+    if not gate.passages():
+        raise WalkError(f"it has ended without a commit: {request.result()}")
 
 
 class Condition:
@@ -62,27 +68,35 @@ class Condition:
     def drop(self, case, kind, nodes=None):
         return Fault(nodes or [self.entry], f"cluster.deliver:{case.partition}:{kind}")
 
-    def gate(self, case, known):
-        if case.sample.at != At.NEW:
-            return self.fault(case, "txn.before_commit", holds=True)
-        unused = set(range(META + 1, max(known, default=META) + RESERVED_IDS_MAX)) - known
-        return Fault(self.voters, *(f"txn.before_commit:{partition}" for partition in unused), holds=True)
-
     @contextlib.contextmanager
     def staged(self, case):
         """Holds the write between its staging and its commit."""
         self.prepare(case)
-        known = self.cluster.partitions()
-        with self.gate(case, known) as gate:
-            request = case.start(self.entry)
-            wait_for("the commit", lambda: gate.passages() or request.done())
-            if not gate.passages():
-                raise WalkError(f"it has ended without a commit: {request.result()}")
+        with contextlib.ExitStack() as gates:
+            if case.sample.at == At.NEW:
+                request, gate = self.start_creation(case, gates)
+            else:
+                gate = gates.enter_context(self.fault(case, "txn.before_commit", holds=True))
+                request = case.start(self.entry)
+            await_commit(request, gate)
             if case.sample.relayed:  # A rival may commit on the same node.
                 gate.let_others_pass()
-            if case.sample.at == At.NEW:
-                (case.values["new_partition"],) = self.cluster.partitions() - known
             yield request, gate
+
+    def start_creation(self, case, gates):
+        """Finds the new partition. The gate holds the commit that fills the repository, or else the one that creates it."""
+        known = self.cluster.partitions()
+        unused = set(range(META + 1, max(known, default=META) + RESERVED_IDS_MAX)) - known
+        first = gates.enter_context(Fault(self.voters, *(f"txn.before_commit:{partition}" for partition in unused), holds=True))
+        request = case.start(self.entry)
+        await_commit(request, first)
+        (case.values["new_partition"],) = self.cluster.partitions() - known
+        if case.expected == ["+new with 0 references"]:
+            return request, first
+        first.let_others_pass()
+        second = gates.enter_context(self.fault(case, "txn.before_commit", holds=True))
+        first.end()
+        return request, second
 
     def start_reads(self, case, samples):
         """Returns when each read has reached a barrier, or has ended without one."""

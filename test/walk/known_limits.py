@@ -22,4 +22,22 @@ LIMITS = [
         ["PraefectInfoService/RepositoryReplicas"],
         "not served: .*no checksum of node",
     ),
+    Limit(
+        "If pruning fails, gc says so only in its progress, repacks, and reports that it has removed nothing.",
+        ["lagging_replica"],
+        ["POST /api/v1/repositories/{repository}/gc"],
+        r'wrong change: \[\] .*"objects_removed":0',
+    ),
+    Limit(
+        "A node does not pass these reads on when its own replica fails them.",
+        ["stalled_apply", "lagging_replica"],
+        ["POST /{repository}/git-upload-archive", "GET /api/v1/repositories"],
+        "not served: try again .*the newest changes",
+    ),
+    Limit(
+        "A change of custom hooks is logged only if its outcome is known.",
+        ["removed_replica"],
+        ["RepositoryService/RestoreCustomHooks", "RepositoryService/SetCustomHooks"],
+        "wrong audit: 0 events .* after outcome unknown",
+    ),
 ]

@@ -7,6 +7,7 @@ source "$(dirname "$0")/gitlab/lib.sh"
 
 name=gitlab/default/project
 mkdir "$work/archive"
+resume_all_tasks # A fork sleeps only after its pruning and repack.
 
 start() { start_gitaly "$1" "$(printf '[backup]\ntarget = "%s"\n[limits]\nopen_partitions = 4' "$work/archive")"; }
 failover() { ruby "$helpers/failover.rb" "$@"; }

@@ -101,7 +101,7 @@ quorate_e2e(shared_branch SCRIPT shared_branch.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(replace_node SCRIPT replace_node.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lagging SCRIPT lagging.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(leaving SCRIPT leaving.sh LABEL e2e TIMEOUT 600)
-foreach(name gitlab_access gitlab_calls gitlab_copies gitlab_moves gitlab_failover gitlab_operations gitlab_remotes gitlab_requests gitlab_settings gitlab_signing gitlab_traffic gitlab_upkeep)
+foreach(name gitlab_access gitlab_calls gitlab_copies gitlab_memory gitlab_moves gitlab_failover gitlab_operations gitlab_remotes gitlab_requests gitlab_settings gitlab_signing gitlab_traffic gitlab_upkeep)
   quorate_e2e(${name} SCRIPT ${name}.sh LABEL e2e TIMEOUT 600)
 endforeach()
 # Builds the Go client of Gitaly the first time.

@@ -405,15 +405,18 @@ Status Dispatcher::RunBlocking(Request& request, net::Fiber& fiber, std::string&
     worker.HoldPlace(*std::move(place_));
     place_.reset();
   }
-  const std::unique_ptr<service::RepositoryReader> reader =
-      rpc_.needs >= Rpc::Needs::kRead
-          ? QUORATE_TRY(service::RepositoryReader::Open(worker, request.caller, request.repository,
-                                                        request.read))
-          : nullptr;
-  Context context(request, worker, reader.get());
-  QUORATE_TRY(std::get<Rpc::Blocking>(rpc_.handler)(context));
-  unsent = context.TakeUnsent();
-  return Ok();
+  const auto handle = [&]() -> Status {
+    const std::unique_ptr<service::RepositoryReader> reader =
+        rpc_.needs >= Rpc::Needs::kRead
+            ? QUORATE_TRY(service::RepositoryReader::Open(worker, request.caller,
+                                                          request.repository, request.read))
+            : nullptr;
+    Context context(request, worker, reader.get());
+    QUORATE_TRY(std::get<Rpc::Blocking>(rpc_.handler)(context));
+    unsent = context.TakeUnsent();
+    return Ok();
+  };
+  return worker.RunRestartable(handle, [this] { return !writes() && exchange_.is_at_request(); });
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::RelayTo(NodeId node) {

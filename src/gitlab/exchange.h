@@ -43,6 +43,8 @@ class Exchange {
   Awaitable<Result<std::optional<std::string_view>>> Read();
   // Makes Read() begin again. Returns false if it is too late for that.
   bool Rewind();
+  // Whether only the first message was read, and nothing was answered.
+  bool is_at_request() const { return may_rewind_ && next_ == 1; }
 
   // Ends the sidechannel first, if there is one.
   Awaitable<Status> Write(std::string_view message);

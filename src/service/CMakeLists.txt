@@ -69,6 +69,7 @@ quorate_module(service
     admission/admission.h
     admission/caller_pool.h
     admission/child_memory.h
+    admission/deadlock_breaker.h
     admission/request_table.h
     push/default_branch.h
     push/first_push.h
@@ -87,6 +88,7 @@ quorate_module(service
     quota_guard.h
     read/long_job.h
     read/markdown_process.h
+    read/query_charges.h
     read/query_child.h
     read/repository_reader.h
     read/tag_view.h
@@ -177,6 +179,7 @@ quorate_module(service
     admission/admission.cc
     admission/caller_pool.cc
     admission/child_memory.cc
+    admission/deadlock_breaker.cc
     admission/request_table.cc
     push/default_branch.cc
     push/first_push.cc
@@ -193,6 +196,7 @@ quorate_module(service
     push/transaction_name.cc
     quota_guard.cc
     read/markdown_process.cc
+    read/query_charges.cc
     read/query_child.cc
     read/repository_reader.cc
     read/tag_view.cc
@@ -236,6 +240,7 @@ quorate_module(service
     lfs/locks_test.cc
     lfs/upload_space_test.cc
     admission/concurrency_limiter_test.cc
+    admission/deadlock_breaker_test.cc
     admission/admission_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc

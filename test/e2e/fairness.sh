@@ -9,12 +9,12 @@ url=${url_of[a]}
 repository=/api/v1/repositories/p.git
 stalled=()
 
-# stall NUMBER ROUTE: so many clients of one address ask, and never read.
+# stall NUMBER ROUTE [ADDRESS]: so many clients of one address ask, and never read.
 stall() {
   local descriptor
   for _ in $(seq "$1"); do
     exec {descriptor}<>"/dev/tcp/127.0.0.1/${url##*:}" &&
-      printf 'GET %s HTTP/1.1\r\nHost: h\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n' "$repository/$2" >&"$descriptor" || return 1
+      printf 'GET %s HTTP/1.1\r\nHost: h\r\nX-Forwarded-For: %s\r\n\r\n' "$repository/$2" "${3:-192.0.2.7}" >&"$descriptor" || return 1
     stalled+=("$descriptor")
   done
 }
@@ -31,9 +31,9 @@ test_expect_success 'a repository with a file of 6 MiB' '
   git init --quiet src && head -c 6M /dev/urandom >src/noise && seq 30000 >src/table &&
   git -C src add . && git -C src commit --quiet --message one && git -C src push --quiet "$url/p.git" main'
 
-test_expect_success 'downloads beyond the budget wait, and cluster top names their caller and repository' '
+test_expect_success 'downloads beyond their share wait, and cluster top names their caller and repository' '
   stall 15 "file?path=noise" &&
-  eventually top_shows "^ +1 +15 +5 +0 +60 MiB .* 192.0.2.7$" && top_shows " 60 MiB .* p$"'
+  eventually top_shows "^ +1 +15 +10 +0 +30 MiB .* 192.0.2.7$" && top_shows " 30 MiB .* p$"'
 
 test_expect_success 'another caller reads, clones and pushes meanwhile' '
   get "file?path=noise" >read && cmp read src/noise &&
@@ -43,6 +43,26 @@ test_expect_success 'another caller reads, clones and pushes meanwhile' '
 
 test_expect_success 'the memory is free when the clients have left' '
   leave && eventually top_shows "^ +1 +0 +0 +0 +0 MiB .* 192.0.2.7$" && top_shows "node 1: requests hold 0 of 80 MiB"'
+
+waits() { curl --silent "$url/metrics" >metrics && grep --quiet "^quorate_admission_waiting{class=\"$1\"} $2$" metrics; }
+test_expect_success 'the stalled downloads of many callers stop no query or clone' '
+  for n in $(seq 101 130); do stall 1 "file?path=noise" "192.0.2.$n" || return 1; done && eventually waits download_memory 24 &&
+  get diff >diff.json && git clone --quiet "$url/p.git" whole && waits download_memory 24 &&
+  leave && eventually top_shows "node 1: requests hold 0 of 80 MiB"'
+
+# wide FOLDERS: pushes a commit with 1,000 files in each folder to the branch wide.
+wide() {
+  local folder root
+  folder=$(seq --format "100644 blob $(git -C src hash-object -w --stdin <<<x)"$'\t'"SomeLongerFileName%.0f" 1000 | git -C src mktree) &&
+    root=$(seq --format "040000 tree $folder"$'\t'"package-%.0f" "$1" | git -C src mktree) &&
+    git -C src push --quiet --force "$url/p.git" "$(git -C src commit-tree -m wide "$root"):refs/heads/wide"
+}
+test_expect_success 'readers that fit only one at a time all get the same answer' '
+  wide 40 && readers=() && for n in 1 2 3 4 5 6; do { get "diff?rev=wide" >"wide$n" & } && readers+=($!) || return 1; done &&
+  wait_for_all "${readers[@]}" && get "diff?rev=wide" >alone && for n in 1 2 3 4 5 6; do cmp alone "wide$n" || return 1; done'
+
+test_expect_success 'a lone query that outgrows the budget is told so' '
+  wide 150 && curl --silent "$url$repository/diff?rev=wide" >refusal && grep "needs at least .* limits.memory_bytes allows one 60 MiB" refusal'
 
 test_expect_success 'one caller leaves the last process to the others' '
   stall 30 "archive?format=tar" && eventually top_shows "^ +1 +30 +29 +1 .* 192.0.2.7$" &&

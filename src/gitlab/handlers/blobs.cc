@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "query/files/tree.h"
 #include "query/history/object_lists.h"
 #include "query/history/revision.h"
+#include "service/download/download_source.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -30,9 +32,14 @@ Status SendBlob(Context& context, const ObjectId& id, std::uint64_t size, std::u
                 Response& response) {
   response.set_oid(id.ToHex());
   response.set_size(static_cast<std::int64_t>(size));
-  return bytes == 0
-             ? context.Send(response)
-             : query::StreamBlob(context.repo(), id, size, bytes, DataSink(context, response));
+  if (bytes == 0) {
+    return context.Send(response);
+  }
+  const query::Sink sink = DataSink(context, response);
+  // Workhorse passes GetBlob on to a client that may be slow. GitLab reads the other answers itself.
+  return std::is_same_v<Response, gitaly::GetBlobResponse>
+             ? service::DownloadBlob(context.worker(), context.repo(), id, size, bytes, sink)
+             : query::StreamBlob(context.repo(), id, size, bytes, sink);
 }
 
 Status GetBlob(Context& context, const gitaly::GetBlobRequest& request) {

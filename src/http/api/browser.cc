@@ -16,7 +16,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/catch_exceptions.h"
 #include "base/percent.h"
 #include "base/to_utf8.h"
 #include "http/transport/uri.h"
@@ -108,7 +107,15 @@ Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler han
   std::function<void(net::Fiber&)> work = [&](net::Fiber& fiber) {
     worker.emplace(request.services, fiber, exchange.client(), gone.get_token());
     worker->HoldPlace(*std::move(grant));
-    answer = CatchExceptions([&] { return Serve(request, exchange, *worker, handler); });
+    const auto serve = [&]() -> Status {
+      answer = QUORATE_TRY(Serve(request, exchange, *worker, handler));
+      return Ok();
+    };
+    const Status served =
+        worker->RunRestartable(serve, [&] { return !exchange.response().started(); });
+    if (!served) {
+      answer = served.error();
+    }
   };
   service::CallerPool pool = admission.Threads(service::ThreadsFor::kReads, exchange.client());
   co_await net::RunFiber(pool, std::move(work));

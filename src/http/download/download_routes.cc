@@ -63,7 +63,8 @@ Status StreamDownloadedFile(Browser& browser, const DownloadedFile& file, ByteRa
     unwanted -= skipped;
     return sink(bytes.substr(skipped));
   };
-  return query::StreamBlob(browser.repo(), file.entry.id, file.size, range.end, skip);
+  return service::DownloadBlob(browser.worker(), browser.repo(), file.entry.id, file.size,
+                               range.end, skip);
 }
 
 // Both arguments outlive the result.

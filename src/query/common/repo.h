@@ -124,6 +124,8 @@ class Repo {
  public:
   // No query reads a larger object into memory.
   static constexpr std::uint64_t kObjectBytesMax = 64 << 20;
+  // Charge() takes nothing for so much.
+  static constexpr std::uint64_t kFreeBytesMax = 256 << 10;
 
   // All references outlive it.
   Repo(git::ObjectFormat format, objects::QuerySource& objects, Host& host, Caches& caches)
@@ -151,8 +153,8 @@ class Repo {
   // Follows tags, and a commit to its tree, until it meets this type. Without a type it follows only tags.
   Result<std::optional<ObjectId>> Peel(ObjectId id, std::optional<ObjectType> type);
 
-  // Call it before the memory is used. May wait; small amounts are free. A query that holds a charge waits only briefly
-  // for another one, so ask for all at once. kResourceExhausted: the budget has too little left.
+  // Call it before the memory is used. May wait; small amounts are free. Pass every error on: the host may
+  // run the query again. kResourceExhausted: the budget has too little left.
   Result<MemoryCharge> Charge(std::uint64_t bytes) {
     return bytes <= kFreeBytesMax ? MemoryCharge() : host_.Charge(bytes);
   }
@@ -167,7 +169,6 @@ class Repo {
 
  private:
   static constexpr std::uint32_t kStepsPerPace = 64;
-  static constexpr std::uint64_t kFreeBytesMax = 256 << 10;
 
   void NoteMiss();
 

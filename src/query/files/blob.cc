@@ -25,11 +25,13 @@ Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint6
     return sink(blob.content.substr(0, bytes));
   }
   const auto head = QUORATE_TRY(repo.objects().FindHead(id));
+  const bool is_delta = head && head->deltas > 0;
+  // A query that reads only the start must not wait for slow downloads, unless it needs their higher limit of memory.
   const GitCommand command{
       .arguments = {"-c", "core.bigFileThreshold=1m", "-c", "core.packedGitWindowSize=4m", "-c",
                     "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()},
-      .is_download = true,
-      .memory_bytes = head && head->deltas > 0 ? 2 * size : 0};
+      .is_download = bytes > kInProcessBytesMax || (is_delta && size > Repo::kObjectBytesMax),
+      .memory_bytes = is_delta ? 2 * size : 0};
   Status taken;
   QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
     piece = piece.substr(0, bytes);

@@ -4,12 +4,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <utility>
 
 #include "base/check.h"
 #include "hooks/scripts.h"
 #include "service/admission/child_memory.h"
+#include "service/admission/deadlock_breaker.h"
 #include "service/layer.h"
 
 namespace quorate::service {
@@ -38,6 +40,8 @@ std::vector<ClassRow> ClassRows(const ServiceOptions& options) {
   const auto queries =
       std::clamp<std::uint64_t>(options.request_bytes_max / (4 * kMebibyte), 16, 2048);
   const std::uint64_t query_bytes = std::max<std::uint64_t>(children, 8) * 64 * kMebibyte;
+  const std::uint64_t download_bytes =
+      std::min(options.request_bytes_max / 2, std::max(query_bytes, transfers * 4 * kMebibyte));
   const std::chrono::milliseconds wait = options.child_wait;
   // clang-format off
   return {
@@ -51,6 +55,7 @@ std::vector<ClassRow> ClassRows(const ServiceOptions& options) {
       {kQuarantineProcess, "quarantine_process", "queries",             PlaceKind::kQueryProcess, children,        4,  wait},
       // Git loads whole files, of which the caller knows nothing.
       {kDownloadProcess,   "download_process",   "downloads",           PlaceKind::kProcess,      children,        32, wait},
+      {kDownloadMemory,    "download_memory",    "downloads",           PlaceKind::kByte,         download_bytes,  0,  60s},
       {kRemote,            "remote",             "mirrors and imports", PlaceKind::kProcess,      children,        16, wait},
       {kBody,              "body",               "large writes",        PlaceKind::kByte,         512 * kMebibyte, 0,  20s},
       // git-lfs gives up after 30 s of silence.
@@ -112,6 +117,17 @@ int NiceFor(std::uint64_t processes) {
   return static_cast<int>(std::log(static_cast<double>(processes)) / std::log(1.25));
 }
 
+// A slow client must not keep the high estimate of a download's process for long.
+constexpr std::uint64_t kSettledDownloadBytes = 4 * kMebibyte;
+
+// One of the permits of a grant.
+struct GrantPart {
+  ConcurrencyLimiter& limiter;
+  std::uint64_t amount;  // 0: the work needs none.
+  bool is_push = false;
+  std::optional<ConcurrencyLimiter::Permit> permit{};
+};
+
 }  // namespace
 
 struct Admission::Class {
@@ -150,6 +166,7 @@ Admission::Admission(const ServiceOptions& options, const ServiceDeps& deps)
                                     .what = "requests that need memory (limits.memory_bytes)"},
           deps.clock, LimiterMetrics(deps.metrics, "memory"))),
       children_(std::make_shared<ChildMemory>(memory_, deps.children, deps.timers, deps.cache)),
+      breaker_(std::make_unique<DeadlockBreaker>(*memory_, deps.clock, deps.metrics)),
       requests_(deps.clock, LimiterMetrics(deps.metrics, "request")) {
   ReportCapacity(deps.metrics, "memory", memory_bytes_max_);
   AddClasses(options, deps);
@@ -173,7 +190,8 @@ void Admission::AddClasses(const ServiceOptions& options, const ServiceDeps& dep
       static_cast<std::uint64_t>(::sysconf(_SC_NPROCESSORS_ONLN)) * 8 * kMebibyte;
   for (const ClassRow& row : ClassRows(options)) {
     QUORATE_CHECK(static_cast<std::size_t>(row.work) == classes_.size());
-    const bool is_query = row.work == WorkClass::kQuery || row.work == WorkClass::kQueryMemory;
+    const bool is_query = row.work == WorkClass::kQuery || row.work == WorkClass::kQueryMemory ||
+                          row.work == WorkClass::kDownloadMemory;
     const ConcurrencyLimiterOptions places{
         .capacity = row.places,
         .waiting_max = options.children_waiting_max,
@@ -211,47 +229,69 @@ Awaitable<Result<Admission::Grant>> Admission::AdmitFor(WorkClass work, Source& 
   co_return co_await Admit(work, source.client(), gone.get_token(), bytes);
 }
 
-// The place comes first, so that a long queue holds no memory.
+const ConcurrencyLimiter& Admission::QueryBottleneck() const {
+  const ConcurrencyLimiter& places = ClassOf(WorkClass::kQueryMemory).places;
+  return places.share_max() < memory_->share_max() ? places : *memory_;
+}
+
+Status Admission::CheckQueryFits(std::uint64_t held, std::uint64_t more) const {
+  const ConcurrencyLimiter& limiter = QueryBottleneck();
+  if (more <= limiter.share_max() && held + more <= limiter.growth_max()) {
+    return Ok();
+  }
+  return Error(Code::kResourceExhausted,
+               fmt::format("the query needs {}{} MiB of memory, and {} allows one {} MiB",
+                           more > limiter.share_max() ? "" : "at least ", (held + more) / kMebibyte,
+                           &limiter == memory_.get() ? "limits.memory_bytes" : "limits.children",
+                           limiter.share_max() / kMebibyte));
+}
+
 Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Client& client,
                                                        Demand demand) {
-  Class& its = *classes_[static_cast<std::size_t>(work)];
+  Class& its = ClassOf(work);
   const bool counts_bytes = its.row.place == PlaceKind::kByte;
-  const std::uint64_t bytes_max =
-      std::min(memory_->share_max(), counts_bytes ? its.places.share_max() : memory_bytes_max_);
-  if (work == WorkClass::kQueryMemory && demand.amount > bytes_max) {
-    co_return Error(
-        Code::kResourceExhausted,
-        fmt::format("the query needs {} MiB of memory, and {} allows one {} MiB",
-                    demand.amount / kMebibyte,
-                    bytes_max == memory_->share_max() ? "limits.memory_bytes" : "limits.children",
-                    bytes_max / kMebibyte));
+  const std::uint64_t bytes =
+      std::min({std::min(its.row.mebibytes * kMebibyte, memory_->reserve()) + demand.amount,
+                memory_->share_max(),
+                work == WorkClass::kBody ? its.places.share_max() : memory_bytes_max_});
+  const bool settles = work == WorkClass::kDownloadProcess;
+  const std::uint64_t settled = settles ? std::min(bytes, kSettledDownloadBytes) : bytes;
+  GrantPart place{its.places, counts_bytes ? bytes : 1};
+  ConcurrencyLimiter& downloads = ClassOf(WorkClass::kDownloadMemory).places;
+  // An archive that has begun must not wait for slow downloads before each of its LFS files.
+  const bool needs_share =
+      settles || (work == WorkClass::kLfsDownload && !downloads.holdings().contains(&client));
+  GrantPart share{downloads, needs_share ? settled + demand.amount : 0};
+  GrantPart memory{*memory_, bytes};
+  // Commands must leave enough of the reserve for the processes that their pushes need next.
+  memory.is_push = work == WorkClass::kPushProcess || work == WorkClass::kQuarantineProcess ||
+                   (work == WorkClass::kPushCommands && bytes <= reserved_bytes() / 2);
+  // The scarcer part comes first, so that a long queue holds nothing.
+  std::array<GrantPart*, 3> parts = {&place, &share, &memory};
+  if (work == WorkClass::kQueryMemory && &QueryBottleneck() == memory_.get()) {
+    std::ranges::reverse(parts);
   }
-  // The other amounts are estimates. Work that seems too large runs alone.
-  const std::uint64_t bytes = std::min(
-      std::min(its.row.mebibytes * kMebibyte, memory_->reserve()) + demand.amount, bytes_max);
-  demand.amount = counts_bytes ? bytes : 1;
   demand.is_for_buffer = counts_bytes;
-  Result<ConcurrencyLimiter::Permit> place = co_await its.places.Acquire(client, demand);
-  if (!place) {
-    co_return std::move(place).error();
-  }
-  Grant grant{.place = *std::move(place), .limits = its.limits};
-  if (bytes > 0) {
-    demand.amount = bytes;
-    // Commands must leave enough of the reserve for the processes that their pushes need next.
-    demand.is_push = work == WorkClass::kPushProcess || work == WorkClass::kQuarantineProcess ||
-                     (work == WorkClass::kPushCommands && bytes <= reserved_bytes() / 2);
-    demand.wait_max = its.row.wait_max;
-    Result<ConcurrencyLimiter::Permit> memory = co_await memory_->Acquire(client, demand);
-    if (!memory) {
-      co_return std::move(memory).error();
+  demand.wait_max = its.row.wait_max;
+  demand.breaker = work == WorkClass::kQuery ? nullptr : breaker_.get();  // A query begins with it.
+  for (GrantPart* const part : parts) {
+    // Most amounts are estimates. Work that seems too large runs alone.
+    demand.amount = std::min(part->amount, part->limiter.share_max());
+    demand.is_push = part->is_push;
+    if (demand.amount > 0) {
+      Result<ConcurrencyLimiter::Permit> permit = co_await part->limiter.Acquire(client, demand);
+      if (!permit) {
+        co_return std::move(permit).error();
+      }
+      part->permit.emplace(*std::move(permit));
     }
-    grant.memory.emplace(*std::move(memory));
   }
+  QUORATE_CHECK(place.permit.has_value());
+  Grant grant{.place = *std::move(place.permit),
+              .memory = std::move(memory.permit),
+              .download_share = std::move(share.permit),
+              .limits = its.limits};
   if (its.has_processes()) {
-    // A slow client must not keep a high estimate for long.
-    const std::uint64_t settled =
-        work == WorkClass::kDownloadProcess ? std::min(bytes, 4 * kMebibyte) : bytes;
     grant.watch = children_->Watch(*std::move(grant.memory), bytes, settled);
     grant.memory.reset();
     grant.limits.nice = NiceFor(grant.place.caller_held());

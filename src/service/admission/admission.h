@@ -1,7 +1,7 @@
 // Admission decides when the work of any protocol may begin. docs/operating/load.md has its rules.
 //
-// Each class of work has places of its own, so that work which waits for another class cannot deadlock. All classes share
-// one budget of memory. Safe from any thread. Outlives its grants.
+// Each class of work has places of its own. All classes share one budget of memory, of which downloads get half. A request
+// may ask for more in any order, because DeadlockBreaker watches all waits. Safe from any thread. Outlives its grants.
 #pragma once
 
 #include <chrono>
@@ -39,6 +39,7 @@ enum class WorkClass : std::uint8_t {
   kQueryProcess,
   kQuarantineProcess,  // The same for a query about a push that waits for the answer.
   kDownloadProcess,    // The same for a long answer, which a slow client holds up.
+  kDownloadMemory,     // Its places are bytes. Processes and LFS files of downloads take them too.
   kRemote,             // Work with other Git servers, and rewriting history.
   kBody,               // A large JSON request. Its places are bytes.
   kLfsUpload,
@@ -59,6 +60,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   struct Grant {
     ConcurrencyLimiter::Permit place;
     std::optional<ConcurrencyLimiter::Permit> memory{};
+    std::optional<ConcurrencyLimiter::Permit> download_share{};
     std::shared_ptr<const void> watch{};  // In place of `memory`, for processes.
     env::ChildLimits limits{};            // For the processes of this work.
   };
@@ -70,7 +72,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   // Waits for a place, and then for `bytes` of memory beyond the usual amount of its class. Runs on the strand of
   // `client`, which outlives the grant.
   //   kUnavailable        no place became free in time
-  //   kResourceExhausted  the same for memory or a query; or the query needs more memory than any request gets
+  //   kResourceExhausted  the same for memory or a query
   //   kCancelled          `cancelled` was requested
   Awaitable<Result<Grant>> Admit(WorkClass work, net::Client& client, std::stop_token cancelled,
                                  std::uint64_t bytes = 0);
@@ -78,6 +80,14 @@ class Admission : public std::enable_shared_from_this<Admission> {
   Awaitable<Result<Grant>> AdmitFor(WorkClass work, Source& source, std::uint64_t bytes = 0);
   Awaitable<Result<Grant>> AdmitWithProgress(WorkClass work, net::Client& client,
                                              std::stop_token cancelled, OnWait on_wait);
+  // The general form. `demand.amount` has the bytes.
+  Awaitable<Result<Grant>> Acquire(WorkClass work, net::Client& client, Demand demand);
+  // kResourceExhausted: even on an idle node, a query that holds `held` bytes does not get `more`.
+  Status CheckQueryFits(std::uint64_t held, std::uint64_t more) const;
+  // The most that a query gets at once.
+  std::uint64_t query_bytes_max() const { return QueryBottleneck().share_max(); }
+  // For a wait at another limiter (Demand::breaker).
+  DeadlockBreaker& breaker() { return *breaker_; }
 
   // Every request begins here, once its caller is known. Sets the origin of `client`. Fails like RequestTable::Enter().
   Result<RequestTable::Entry> Enter(net::Client& client, net::Origin origin, std::size_t capacity);
@@ -90,11 +100,13 @@ class Admission : public std::enable_shared_from_this<Admission> {
  private:
   struct Class;
   void AddClasses(const ServiceOptions& options, const ServiceDeps& deps);
-  Awaitable<Result<Grant>> Acquire(WorkClass work, net::Client& client, Demand demand);
+  Class& ClassOf(WorkClass work) const { return *classes_[static_cast<std::size_t>(work)]; }
+  const ConcurrencyLimiter& QueryBottleneck() const;
 
   const std::uint64_t memory_bytes_max_;
   const std::shared_ptr<ConcurrencyLimiter> memory_;
   const std::shared_ptr<ChildMemory> children_;
+  const std::unique_ptr<DeadlockBreaker> breaker_;
   RequestTable requests_;
   std::vector<std::unique_ptr<Class>> classes_;       // By WorkClass.
   std::vector<std::shared_ptr<PoolShares>> threads_;  // By ThreadsFor.

@@ -8,12 +8,15 @@
 
 #include "base/check.h"
 #include "net/hop.h"
+#include "service/admission/deadlock_breaker.h"
 #include "service/channel.h"
 
 namespace quorate::service {
 namespace {
 
 constexpr std::chrono::seconds kStarvedAfter(5);
+
+struct RestartMark final : ErrorDetail {};
 
 // Ends the sleep of a waiting coroutine.
 struct WaitAlarm {
@@ -37,18 +40,25 @@ struct WaitAlarm {
 // The limiter's mutex guards the members that change.
 struct ConcurrencyLimiter::Claim {
   bool is_urgent() const { return is_push || is_growth; }
+  bool is_pending() const { return caller_held == 0 && !must_restart; }
 
   net::Client& client;
   const net::Origin origin;
   std::uint64_t amount;
   const bool is_push;
   const bool is_for_buffer;
+  const bool has_restarted;
   bool is_growth = false;
+  bool must_restart = false;
   std::chrono::nanoseconds since{0};   // When it began to wait, and then when it was granted.
   std::uint64_t caller_held = 0;       // 0 until it is granted.
   Claims::iterator position{};         // Among its caller's waiters, and then among the holders.
   std::shared_ptr<WaitAlarm> alarm{};  // Null unless it had to wait.
 };
+
+bool AsksForRestart(const Error& error) {
+  return dynamic_cast<const RestartMark*>(error.detail()) != nullptr;
+}
 
 LimiterMetrics::LimiterMetrics(env::Metrics& metrics, const std::string& name,
                                env::Gauge* own_gauge)
@@ -95,21 +105,22 @@ Awaitable<Result<ConcurrencyLimiter::Permit>> ConcurrencyLimiter::Acquire(net::C
                                                                           Demand demand) {
   QUORATE_CHECK(demand.amount > 0 && demand.amount <= share_max());
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  const auto claim = std::make_shared<Claim>(
-      Claim{client, client.origin(), demand.amount, demand.is_push, demand.is_for_buffer});
+  const auto claim =
+      std::make_shared<Claim>(Claim{client, client.origin(), demand.amount, demand.is_push,
+                                    demand.is_for_buffer, demand.has_restarted});
   Result<bool> granted = Enqueue(claim, executor);
   Permit permit(*this, claim);  // Also takes a claim that fails out of the queue.
   if (granted && !*granted) {
-    const bool in_time = co_await Wait(claim, demand);
-    if (!in_time) {
-      granted = Error(options_.refusal, fmt::format("too many {} are running", options_.what));
+    const Status waited = co_await Wait(claim, demand);
+    if (!waited) {
+      granted = waited.error();
     }
   }
   if (demand.cancelled.stop_requested()) {
     co_return ClientGone();
   }
   if (!granted) {
-    metrics_.refused.Add();
+    metrics_.refused.Add(AsksForRestart(granted.error()) ? 0 : 1);
     co_return granted.error();
   }
   co_return std::move(permit);
@@ -121,10 +132,11 @@ Result<bool> ConcurrencyLimiter::Enqueue(const std::shared_ptr<Claim>& claim,
   const MutexLock lock(mutex_);
   Claims& queue =
       callers_.try_emplace(claim->origin.caller, Caller{.turn = ++turn_}).first->second.waiting;
-  claim->is_growth = permits_by_client_.contains(&claim->client);
+  claim->is_growth = holdings_.contains(&claim->client);
   claim->position = queue.insert(
       claim->is_urgent() ? std::ranges::find_if_not(queue, &Claim::is_urgent) : queue.end(), claim);
   ++waiting_;
+  growing_ += claim->is_growth ? 1 : 0;
   GrantAll();
   if (claim->caller_held > 0) {
     return true;
@@ -138,19 +150,29 @@ Result<bool> ConcurrencyLimiter::Enqueue(const std::shared_ptr<Claim>& claim,
   return false;
 }
 
-Awaitable<bool> ConcurrencyLimiter::Wait(std::shared_ptr<Claim> claim, const Demand& demand) {
+Awaitable<Status> ConcurrencyLimiter::Wait(std::shared_ptr<Claim> claim, const Demand& demand) {
   using SteadyClock = std::chrono::steady_clock;
   const std::chrono::milliseconds wait_max = demand.wait_max.value_or(options_.wait_max);
   const SteadyClock::time_point began = SteadyClock::now();
-  const SteadyClock::time_point end =
-      began + (claim->is_growth && !claim->is_push ? std::min(wait_max, kGrowthWaitMax) : wait_max);
+  const SteadyClock::time_point end = began + wait_max;
   const std::stop_callback on_cancel(demand.cancelled, [&claim] { WaitAlarm::Ring(claim->alarm); });
   const auto is_over = [&] {
-    return IsGranted(*claim) || demand.cancelled.stop_requested() || SteadyClock::now() >= end;
+    return !IsPending(*claim) || demand.cancelled.stop_requested() || SteadyClock::now() >= end;
   };
   metrics_.waiting.Add(1);
+  std::shared_ptr<const void> watch;
+  if (demand.breaker != nullptr) {
+    watch = demand.breaker->Watch(claim->client, *this, *claim, demand);
+  }
   while (!is_over()) {
     Evict();
+    if (demand.has_restarted) {  // No event shows that another request has begun to send.
+      const MutexLock lock(mutex_);
+      GrantAll();
+    }
+    if (demand.breaker != nullptr) {
+      demand.breaker->Poll();
+    }
     if (demand.on_wait) {
       co_await demand.on_wait();
     }
@@ -162,12 +184,49 @@ Awaitable<bool> ConcurrencyLimiter::Wait(std::shared_ptr<Claim> claim, const Dem
   }
   metrics_.waiting.Add(-1);
   metrics_.wait_seconds.Observe(std::chrono::duration<double>(SteadyClock::now() - began).count());
-  co_return IsGranted(*claim);
+  co_return OutcomeOf(*claim);
 }
 
-bool ConcurrencyLimiter::IsGranted(const Claim& claim) const {
+Status ConcurrencyLimiter::OutcomeOf(const Claim& claim) const {
   const MutexLock lock(mutex_);
-  return claim.caller_held > 0;
+  if (claim.caller_held > 0 && !claim.must_restart) {
+    return Ok();
+  }
+  return Error(options_.refusal, fmt::format("too many {} are running", options_.what))
+      .WithDetail(claim.must_restart ? std::make_shared<RestartMark>() : nullptr);
+}
+
+bool ConcurrencyLimiter::IsPending(const Claim& claim) const {
+  const MutexLock lock(mutex_);
+  return claim.is_pending();
+}
+
+bool ConcurrencyLimiter::Restart(Claim& claim) {
+  const MutexLock lock(mutex_);
+  if (!claim.is_pending()) {
+    return false;
+  }
+  claim.must_restart = true;
+  WaitAlarm::Ring(claim.alarm);
+  return true;
+}
+
+bool ConcurrencyLimiter::Exceed(Claim& claim, bool even_as_second) {
+  QUORATE_CHECK(!options_.is_lock);
+  const MutexLock lock(mutex_);
+  const auto own = holdings_.find(&claim.client);
+  const std::uint64_t others = used_ - (own == holdings_.end() ? 0 : own->second.amount);
+  if (!claim.is_pending() || (others + KeptForPushes() > options_.capacity && !even_as_second)) {
+    return false;
+  }
+  Grant(callers_.at(claim.origin.caller), claim);
+  holdings_.at(&claim.client).has_exceeded = true;
+  GrantAll();  // It may have been the first in line.
+  return true;
+}
+
+std::uint64_t ConcurrencyLimiter::KeptForPushes() const {
+  return options_.push_reserve - std::min(used_by_pushes_, options_.push_reserve);
 }
 
 // These two are about the caller's first waiting claim.
@@ -177,10 +236,20 @@ bool ConcurrencyLimiter::HoldsLittle(const Caller& caller) const {
 
 bool ConcurrencyLimiter::Fits(const Caller& caller) const {
   const Claim& claim = *caller.waiting.front();
-  std::uint64_t kept = 0;
-  if (!claim.is_push) {
-    kept += options_.push_reserve - std::min(used_by_pushes_, options_.push_reserve);
+  // A restart makes room for a request that will probably need more, until it sends its answer.
+  const auto may_grow = [](const std::shared_ptr<Claim>& held) {
+    return held->is_growth && held->alarm != nullptr &&
+           held->client.due() == net::Client::Time::max();
+  };
+  if (claim.has_restarted && !claim.is_growth &&
+      (growing_ > 0 || (used_ + claim.amount > options_.capacity / 2 &&
+                        std::any_of(holders_.rbegin(), holders_.rend(), may_grow)))) {
+    return false;
   }
+  if (used_ + KeptForPushes() > options_.capacity) {  // After Exceed(), pushes keep their reserve.
+    return claim.is_push && claim.amount <= KeptForPushes();
+  }
+  std::uint64_t kept = claim.is_push ? 0 : KeptForPushes();
   if (!HoldsLittle(caller)) {
     kept += claim.is_growth ? (reserve_ + 1) / 2 : reserve_;
   }
@@ -209,20 +278,24 @@ ConcurrencyLimiter::Caller* ConcurrencyLimiter::FindNext() {
 
 void ConcurrencyLimiter::GrantAll() {
   while (Caller* const caller = waiting_ > 0 ? FindNext() : nullptr) {
-    Claim& claim = *caller->waiting.front();
-    holders_.splice(holders_.end(), caller->waiting, claim.position);
-    --waiting_;
-    ++permits_by_client_[&claim.client];
-    caller->turn = ++turn_;
-    claim.caller_held = caller->held += claim.amount;
-    claim.since = clock_.Monotonic();
-    used_ += claim.amount;
-    used_by_pushes_ += claim.is_push ? claim.amount : 0;
-    QUORATE_CHECK(used_ <= options_.capacity);
-    Count(static_cast<double>(claim.amount));
-    if (claim.alarm != nullptr) {
-      WaitAlarm::Ring(claim.alarm);
-    }
+    Grant(*caller, *caller->waiting.front());
+    QUORATE_CHECK(used_ <= options_.capacity || holders_.back()->is_push);
+  }
+}
+
+void ConcurrencyLimiter::Grant(Caller& caller, Claim& claim) {
+  holders_.splice(holders_.end(), caller.waiting, claim.position);
+  --waiting_;
+  growing_ -= claim.is_growth ? 1 : 0;
+  caller.turn = ++turn_;
+  holdings_.try_emplace(&claim.client, Holding{.turn = turn_}).first->second.amount += claim.amount;
+  claim.caller_held = caller.held += claim.amount;
+  claim.since = clock_.Monotonic();
+  used_ += claim.amount;
+  used_by_pushes_ += claim.is_push ? claim.amount : 0;
+  Count(static_cast<double>(claim.amount));
+  if (claim.alarm != nullptr) {
+    WaitAlarm::Ring(claim.alarm);
   }
 }
 
@@ -233,11 +306,9 @@ void ConcurrencyLimiter::Withdraw(Claim& claim) {
   if (claim.caller_held == 0) {
     caller.waiting.erase(claim.position);
     --waiting_;
+    growing_ -= claim.is_growth ? 1 : 0;
   } else {
     holders_.erase(claim.position);
-    if (--permits_by_client_[&claim.client] == 0) {
-      permits_by_client_.erase(&claim.client);
-    }
     caller.turn = ++turn_;
     Reduce(claim, claim.amount);
   }
@@ -249,6 +320,11 @@ void ConcurrencyLimiter::Withdraw(Claim& claim) {
 
 void ConcurrencyLimiter::Reduce(Claim& claim, std::uint64_t amount) {
   claim.amount -= amount;
+  Holding& holding = holdings_.at(&claim.client);
+  holding.amount -= amount;
+  if (holding.amount == 0) {
+    holdings_.erase(&claim.client);
+  }
   callers_.at(claim.origin.caller).held -= amount;
   used_ -= amount;
   used_by_pushes_ -= claim.is_push ? amount : 0;
@@ -285,8 +361,8 @@ net::Client* ConcurrencyLimiter::FindHoarder(std::chrono::nanoseconds now) const
 void ConcurrencyLimiter::Evict() {
   const MutexLock lock(mutex_);
   std::vector<net::Client*> clients;
-  clients.reserve(permits_by_client_.size());
-  for (const auto& [client, permits] : permits_by_client_) {
+  clients.reserve(holdings_.size());
+  for (const auto& [client, holding] : holdings_) {
     clients.push_back(client);
   }
   const auto leaving =
@@ -313,6 +389,16 @@ void ConcurrencyLimiter::SetOverdraft(std::uint64_t amount) {
   real_overdraft_ = amount;
   CountOverdraft();
   GrantAll();
+}
+
+ConcurrencyLimiter::Holdings ConcurrencyLimiter::holdings() const {
+  const MutexLock lock(mutex_);
+  return holdings_;
+}
+
+std::uint64_t ConcurrencyLimiter::overdraft() const {
+  const MutexLock lock(mutex_);
+  return overdraft_;
 }
 
 std::uint64_t ConcurrencyLimiter::used() const {

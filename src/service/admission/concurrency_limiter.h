@@ -29,6 +29,8 @@
 
 namespace quorate::service {
 
+class DeadlockBreaker;
+
 struct ConcurrencyLimiterOptions {
   std::uint64_t capacity = 16;
   std::uint64_t push_reserve = 0;  // Only pushes get this part of it.
@@ -36,6 +38,7 @@ struct ConcurrencyLimiterOptions {
   std::chrono::milliseconds wait_max{600'000};
   Code refusal = Code::kUnavailable;
   std::string_view what = "fetches";  // Used in error messages; a string constant.
+  bool is_lock = false;               // Its capacity is never exceeded, even to end a deadlock.
 };
 
 // The instruments of all limiters with one name.
@@ -58,12 +61,25 @@ struct Demand {
   std::stop_token cancelled{};
   std::optional<std::chrono::milliseconds> wait_max{};  // In place of the limiter's.
   std::function<Awaitable<void>()> on_wait{};  // Called when a wait begins, and then every second.
+  DeadlockBreaker* breaker = nullptr;  // Needed if the request may hold something while it waits.
+  bool may_restart = false;            // The request can return all that it holds, and start again.
+  bool has_restarted = false;  // It has just done so, and lets the requests that grow go first.
 };
 
-class ConcurrencyLimiter {
-  struct Claim;
+// Whether Acquire() has failed so that the request starts again.
+bool AsksForRestart(const Error& error);
 
+class ConcurrencyLimiter {
  public:
+  struct Claim;
+  // All permits of one client.
+  struct Holding {
+    std::uint64_t amount = 0;
+    std::uint64_t turn = 0;  // When it got the first.
+    bool has_exceeded = false;
+  };
+  using Holdings = std::map<net::Client*, Holding>;
+
   // Returns its amount when it is destroyed.
   class Permit {
    public:
@@ -83,9 +99,6 @@ class ConcurrencyLimiter {
     std::shared_ptr<Claim> claim_;
   };
 
-  // Requests that hold a part and need more could wait for each other. So they go first, and wait no longer than this.
-  static constexpr std::chrono::milliseconds kGrowthWaitMax{10'000};
-
   ConcurrencyLimiter(ConcurrencyLimiterOptions options, const env::Clock& clock,
                      const LimiterMetrics& metrics);
 
@@ -93,7 +106,7 @@ class ConcurrencyLimiter {
   ConcurrencyLimiter& operator=(const ConcurrencyLimiter&) = delete;
 
   // Waits for a permit, on the strand of `client`, which outlives the permit. REQUIRES: the amount is at most share_max().
-  //   options.refusal  too many requests wait already, or too little became free in time
+  //   options.refusal  too many requests wait already, or too little became free in time; or AsksForRestart()
   //   kCancelled       `demand.cancelled` was requested
   Awaitable<Result<Permit>> Acquire(net::Client& client, Demand demand);
 
@@ -103,8 +116,19 @@ class ConcurrencyLimiter {
   // Use that has no permit. It counts only as far as it leaves the reserves, so that it cannot stop the node.
   void SetOverdraft(std::uint64_t amount);
 
+  // For DeadlockBreaker. Restart() and Exceed() return whether they have ended the wait.
+  bool IsPending(const Claim& claim) const;
+  bool Restart(Claim& claim);
+  // Grants the claim although it does not fit. Refuses if the other clients exceed the limit already, unless `even_as_second`.
+  bool Exceed(Claim& claim, bool even_as_second);
+  Holdings holdings() const;
+  std::uint64_t overdraft() const;
+  bool is_lock() const { return options_.is_lock; }
+
   // The most that one caller gets for anything but pushes.
   std::uint64_t share_max() const { return options_.capacity - options_.push_reserve - reserve_; }
+  // The same for a request that gets it piece by piece.
+  std::uint64_t growth_max() const { return share_max() + reserve_ / 2; }
   std::uint64_t reserve() const { return reserve_; }
   std::uint64_t used() const;  // With the overdraft.
   // `held` is 0 for a request that waits. `visit` must not call the limiter.
@@ -120,13 +144,15 @@ class ConcurrencyLimiter {
   };
 
   Result<bool> Enqueue(const std::shared_ptr<Claim>& claim, const asio::any_io_executor& executor);
-  Awaitable<bool> Wait(std::shared_ptr<Claim> claim, const Demand& demand);
+  Awaitable<Status> Wait(std::shared_ptr<Claim> claim, const Demand& demand);
   void Withdraw(Claim& claim);
   void Reduce(Claim& claim, std::uint64_t amount) QUORATE_REQUIRES(mutex_);
   net::Client* FindHoarder(std::chrono::nanoseconds now) const QUORATE_REQUIRES(mutex_);
-  bool IsGranted(const Claim& claim) const;
+  Status OutcomeOf(const Claim& claim) const;
+  void Grant(Caller& caller, Claim& claim) QUORATE_REQUIRES(mutex_);
   void GrantAll() QUORATE_REQUIRES(mutex_);
   Caller* FindNext() QUORATE_REQUIRES(mutex_);
+  std::uint64_t KeptForPushes() const QUORATE_REQUIRES(mutex_);
   bool HoldsLittle(const Caller& caller) const;
   bool Fits(const Caller& caller) const QUORATE_REQUIRES(mutex_);
   void CountOverdraft() QUORATE_REQUIRES(mutex_);
@@ -140,8 +166,9 @@ class ConcurrencyLimiter {
   mutable Mutex mutex_;                                               // Guards the members below.
   std::map<std::string, Caller> callers_ QUORATE_GUARDED_BY(mutex_);  // Those that hold or wait.
   Claims holders_ QUORATE_GUARDED_BY(mutex_);
-  std::map<net::Client*, std::size_t> permits_by_client_ QUORATE_GUARDED_BY(mutex_);
+  Holdings holdings_ QUORATE_GUARDED_BY(mutex_);
   std::size_t waiting_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::size_t growing_ QUORATE_GUARDED_BY(mutex_) = 0;  // Waiting claims of clients with a permit.
   std::uint64_t used_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::uint64_t used_by_pushes_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::uint64_t real_overdraft_ QUORATE_GUARDED_BY(mutex_) = 0;

@@ -87,6 +87,7 @@ Result<std::string> CachedGitVersion(query::Repo& repo) {
 
 Result<CommitArchive> CommitArchive::Prepare(const DownloadSource& source,
                                              CommitArchiveOptions options) {
+  source.worker.BeginDownload();
   query::ArchiveSurvey survey = QUORATE_TRY(
       query::SurveyArchive(source.repo, options.commit, options.path, options.with_lfs));
   for (const auto& [path, file] : survey.lfs_files) {

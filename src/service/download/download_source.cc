@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "query/files/blob.h"
 #include "service/lfs/transfers.h"
 #include "txn/lfs_records.h"
 
@@ -42,6 +43,19 @@ Status DownloadSource::StreamLfsFile(const git::LfsPointer& file, std::uint64_t 
     begin += piece.size();
   }
   return Ok();
+}
+
+Status DownloadBlob(Worker& worker, query::Repo& repo, const git::ObjectId& id, std::uint64_t size,
+                    std::uint64_t bytes, const query::Sink& sink) {
+  constexpr std::uint64_t kBufferedBytesMax = 64 << 10;  // The socket takes so much at once.
+  query::MemoryCharge charge;
+  if (bytes > kBufferedBytesMax) {
+    worker.BeginDownload();
+    if (size <= query::Repo::kFreeBytesMax) {  // It is free only with the place of a query.
+      charge = QUORATE_TRY(worker.Charge(size));
+    }
+  }
+  return query::StreamBlob(repo, id, size, bytes, sink);
 }
 
 }  // namespace quorate::service

@@ -26,4 +26,8 @@ struct DownloadSource {
                        const query::Sink& sink) const;
 };
 
+// As query::StreamBlob(), for a client that may be slow.
+Status DownloadBlob(Worker& worker, query::Repo& repo, const git::ObjectId& id, std::uint64_t size,
+                    std::uint64_t bytes, const query::Sink& sink);
+
 }  // namespace quorate::service

@@ -1,36 +1,15 @@
 #include "service/read/worker.h"
 
+#include <algorithm>
 #include <chrono>
-#include <map>
 
-#include "base/mutex.h"
+#include "base/catch_exceptions.h"
 #include "service/channel.h"
+#include "service/read/query_charges.h"
 #include "service/read_repository.h"
 #include "service/stale_read.h"
 
 namespace quorate::service {
-
-// A grant refers to the client. So it ends with the request, even if a cache has kept the charged object.
-class Worker::Charges {
- public:
-  std::uint64_t Add(Admission::Grant grant) {
-    const MutexLock lock(mutex_);
-    return grants_.emplace(next_++, std::move(grant)).first->first;
-  }
-  void Remove(std::uint64_t number) {
-    const MutexLock lock(mutex_);
-    grants_.erase(number);
-  }
-  void Clear() {
-    const MutexLock lock(mutex_);
-    grants_.clear();
-  }
-
- private:
-  Mutex mutex_;
-  std::map<std::uint64_t, Admission::Grant> grants_ QUORATE_GUARDED_BY(mutex_);
-  std::uint64_t next_ QUORATE_GUARDED_BY(mutex_) = 0;
-};
 
 Worker::~Worker() {
   if (charges_ != nullptr) {
@@ -38,22 +17,82 @@ Worker::~Worker() {
   }
 }
 
-Result<Admission::Grant> Worker::Admit(WorkClass work, std::uint64_t bytes) {
-  if (work == WorkClass::kDownloadProcess) {
+Status Worker::RunRestartable(const std::function<Status()>& query,
+                              const std::function<bool()>& may_restart) {
+  constexpr int kRestartsMax = 32;  // So that a stream of other requests cannot starve it.
+  for (int restarts = 0;; ++restarts) {
+    may_restart_ = restarts < kRestartsMax ? &may_restart : nullptr;
+    Status done = CatchExceptions(query);
+    may_restart_ = nullptr;
+    if (charges_ != nullptr) {
+      charges_->ReturnSpare();
+    }
+    if (restart_bytes_ == 0 || !may_restart()) {
+      return done;
+    }
+    QUORATE_TRY(PrepareRestart());
+  }
+}
+
+// Waits, without holding memory, for all that the last attempt needed. So the next one gets further.
+Status Worker::PrepareRestart() {
+  if (charges_ != nullptr) {
+    charges_->Clear();
+  }
+  charges_ = std::make_shared<QueryCharges>();
+  const std::uint64_t bytes_max = services_.admission.query_bytes_max();
+  const std::uint64_t needed = std::min(std::exchange(restart_bytes_, 0), bytes_max);
+  // Doubling saves restarts. It ends at an amount that downloads always leave free.
+  const std::uint64_t bytes = std::max(needed, std::min(2 * needed, bytes_max / 3));
+  Admission::Grant grant =
+      QUORATE_TRY(Acquire(WorkClass::kQueryMemory, {.amount = bytes, .has_restarted = true}));
+  charges_->Prepay(std::move(grant), bytes);
+  return Ok();
+}
+
+Result<Admission::Grant> Worker::Acquire(WorkClass work, Demand demand) {
+  const bool is_charge = work == WorkClass::kQueryMemory;
+  if (is_download_ && (is_charge || work == WorkClass::kQueryProcess)) {
+    work = is_charge ? WorkClass::kDownloadMemory : WorkClass::kDownloadProcess;
+  }
+  if (is_download_ || work == WorkClass::kDownloadProcess) {
     ReturnPlace();
   }
-  return fiber_.Await<Result<Admission::Grant>>(
-      [&] { return services_.admission.Admit(work, client_, cancelled_, bytes); });
+  demand.cancelled = cancelled_;
+  demand.may_restart = may_restart_ != nullptr && (*may_restart_)();
+  auto grant = fiber_.Await<Result<Admission::Grant>>(
+      [&] { return services_.admission.Acquire(work, client_, demand); });
+  if (!grant && AsksForRestart(grant.error())) {
+    const std::uint64_t held = charges_ == nullptr ? 0 : charges_->bytes() + charges_->spare();
+    restart_bytes_ = held + (is_charge ? demand.amount : 1);
+  }
+  return grant;
+}
+
+void Worker::BeginDownload() {
+  if (!std::exchange(is_download_, true) && charges_ != nullptr) {
+    charges_->ReturnSpare();  // It is not of the downloads' share.
+  }
+}
+
+Result<Admission::Grant> Worker::Admit(WorkClass work, std::uint64_t bytes) {
+  if (charges_ != nullptr) {
+    charges_->ReturnSpare();
+  }
+  return Acquire(work, {.amount = bytes});
 }
 
 Result<std::shared_ptr<const void>> Worker::Charge(std::uint64_t bytes) {
   if (charges_ == nullptr) {
-    charges_ = std::make_shared<Charges>();
+    charges_ = std::make_shared<QueryCharges>();
   }
-  const std::uint64_t number = charges_->Add(QUORATE_TRY(Admit(WorkClass::kQueryMemory, bytes)));
-  return std::shared_ptr<const void>(
-      static_cast<const void*>(charges_.get()),
-      [charges = charges_, number](const void*) { charges->Remove(number); });
+  QUORATE_TRY(services_.admission.CheckQueryFits(charges_->bytes(), bytes));
+  const std::uint64_t prepaid = std::min(bytes, charges_->spare());
+  std::optional<Admission::Grant> grant;
+  if (prepaid < bytes) {
+    grant.emplace(QUORATE_TRY(Acquire(WorkClass::kQueryMemory, {.amount = bytes - prepaid})));
+  }
+  return charges_->Add(bytes, prepaid, std::move(grant));
 }
 
 Status Worker::Pace() {

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -17,6 +18,8 @@
 #include "service/services.h"
 
 namespace quorate::service {
+
+class QueryCharges;
 
 // Belongs to that function.
 class Worker {
@@ -39,6 +42,12 @@ class Worker {
   // Takes the place of a query. A download returns it early, because it may wait for slow clients.
   void HoldPlace(Admission::Grant place) { place_.emplace(std::move(place)); }
   void ReturnPlace() { place_.reset(); }
+  // From now on its memory and processes count as those of downloads.
+  void BeginDownload();
+  // Runs a query, and runs it again if it had to return its memory for another request (admission/deadlock_breaker.h).
+  // That happens only while `may_restart` returns true: the query has had no effect, and has sent nothing.
+  Status RunRestartable(const std::function<Status()>& query,
+                        const std::function<bool()>& may_restart);
   // As Admission::Admit().
   Result<Admission::Grant> Admit(WorkClass work, std::uint64_t bytes = 0);
   // As query::Repo::Charge(). The result may outlive the worker, and then counts no longer.
@@ -57,7 +66,8 @@ class Worker {
   }
 
  private:
-  class Charges;
+  Result<Admission::Grant> Acquire(WorkClass work, Demand demand);
+  Status PrepareRestart();
 
   const Services& services_;
   net::Fiber& fiber_;
@@ -65,7 +75,10 @@ class Worker {
   const std::stop_token cancelled_;
   std::optional<std::chrono::nanoseconds> slice_began_;
   std::optional<Admission::Grant> place_;
-  std::shared_ptr<Charges> charges_;  // Null before the first.
+  std::shared_ptr<QueryCharges> charges_;  // Null before the first.
+  bool is_download_ = false;
+  const std::function<bool()>* may_restart_ = nullptr;
+  std::uint64_t restart_bytes_ = 0;  // What the query needed when it was asked to restart, or 0.
 };
 
 }  // namespace quorate::service

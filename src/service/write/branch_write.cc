@@ -152,7 +152,8 @@ class BranchWriter {
 Result<Written> BranchWriter::Run() {
   for (;;) {
     Turn turn(QUORATE_TRY(worker_.fiber().Await<Result<ConcurrencyLimiter::Permit>>([this] {
-      return queue_.turn().Acquire(worker_.client(), {.cancelled = worker_.cancelled()});
+      return queue_.turn().Acquire(worker_.client(), {.cancelled = worker_.cancelled(),
+                                                      .breaker = &services_.admission.breaker()});
     })));
     QUORATE_TRY(worker_.cancelled().stop_requested() ? ClientGone() : Ok());
     const bool is_alone = is_alone_ || RunsScripts(services_, repository_->name());

@@ -49,7 +49,8 @@ CommitQueue::CommitQueue(const env::Clock& clock, const LimiterMetrics& turns)
     : turn_({.capacity = 1,
              .waiting_max = 1024,
              .wait_max = std::chrono::minutes(2),
-             .what = "writes to this branch"},
+             .what = "writes to this branch",
+             .is_lock = true},
             clock, turns) {
 }
 

@@ -239,6 +239,10 @@ void ClusterServices::RegisterCalls() {
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
   rpc.HandleFields<internal::DescribeRequest>(
+      internal::kDescribeNode, Pool::kWatch, [this](const auto& asked, NodeId) {
+        return EncodeWholeReport(local_.report(asked.partitions), health_.Here());
+      });
+  rpc.HandleFields<internal::DescribeRequest>(
       internal::kDescribe, Pool::kWatch,
       [this](const auto& asked, NodeId) { return EncodeFields(local_.report(asked.partitions)); });
   rpc.Handle({internal::kDescribeArchive}, Pool::kWatch, [this](const Call&) {

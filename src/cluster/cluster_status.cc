@@ -215,28 +215,58 @@ std::optional<std::string> DecodeUnknownState(const Result<std::string>& answer)
   return message ? std::optional(message->unknown()) : std::nullopt;
 }
 
-// Decodes the answers of one node, and notes the topics of those that are missing.
-class FurtherAnswers {
- public:
-  FurtherAnswers(NodeId node, std::vector<std::string>& unanswered)
-      : node_(node), unanswered_(unanswered) {}
+// Each part of a report has the name of the call that asks for it alone.
+using ReportParts = std::map<std::string, std::string>;
+using FindReportPart = std::function<Result<std::string>(std::string_view call)>;
 
+void DecodeReport(NodeId node, const FindReportPart& find, NodeReports& reports) {
+  const Result<std::string> bytes = find(internal::kDescribe);
+  std::optional<NodeReport> first = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt;
+  if (!first) {
+    return;
+  }
+  NodeReport& report = reports[node] = *std::move(first);
   // An earlier release has nothing to report on a call that it does not know, and must not hold up its own upgrade.
-  template <class Decode>
-  auto Take(internal::Answers& answers, std::string_view topic, Decode decode) {
-    const Result<std::string> answer = answers.at(node_).get();
-    auto decoded = answer ? decode(*answer) : std::nullopt;
-    if (!decoded && !internal::IsUnknownCall(answer) &&
-        std::ranges::count(unanswered_, topic) == 0) {
-      unanswered_.emplace_back(topic);
+  const auto take = [&](std::string_view call, std::string_view topic, auto decode) {
+    const Result<std::string> part = find(call);
+    auto decoded = part ? decode(*part) : std::nullopt;
+    if (!decoded && !internal::IsUnknownCall(part) &&
+        std::ranges::count(report.unanswered, topic) == 0) {
+      report.unanswered.emplace_back(topic);
     }
     return decoded;
+  };
+  report.archive =
+      take(internal::kDescribeArchive, kArchiveTopic, DecodeArchive).value_or(std::nullopt);
+  const auto state =
+      take(internal::kDescribeUnknownArchiveState, kArchiveTopic, DecodeUnknownState);
+  if (report.archive) {
+    report.archive->unknown = state.value_or("");
   }
+  report.faults =
+      take(internal::kDescribeFaults, "links", DecodeFields<FaultReport>).value_or(FaultReport());
+  report.findings = take(internal::kDescribeFindings, "damage", DecodeFindings);
+  report.process = take(internal::kDescribeProcess, "process", DecodeProcess);
+  // NodeHealth may have no recent report, and then shows no problem.
+  report.health = take(internal::kReportHealth, "health", DecodeHealth);
+}
 
- private:
-  const NodeId node_;
-  std::vector<std::string>& unanswered_;
-};
+// For nodes of release 0.2.0 and earlier.
+void AskPartByPart(peer::Links& links, const std::vector<NodeId>& nodes, const std::string& request,
+                   NodeReports& reports) {
+  std::map<std::string_view, internal::Answers> answers;
+  for (const std::string_view call :
+       {internal::kDescribe, internal::kDescribeArchive, internal::kDescribeUnknownArchiveState,
+        internal::kDescribeFaults, internal::kDescribeFindings, internal::kDescribeProcess,
+        internal::kReportHealth}) {
+    answers[call] = internal::CallAll(links, nodes, call,
+                                      call == internal::kDescribe ? request : "", kStatusTimeout);
+  }
+  for (const NodeId node : nodes) {
+    const auto find = [&](std::string_view call) { return answers.at(call).at(node).get(); };
+    DecodeReport(node, find, reports);
+  }
+}
 
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,
                       std::vector<std::string>& advice) {
@@ -425,42 +455,42 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown) {
   const std::string request = EncodeFields(internal::DescribeRequest{.partitions = unknown});
-  internal::Answers answers =
-      internal::CallAll(links, nodes, internal::kDescribe, request, kStatusTimeout);
-  internal::Answers archives =
-      internal::CallAll(links, nodes, internal::kDescribeArchive, "", kStatusTimeout);
-  internal::Answers unknown_states =
-      internal::CallAll(links, nodes, internal::kDescribeUnknownArchiveState, "", kStatusTimeout);
-  internal::Answers faults =
-      internal::CallAll(links, nodes, internal::kDescribeFaults, "", kStatusTimeout);
-  internal::Answers findings =
-      internal::CallAll(links, nodes, internal::kDescribeFindings, "", kStatusTimeout);
-  internal::Answers processes =
-      internal::CallAll(links, nodes, internal::kDescribeProcess, "", kStatusTimeout);
-  // NodeHealth may have no recent report, and then shows no problem.
-  internal::Answers healths =
-      internal::CallAll(links, nodes, internal::kReportHealth, "", kStatusTimeout);
   NodeReports reports;
-  for (auto& [node, answer] : answers) {
+  std::vector<NodeId> earlier;
+  for (auto& [node, answer] :
+       internal::CallAll(links, nodes, internal::kDescribeNode, request, kStatusTimeout)) {
     const Result<std::string> bytes = answer.get();
-    std::optional<NodeReport> report = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt;
-    if (!report) {
-      continue;
+    if (internal::IsUnknownCall(bytes)) {
+      earlier.push_back(node);
+    } else if (const auto parts = bytes ? DecodeFields<ReportParts>(*bytes) : std::nullopt) {
+      const auto find = [&parts](std::string_view call) {
+        const auto part = parts->find(std::string(call));
+        return part != parts->end() ? Result<std::string>(part->second)
+                                    : Error(Code::kNotFound, "the report lacks a part");
+      };
+      DecodeReport(node, find, reports);
     }
-    FurtherAnswers further(node, report->unanswered);
-    report->archive = further.Take(archives, kArchiveTopic, DecodeArchive).value_or(std::nullopt);
-    const auto unknown_state = further.Take(unknown_states, kArchiveTopic, DecodeUnknownState);
-    if (report->archive) {
-      report->archive->unknown = unknown_state.value_or("");
-    }
-    report->faults =
-        further.Take(faults, "links", DecodeFields<FaultReport>).value_or(FaultReport());
-    report->findings = further.Take(findings, "damage", DecodeFindings);
-    report->process = further.Take(processes, "process", DecodeProcess);
-    report->health = further.Take(healths, "health", DecodeHealth);
-    reports.emplace(node, *std::move(report));
   }
+  AskPartByPart(links, earlier, request, reports);
   return reports;
+}
+
+std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health) {
+  proto::UnknownArchiveState state;
+  state.set_unknown(report.archive ? report.archive->unknown : "");
+  ReportParts parts;
+  parts.emplace(internal::kDescribe, EncodeFields(report));
+  parts.emplace(internal::kDescribeArchive, report.archive ? EncodeFields(*report.archive) : "");
+  parts.emplace(internal::kDescribeUnknownArchiveState, state.SerializeAsString());
+  parts.emplace(internal::kDescribeFaults, EncodeFields(report.faults));
+  parts.emplace(internal::kReportHealth, EncodeHealth(health));
+  if (report.findings) {
+    parts.emplace(internal::kDescribeFindings, EncodeFindings(*report.findings));
+  }
+  if (report.process) {
+    parts.emplace(internal::kDescribeProcess, EncodeProcess(*report.process));
+  }
+  return EncodeFields(parts);
 }
 
 std::string EncodeFindings(const ReplicaFindings& findings) {

@@ -49,7 +49,7 @@ struct NodeReport {
   std::vector<PartitionId> fenced;           // Its replicas that serve nothing.
   std::optional<std::uint64_t> spare_bytes;  // DiskGuard::Spare(); nothing if it is not limited.
   bool joins = false;                        // NodeOptions::join is given.
-  // These have calls of their own, since earlier releases lack them.
+  // These are encoded separately, since earlier releases lack them.
   std::optional<ArchiveDescription> archive{};
   FaultReport faults{};
   std::optional<ReplicaFindings> findings{};
@@ -72,12 +72,14 @@ std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry);
 // Sets the metrics of the groups that this node leads, and of the copies that it makes.
 void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env::Metrics& metrics);
 
-// Asks `nodes` at the same time. Those that do not answer within two seconds are missing in the result. If
-// only one of the further calls fails, the report names it as unanswered.
+// Asks `nodes` at the same time, each with one call. Those that do not answer within two seconds are missing in the
+// result. A report names its missing or unreadable parts as unanswered.
 // `unknown` are partitions of which the asking node has no replica. Blocks.
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
                           const std::vector<PartitionId>& unknown);
 
+// The answer to the call kDescribeNode.
+std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health);
 // The answer to the call kDescribeFindings.
 std::string EncodeFindings(const ReplicaFindings& findings);
 // The answer to the call kDescribeProcess.

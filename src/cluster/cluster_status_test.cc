@@ -54,13 +54,55 @@ TEST_F(ClusterStatusTest, AWholeClusterNeedsNobody) {
   EXPECT_EQ(partition().replicas[0].behind, std::nullopt) << "no node leads the group";
 }
 
-// Nodes without faults or an archive. One call of node 2 fails.
+class OneStatusCall final : public HeldCalls {
+ public:
+  explicit OneStatusCall(Result<std::string> answer) : answer_(std::move(answer)) {}
+
+  void Call(NodeId, peer::Channel, std::string method, std::string, std::chrono::milliseconds,
+            Callback<Result<std::string>> done) override {
+    EXPECT_EQ(method, internal::kDescribeNode);
+    std::move(done)(Result<std::string>(answer_));
+  }
+  NodeReports Ask() { return AskForReports(*this, {NodeId{2}}, {}); }
+
+ private:
+  const Result<std::string> answer_;
+};
+
+TEST_F(ClusterStatusTest, OneCallDescribesANode) {
+  NodeReport sent = reports_[NodeId{2}];
+  sent.archive.emplace().unknown = "it starts";
+  sent.faults.unreachable = std::vector{NodeId{3}};
+  sent.findings.emplace().damaged = {kPartition};
+  sent.process.emplace().release = "9.9";
+  const NodeReport got = OneStatusCall(EncodeWholeReport(sent, {})).Ask().at(NodeId{2});
+  EXPECT_THAT(got.unanswered, IsEmpty());
+  EXPECT_EQ(got.spare_bytes, kAmpleSpace);
+  EXPECT_EQ(got.archive.value().unknown, "it starts");
+  EXPECT_EQ(got.faults.unreachable, sent.faults.unreachable);
+  EXPECT_THAT(got.findings.value().damaged, ElementsAre(kPartition));
+  EXPECT_EQ(got.process.value().release, "9.9");
+  EXPECT_TRUE(got.health);
+}
+
+TEST_F(ClusterStatusTest, WhatTheOneCallLacksIsUnanswered) {
+  OneStatusCall partial(EncodeWholeReport(reports_[NodeId{2}], {}));
+  EXPECT_THAT(partial.Ask().at(NodeId{2}).unanswered, ElementsAre("damage", "process"));
+  EXPECT_TRUE(OneStatusCall(std::string("unreadable")).Ask().empty());
+  EXPECT_TRUE(OneStatusCall(Error(Code::kDeadlineExceeded, "late")).Ask().empty());
+}
+
+// Nodes of release 0.2.0 without faults or an archive. One call of node 2 fails.
 class OneFailingCall final : public HeldCalls {
  public:
   OneFailingCall(std::string_view method, Code code) : method_(method), code_(code) {}
 
   void Call(NodeId to, peer::Channel, std::string method, std::string, std::chrono::milliseconds,
             Callback<Result<std::string>> done) override {
+    if (method == internal::kDescribeNode) {
+      std::move(done)(Error(Code::kInvalidArgument, "unknown"));
+      return;
+    }
     std::string answer;
     if (method == internal::kDescribe) {
       answer = EncodeFields(NodeReport{

@@ -246,6 +246,9 @@ inline constexpr std::string_view kStopCheck = "stop-check/1";
 // To a member whose check found damage: stop serving the replica, so that it is replaced. Answered with nothing.
 inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 
+// To any node: a DescribeRequest. Answer: all that the status needs, as a map from the names of kDescribe and the other
+// calls in cluster_status.cc to their answers. Releases up to 0.2.0 make and know only those calls.
+inline constexpr std::string_view kDescribeNode = "describe-node/1";
 // To any node, which answers with an ArchiveDescription, or with nothing if it writes no archive.
 inline constexpr std::string_view kDescribeArchive = "describe-archive/1";
 // To any node, which answers with a FaultReport (cluster_status.h).

@@ -64,6 +64,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
+      {"describe-node/1", kDescribeNode},
       {"describe-process/1", kDescribeProcess},
       {"describe-recovery/1", kDescribeRecovery},
       {"describe-replica/1", kDescribeReplica},

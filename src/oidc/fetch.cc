@@ -9,9 +9,10 @@
 
 namespace quorate::oidc {
 
-Result<http_client::Response> Send(const http_client::Request& request, const std::string& ca_file,
-                                   bool on_loopback) {
-  http_client::HttpClient client({.timeout = std::chrono::seconds(5),
+Result<http_client::Response> Send(http_client::Request request, const std::string& ca_file,
+                                   bool on_loopback, const std::stop_token& cancelled) {
+  request.cancelled = [&cancelled] { return cancelled.stop_requested(); };
+  http_client::HttpClient client({.timeout = std::chrono::seconds(30),
                                   .body_bytes_max = 1 << 20,
                                   .https_only = !on_loopback,
                                   .ca_file = ca_file,
@@ -35,8 +36,9 @@ Result<std::string> BodyOf(const std::string& url, Result<http_client::Response>
   return std::move(response->body);
 }
 
-Result<std::string> Fetch(const std::string& url, const std::string& ca_file) {
-  return BodyOf(url, Send({.url = url}, ca_file, /*on_loopback=*/false));
+Result<std::string> Fetch(const std::string& url, const std::string& ca_file,
+                          const std::stop_token& cancelled) {
+  return BodyOf(url, Send({.url = url}, ca_file, /*on_loopback=*/false, cancelled));
 }
 
 }  // namespace quorate::oidc

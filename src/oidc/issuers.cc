@@ -16,7 +16,7 @@ constexpr std::chrono::seconds kPollInterval(10);
 constexpr std::chrono::hours kReadEvery(1);
 constexpr std::chrono::minutes kRetryEvery(1);  // After a failure.
 constexpr std::chrono::seconds kPause(10);      // Between two reads that clients cause.
-constexpr std::chrono::seconds kTimeout(3);     // Of a request.
+constexpr std::chrono::seconds kTimeout(30);    // Of a request.
 constexpr std::size_t kWaitingMax = 1000;
 
 constexpr const char* kTokens = "quorate_identity_tokens_total";

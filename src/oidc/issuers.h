@@ -1,7 +1,7 @@
 // Issuers finds out which robot has shown an identity token of another system, such as a CI service.
 //
 //   a token whose key is known    is answered at once
-//   a token with another key      waits while the keys are read again, for three seconds at most
+//   a token with another key      waits while the keys are read again, for 30 seconds at most
 //
 // The keys are read every hour, and for an unknown key at most once in ten seconds. If that fails,
 // the former keys stay.

@@ -217,7 +217,7 @@ TEST_F(IssuersTest, AnUnknownKeyIsNotRefusedWhileTheIssuerIsSlow) {
   issuers_->Authenticate(
       TestKey::Ec("next").Token(Claims()),
       [&answer](const Result<access::Caller>& job) { answer = job.error().code(); });
-  env_.Advance(std::chrono::seconds(4));
+  env_.Advance(std::chrono::seconds(31));
   EXPECT_EQ(answer, Code::kUnavailable);
 }
 
@@ -239,14 +239,14 @@ TEST_F(IssuersTest, WithoutKeysNobodyIsRefusedForGood) {
   EXPECT_EQ(Ask(key_.Token(Claims())), welcome_);
 }
 
-TEST_F(IssuersTest, ARequestWaitsThreeSecondsForKeys) {
+TEST_F(IssuersTest, ARequestWaitsThirtySecondsForKeys) {
   reading_.held = true;
   Start();
   std::optional<Code> answer;
   issuers_->Authenticate(key_.Token(Claims()), [&answer](const Result<access::Caller>& job) {
     answer = job.error().code();
   });
-  env_.Advance(std::chrono::milliseconds(2900));
+  env_.Advance(std::chrono::milliseconds(29'900));
   EXPECT_FALSE(answer);
   env_.Advance(std::chrono::milliseconds(200));
   EXPECT_EQ(answer, Code::kUnavailable);

@@ -108,6 +108,9 @@ test_expect_success 'a way back works once, and only for the attempt that began 
   gets 403 "${third%\?*}?error=%3Cb%3E&state=${third#*&state=}" && grep "refused: &lt;b&gt;" body &&
   gets 303 "$proxy/api/v1/session/provider" --header "Sec-Fetch-Site: cross-site" && same "$(location)" "./../../../#"'
 
+test_expect_success 'a provider may take its time' '
+  back=$(way_back /) && kill -STOP "${pid[provider]}" && { { sleep 6 && kill -CONT "${pid[provider]}"; } & } && gets 303 "$back" && is_user cem'
+
 test_expect_success 'a changed configuration counts at the next sign-in' '
   with_provider 303 10 cem "\"Staff\",\"Ops\"" && sed -i "s/, \"operators\"//; s/\"Old\"/\"*\"/" "$work/quorate.toml" && restart 1 &&
   eventually with_provider 303 10 cem "\"Staff\",\"Ops\"" && same "$(groups_of cem)" developers && with_provider 409 11 ann && with_provider 303 11 bob'

@@ -262,6 +262,9 @@ Status Server::StartIssuers() {
   const auto find_robot = [this](const std::string& robot, const std::string& job) {
     return node_->access().FindRobot(robot, job);
   };
+  const auto fetch = [this](const std::string& url, const std::string& ca_file) {
+    return oidc::Fetch(url, ca_file, oidc_cancelled_.get_token());
+  };
   const oidc::Issuers::Deps keys{.pool = executor_[Tasks::kOidc],
                                  .reading = executor_[Tasks::kOidcKeys],
                                  .timers = timers_,
@@ -270,8 +273,11 @@ Status Server::StartIssuers() {
                                  .logger = deps_.logger,
                                  .metrics = metrics_,
                                  .find_robot = find_robot,
-                                 .fetch = oidc::Fetch};
-  OnStop("issuers", [this] { executor_.Stop({Tasks::kSignIn, Tasks::kOidcKeys, Tasks::kOidc}); });
+                                 .fetch = fetch};
+  OnStop("issuers", [this] {
+    oidc_cancelled_.request_stop();
+    executor_.Stop({Tasks::kSignIn, Tasks::kOidcKeys, Tasks::kOidc});
+  });
   if (!config_.issuers.empty()) {
     issuers_.emplace(config_.issuers, keys).Start();
   }
@@ -282,7 +288,7 @@ Status Server::StartProvider(const oidc::Issuers::Deps& keys) {
   oidc::ProviderOptions options = QUORATE_TRY(ProviderOptionsOf(config_, files_));
   const auto send = [this](const http_client::Request& request) {
     return oidc::Send(request, config_.sign_in_ca_file,
-                      config_.sign_in_issuer.starts_with("http://"));
+                      config_.sign_in_issuer.starts_with("http://"), oidc_cancelled_.get_token());
   };
   const oidc::Provider::Deps deps{
       .keys = keys, .calls = executor_[Tasks::kSignIn], .random = random_, .send = send};

@@ -152,6 +152,7 @@ class Server {
   std::optional<archive::Archiver> archiver_;
   std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;
+  std::stop_source oidc_cancelled_;
   std::optional<oidc::Issuers> issuers_;
   std::optional<oidc::Provider> provider_;
   std::unique_ptr<service::ServiceLayer> layer_;

@@ -43,7 +43,7 @@ std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, Nod
                                                            const std::string& question) const {
   constexpr std::array kMethods = {internal::kProbeProcess, internal::kDescribeUsage,
                                    internal::kRunMirrors};
-  const std::chrono::seconds timeout(topic == ProbeTopic::kGitLab ? 10 : 3);
+  const std::chrono::seconds timeout(topic == ProbeTopic::kGitLab ? 30 : 3);
   std::vector<NodeId> others = nodes;
   const bool asks_self = std::erase(others, self) > 0;
   internal::Answers pending =

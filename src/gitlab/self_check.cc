@@ -102,7 +102,7 @@ RailsFindings ExamineRails(const RailsOptions& options, const env::Clock& clock)
     return {.problems = {fmt::format("{} is not set, so every push is refused",
                                      options.url.empty() ? "gitlab.url" : "gitlab.secret_file")}};
   }
-  Result<RailsRoute> route = RouteTo({.url = options.url, .timeout = std::chrono::seconds(5)});
+  Result<RailsRoute> route = RouteTo({.url = options.url, .timeout = std::chrono::seconds(25)});
   const std::int64_t began = now();
   const Result<http_client::Response> response =
       route ? http_client::HttpClient(route->client)

@@ -114,7 +114,7 @@ TEST_F(SnapshotTest, ARecoveryUsesTheNewerLearnerAndReportsAWrongResult) {
   EXPECT_EQ(Read(*nodes_[0], "a", "k"), "2");
   EXPECT_EQ(CountDifferences(), 1U);
   EXPECT_THAT(Advice(),
-              testing::HasSubstr("differs from its plan: (directory of repositories) lacks"));
+              testing::HasSubstr("differs from its plan: (catalog of repositories) lacks"));
   ASSERT_TRUE(nodes_[0]->node->admin().DiscardKept(plan.groups.front().from));
   EXPECT_EQ(CountDifferences(), 0U);
 }
@@ -145,7 +145,7 @@ TEST_F(SnapshotTest, WhatARecoveryDoesNotChooseStaysUntilItIsDiscarded) {
   nodes_[0]->Close();
   Start(0);
   EXPECT_THAT(UnchosenOf(0),
-              testing::UnorderedElementsAre("(directory of repositories)", "first", "second",
+              testing::UnorderedElementsAre("(catalog of repositories)", "first", "second",
                                             testing::StartsWith("(partition ")));
   const std::string folder = Data(0) + "/partitions/unchosen-" + std::to_string(beyond.value);
   EXPECT_THAT(Advice(), testing::HasSubstr("second in " + folder));

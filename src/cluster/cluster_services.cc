@@ -520,7 +520,7 @@ Status ClusterServices::CheckContact() const {
   QUORATE_TRY(locator_.CheckStall());
   if (local_.meta.status().fenced) {
     return Error(Code::kUnavailable,
-                 "this node's replica of the directory is fenced; its log has the reason");
+                 "this node's replica of the catalog is fenced; its log has the reason");
   }
   return contact_.Check();
 }

@@ -326,10 +326,11 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
                     node.id.value, Name("partition", "partitions", node.fenced)));
   }
   if (has_others && std::ranges::count(node.fenced, kMetaPartition) > 0) {
-    advice.push_back(fmt::format(
-        "Node {0} cannot repair its directory automatically. Stop it, keep its data, run `quorate "
-        "cluster remove-node {0}`, and let it join with an empty data directory.",
-        node.id.value));
+    advice.push_back(
+        fmt::format("Node {0} cannot repair its replica of the catalog automatically. Stop it, "
+                    "keep its data, run `quorate "
+                    "cluster remove-node {0}`, and let it join with an empty data directory.",
+                    node.id.value));
   }
   if (node.findings) {
     AdviseOnFindings(node.id, *node.findings, advice);

@@ -105,7 +105,7 @@ Error Node::Impl::ExplainFailedOpening(Error error) const {
     return error;
   }
   return Error(Code::kCorruption,
-               fmt::format("this node cannot use its replica of the directory: {}. If most nodes "
+               fmt::format("this node cannot use its replica of the catalog: {}. If most nodes "
                            "run, keep its data, run `quorate cluster remove-node {}` on another "
                            "one, and let it join with an empty data directory. If it is the only "
                            "node, restore it from the archive",

@@ -43,7 +43,7 @@ test_expect_success 'health waits for a node that restarts, and says which one m
   eventually test_must_fail at a cluster health &&
   own=$(at a cluster status | awk -v peer="$(peer_of a)" "\$3 == peer { print \$1 }") &&
   test_must_fail at a cluster health --stop "$own" --wait 1s 2>said &&
-  grep "the directory would have no majority" said && launch c --join "$everyone" && at a cluster health --wait 2m'
+  grep "the catalog would have no majority" said && launch c --join "$everyone" && at a cluster health --wait 2m'
 
 test_expect_success 'a node that has lost its disk founds no second cluster' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&

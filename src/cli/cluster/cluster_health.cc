@@ -42,7 +42,7 @@ bool Answers(const Json& node) {
 }
 
 std::string NameOf(const Json& partition) {
-  return NumberOf(partition, "id") == 1 ? "the directory" : List(partition, "repositories");
+  return NumberOf(partition, "id") == 1 ? "the catalog" : List(partition, "repositories");
 }
 
 // By node that answers: its partitions that are fenced or damaged.

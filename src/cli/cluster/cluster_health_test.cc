@@ -98,7 +98,7 @@ TEST_F(ClusterHealthTest, ManyPartitionsMakeOnePhrase) {
   for (Json& partition : status_["partitions"]) {
     partition["available"] = false;
   }
-  EXPECT_THAT(FindTroubles(status_), ElementsAre("the directory and 1 more have no majority"));
+  EXPECT_THAT(FindTroubles(status_), ElementsAre("the catalog and 1 more have no majority"));
 }
 
 TEST_F(ClusterHealthTest, BlockedPortsAndFlappingLinksAreNamedAndDistanceIsNoTrouble) {

@@ -84,11 +84,11 @@ void PrintPartitions(const Json& partitions) {
     Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
           Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
           Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
-          partition.value("id", 0) == 1 ? "(directory)" : List(partition, "repositories"));
+          partition.value("id", 0) == 1 ? "(catalog)" : List(partition, "repositories"));
   }
 }
 
-// Of many partitions it shows the directory and the first ones that are in trouble.
+// Of many partitions it shows the catalog and the first ones that are in trouble.
 void PrintSummary(const Json& partitions) {
   Json shown = Json::array();
   std::size_t in_trouble = 0;

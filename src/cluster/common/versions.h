@@ -37,7 +37,7 @@ inline constexpr auto kProtections = std::to_array<Protection>({
     {kVersionOfGroupRecords, "a deletion is an entry of the repository's group"},
     {kVersionOfGroupRecords, "replicas compare their histories"},
     {kVersionOfGroupRecords, "a recovery knows which replicas were fenced"},
-    {kVersionOfGroupRecords, "the directory knows the members of each group"},
+    {kVersionOfGroupRecords, "the catalog knows the members of each group"},
     {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
     {kVersionOfQuotas, "quotas can limit the size of repositories"},
 });

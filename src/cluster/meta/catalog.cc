@@ -176,7 +176,7 @@ Status Catalog::Load(txn::TransactionManager& meta) {
       {.key = std::string(kNextPartitionKey),
        .value = QUORATE_TRY(snapshot.FindKey(kNextPartitionKey))}};
   if (const std::optional<std::string>& next = others.front().value; next && next->size() != 8) {
-    return Error(Code::kCorruption, "directory record: next-partition is not a number");
+    return Error(Code::kCorruption, "catalog record: next-partition is not a number");
   }
   QUORATE_TRY(snapshot.ForEachKey(access::KeyPrefix(access::Key::Kind::kFormerName),
                                   [&others](std::string_view key, std::string_view value) {

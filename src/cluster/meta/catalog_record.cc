@@ -17,7 +17,7 @@ constexpr char kWithRenames = 5;
 constexpr std::size_t kFixedBytes = 1 + 1 + 1 + 8;  // Version, state, object format, partition.
 
 Error Damaged(std::string_view what) {
-  return Error(Code::kCorruption, fmt::format("directory record: {}", what));
+  return Error(Code::kCorruption, fmt::format("catalog record: {}", what));
 }
 
 Status TakeRenames(std::string_view& rest, CatalogRecord& record) {

@@ -170,7 +170,7 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
   }
   const Groups groups = Ask();
   if (const auto meta = groups.find(kMetaPartition); meta != groups.end()) {
-    QUORATE_TRY(cluster::CheckCanLose(meta->second, "the directory", node, alive));
+    QUORATE_TRY(cluster::CheckCanLose(meta->second, "the catalog", node, alive));
   }
   for (const auto& [name, record] : deps_.catalog.List()) {
     const auto found = groups.find(record.partition);

@@ -84,7 +84,7 @@ Status NodeCommands::KeepNode(NodeId node) {
   }
   const txn::TransactionManager::Members members = deps_.meta.members();
   if (std::ranges::count(NodesBut(NodeId{}, members.voters, members.learners), node) == 0) {
-    return Error(Code::kConflict, fmt::format("it is too late: node {} has left the directory. It "
+    return Error(Code::kConflict, fmt::format("it is too late: node {} has left the catalog. It "
                                               "can join again with an empty data directory",
                                               node.value));
   }
@@ -159,7 +159,7 @@ Status NodeCommands::Replace(NodeId node) {
 
 Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
   if (partition == kMetaPartition) {
-    return Error(Code::kInvalidArgument, "every node has a replica of partition 1, the directory");
+    return Error(Code::kInvalidArgument, "every node has a replica of partition 1, the catalog");
   }
   QUORATE_TRY(FindFullNode(move.from));
   QUORATE_TRY(FindFullNode(move.to));

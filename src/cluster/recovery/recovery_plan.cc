@@ -236,7 +236,7 @@ class RecoveryPlanner {
     const auto directory = std::ranges::find(nodes_, plan_.groups.front().from,
                                              [](const auto& one) { return one.summary->node; });
     if (directory == nodes_.end()) {
-      return NoPlan("no survivor has a readable directory of repositories");
+      return NoPlan("no survivor has a readable catalog of repositories");
     }
     const bool knows_catalog = plan_.FindOpenFork() == nullptr;
     QUORATE_TRY(knows_catalog ? ListNodes(*directory->summary) : Ok());
@@ -545,7 +545,7 @@ Status RecoveryPlan::CheckDecided() const {
 
 std::string NameOfPartition(PartitionId partition, const std::string& repository) {
   if (partition == kMetaPartition) {
-    return "(directory of repositories)";
+    return "(catalog of repositories)";
   }
   return repository.empty()
              ? fmt::format("(partition {}, created or deleted last)", partition.value)

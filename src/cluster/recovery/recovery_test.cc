@@ -133,7 +133,7 @@ TEST(RecoveryTest, RefusesSummariesThatDoNotFit) {
 
   NodeSummary damaged = Survivor(2, 3, 10);
   damaged.replicas[0].damage = "unreadable";
-  EXPECT_THAT(WhyNot({damaged}), HasSubstr("directory"));
+  EXPECT_THAT(WhyNot({damaged}), HasSubstr("catalog"));
 }
 
 // Each letter is a transaction, from LSN 6 on, and a dot an entry without one. Capitals are not known to be committed.

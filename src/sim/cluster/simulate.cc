@@ -37,7 +37,7 @@ constexpr std::chrono::seconds kEventMax(60);  // On average.
 constexpr int kWaitsOfYearMax = 1000;
 constexpr std::chrono::seconds kReplaceAfter(5);
 constexpr std::chrono::seconds kScrubInterval(10);
-constexpr std::string_view kUnusableDirectory = "this node cannot use its replica of the directory";
+constexpr std::string_view kUnusableDirectory = "this node cannot use its replica of the catalog";
 
 }  // namespace
 

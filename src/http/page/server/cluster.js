@@ -17,7 +17,7 @@ function troubleOf({available, leader, replicas_missing: missing, fenced}) {
 }
 
 function troubleRow(partition) {
-  return [partition.repositories[0] ?? '(directory)', partition.id, troubleOf(partition), partition.voters.join(', ')];
+  return [partition.repositories[0] ?? '(catalog)', partition.id, troubleOf(partition), partition.voters.join(', ')];
 }
 
 function troubles(partitions) {

@@ -2198,6 +2198,15 @@ components:
         time_unix_micros: {type: integer, nullable: true}
         waiting: {type: array, items: {type: string}}
         held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
+    # The earlier name. It is a copy, because generators make no type for a mere reference.
+    VersionRise:
+      type: object
+      nullable: true
+      properties:
+        to: {type: integer}
+        time_unix_micros: {type: integer, nullable: true}
+        waiting: {type: array, items: {type: string}}
+        held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
     ArchiveStatus:
       type: object
       properties:

@@ -288,5 +288,22 @@ TEST(OpenApiTest, DescribesExactlyTheRowsOfTheTable) {
   EXPECT_EQ(described, rows);
 }
 
+// Generated clients have a type of each schema's name.
+TEST(OpenApiTest, ARenamedSchemaKeepsItsEarlierName) {
+  const auto schema = [](std::string_view name) {
+    std::ifstream file("docs/openapi.yaml");
+    std::string text;
+    bool is_inside = false;
+    for (std::string line; std::getline(file, line);) {
+      const bool continues = is_inside && line.starts_with("      ");
+      text += continues ? line : "";
+      is_inside = continues || line == fmt::format("    {}:", name);
+    }
+    return text;
+  };
+  EXPECT_NE(schema("VersionRise"), "");
+  EXPECT_EQ(schema("VersionRise"), schema("UpgradeFinalizer"));
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -1,4 +1,4 @@
-// FollowLoop has somebody follow the changes of the repositories that this node leads.
+// FollowLoop passes the changes of the repositories that this node leads to a follower, such as the webhooks.
 //
 //   every second   for each repository that this node leads: is there a change that a follower has not seen?
 //   a task         the follower deals with what is new

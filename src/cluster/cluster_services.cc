@@ -75,7 +75,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                .registry = base_.registry,
                .catalog = local_.catalog,
                .repositories = local_.repositories,
-               .keeper = provisioner_,
+               .provisioner = provisioner_,
                .comparison = comparison_,
                .links = network_.links}),
       set_aside_({.env = base_.env,
@@ -107,7 +107,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .meta = local_.meta,
                  .roles = roles_,
                  .survey = survey_,
-                 .rooms = capacity_,
+                 .capacity = capacity_,
                  .orders = orders_}),
       departures_({.env = base_.env,
                    .stores = *base_.stores,
@@ -132,7 +132,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .roles = roles_,
                   .departures = departures_,
                   .health = health_,
-                  .rooms = capacity_,
+                  .capacity = capacity_,
                   .release = release_,
                   .chosen = chosen_leaders_,
                   .links = network_.links}),
@@ -147,7 +147,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .records = base_.records,
                  .meta = local_.meta,
                  .survey = survey_,
-                 .rooms = capacity_,
+                 .capacity = capacity_,
                  .orders = orders_,
                  .chosen = chosen_leaders_,
                  .roles = roles_,
@@ -232,7 +232,8 @@ void ClusterServices::RegisterCalls() {
       local_.quotas, chosen_leaders_);
   local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
-  if (!is_read_replica_) {  // Its disk is no room for voters, and its word allows no removal.
+  // A read replica offers no space for voters, and cannot confirm that objects may be pruned.
+  if (!is_read_replica_) {
     capacity_.Register(rpc);
     RegisterRemovalWitness(rpc, base_.registry, base_.env.wall);
   }
@@ -318,24 +319,24 @@ void ClusterServices::AddTasks() {
         .Set(static_cast<double>(set_aside_.CountKept()));
   });
 
-  tending_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });
-  tending_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });
-  tending_.Add("expire_lags", round, [this] { lagging_.Expire(); });
-  tending_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
-  tending_.Add("measure_replicas", round, [this] {
+  maintaining_.Add("learn_of_recovery", round, [this] { base_.recovery.Poll(); });
+  maintaining_.Add("expire_checkpoints", round, [this] { checkpoints_.Expire(); });
+  maintaining_.Add("expire_lags", round, [this] { lagging_.Expire(); });
+  maintaining_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
+  maintaining_.Add("measure_replicas", round, [this] {
     sizes_.Poll(base_.registry.List());
     for (const PartitionId closed :
          local_.repositories.ClosedSince(measured_closings_, Closings::kAll)) {
       sizes_.Measure(closed, base_.data.partition(base_.records.StoredAs(closed)) + "/objects");
     }
   });
-  tending_.Add("follow_nodes", round, [this] { departures_.Poll(); });
-  tending_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
-  tending_.Add("balance", round, [this] { balancer_.Continue(); });
-  tending_.Add("publish_members", round, [this] { return publisher_.Poll(); });
-  tending_.Add("drop_removed_replicas", round, [this] { gc_.FollowDescriptors(); });
-  tending_.Add("ask_if_removed", round, [this] { gc_.AskAboutRemoved(); });
-  tending_.Add("hibernate", round, [this] {
+  maintaining_.Add("follow_nodes", round, [this] { departures_.Poll(); });
+  maintaining_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
+  maintaining_.Add("balance", round, [this] { balancer_.Continue(); });
+  maintaining_.Add("publish_members", round, [this] { return publisher_.Poll(); });
+  maintaining_.Add("drop_removed_replicas", round, [this] { gc_.FollowDescriptors(); });
+  maintaining_.Add("ask_if_removed", round, [this] { gc_.AskAboutRemoved(); });
+  maintaining_.Add("hibernate", round, [this] {
     hibernation_.PutToSleep(base_.env.clock.Monotonic() - base_.options.idle_close_after);
     hibernation_.WakeForReturned();
   });

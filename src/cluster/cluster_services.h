@@ -187,10 +187,10 @@ class ClusterServices {
   PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
-  PeriodicTasks tending_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks maintaining_{base_.env.TasksOn(base_.env.remote)};
   const std::array<PeriodicTasks*, 8> all_tasks_ = {&watching_,   &polling_,    &placing_,
                                                     &evicting_,   &announcing_, &repairing_,
-                                                    &discarding_, &tending_};
+                                                    &discarding_, &maintaining_};
 };
 
 }  // namespace quorate::cluster

@@ -173,7 +173,7 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
       others_ == nullptr ? ManualMoves::Moves() : others_->services().orders().List();
   for (PartitionDescription& partition : cluster.partitions) {
     if (const auto order = orders.find(partition.id);
-        order != orders.end() && order->second != kRests) {
+        order != orders.end() && order->second != kEndedMove) {
       partition.move = MoveDescription{.from = order->second.from, .to = order->second.to};
     }
     std::erase_if(partition.voters, is_removed);

@@ -352,7 +352,7 @@ Result<Contents> ReadContentsWith(const ArchiveFiles& files, const Until& until,
   return ReadContents(files, until);
 }
 
-ArchivedRepository SingleOut(const Contents& contents, ArchivedRepository one) {
+ArchivedRepository ForRestoreAlone(const Contents& contents, ArchivedRepository one) {
   for (const ArchivedRepository& other : contents.repositories) {
     if (other.is_unnamed && !one.is_unnamed) {
       one.unnamed_others.push_back(other.partition);

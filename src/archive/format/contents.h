@@ -56,7 +56,7 @@ struct ArchivedRepository {
   std::optional<Awaited> awaited{};
   bool is_unlisted = false;  // It is newer than all manifests.
   bool is_unnamed = false;   // Its files cannot be read, and `name` is a spare one.
-  std::vector<PartitionId> unnamed_others{};  // Set by SingleOut().
+  std::vector<PartitionId> unnamed_others{};  // Set by ForRestoreAlone().
   std::shared_ptr<const Dating> dating{};     // For the moment. Null: the times of changes count.
 };
 
@@ -99,7 +99,7 @@ Result<Contents> ReadContentsWith(const ArchiveFiles& files, const Until& until,
                                   const std::string& name);
 
 // Prepares `one` to be restored alone. That restore warns of unnamed repositories, which may have reused its name.
-ArchivedRepository SingleOut(const Contents& contents, ArchivedRepository one);
+ArchivedRepository ForRestoreAlone(const Contents& contents, ArchivedRepository one);
 
 // Nothing: the key is none of a repository that clients can find.
 Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key,

@@ -22,7 +22,7 @@ constexpr std::chrono::seconds kLongStreak(2);
 // Until then readers wait, so that the pack crosses the link only once.
 constexpr std::chrono::seconds kLongWaitForPacks(10);
 // For requests that began here before the disk was full.
-constexpr std::chrono::seconds kRestsAfter(1);
+constexpr std::chrono::seconds kPauseWhenFullFor(1);
 // The repository may shrink, too.
 constexpr std::chrono::minutes kTooLargeFor(10);
 // From the leader's last notice until the removed replica is gone.
@@ -72,7 +72,7 @@ bool LaggingReplicas::Lags(PartitionId partition) const {
     return true;
   }
   const bool was_told = lag.offers.IsLong(now) || lag.leaves_until > now;
-  return (was_told && !open->transactions().status().leading) || Rests(*open);
+  return (was_told && !open->transactions().status().leading) || PausesForSpace(*open);
 }
 
 // A group that keeps electing needs this replica, although it does not seem so from here: the others may not reach each
@@ -95,7 +95,7 @@ bool LaggingReplicas::IsNeeded(const Partition& partition) const {
          (!others_suffice && !QUORATE_INJECTED(injected_bugs, always_rest));
 }
 
-bool LaggingReplicas::Rests(const Partition& partition) const {
+bool LaggingReplicas::PausesForSpace(const Partition& partition) const {
   return partition.id() != kMetaPartition && LacksSpace(partition.id()) && !IsNeeded(partition);
 }
 
@@ -119,7 +119,8 @@ bool LaggingReplicas::Drops(Partition& partition, std::string_view message) {
     case consensus::MessageType::kAppend:
     case consensus::MessageType::kHeartbeat:
     case consensus::MessageType::kSnapshot:
-      if (deps_.health.FullHere().value_or(kRestsAfter) < kRestsAfter || !Rests(partition)) {
+      if (deps_.health.FullHere().value_or(kPauseWhenFullFor) < kPauseWhenFullFor ||
+          !PausesForSpace(partition)) {
         return false;
       }
       partition.transactions().ExpectNoEntries();

@@ -107,7 +107,7 @@ class LaggingReplicas {
   void NoteElection(PartitionId partition);
   bool LacksSpace(PartitionId partition) const;
   bool IsNeeded(const Partition& partition) const;
-  bool Rests(const Partition& partition) const;
+  bool PausesForSpace(const Partition& partition) const;
   std::size_t CountOthersWithSpace(const std::vector<ReplicaId>& voters) const;
 
   const Deps deps_;

@@ -42,7 +42,7 @@ void Balancer::Continue() {
 }
 
 std::vector<BalancedNode> Balancer::NodesWithRooms() const {
-  const NodeSpaceMap rooms = deps_.rooms.List();
+  const NodeSpaceMap rooms = deps_.capacity.List();
   std::vector<BalancedNode> nodes = nodes_;
   for (BalancedNode& node : nodes) {
     if (const auto space = rooms.find(node.node); space != rooms.end()) {

@@ -34,7 +34,7 @@ class Balancer {
     const LocalRecords& records;
     const txn::TransactionManager& meta;
     const GroupSurvey& survey;
-    const NodeCapacity& rooms;
+    const NodeCapacity& capacity;
     ManualMoves& orders;
     const ChosenLeaders& chosen;
     const NodeRoles& roles;

@@ -97,7 +97,7 @@ void ManualMoves::End(const std::vector<PartitionId>& ended, const Moves& moves)
     }
   }));
   for (const auto& [partition, record] : records) {
-    Replace(partition, record, ValueOf(kRests, record.at));
+    Replace(partition, record, ValueOf(kEndedMove, record.at));
   }
 }
 

@@ -23,7 +23,7 @@
 namespace quorate::cluster {
 
 // Stands for an order that has ended: the repository only stays where it is.
-inline constexpr MemberMove kRests{};
+inline constexpr MemberMove kEndedMove{};
 
 class ManualMoves {
  public:
@@ -42,7 +42,7 @@ class ManualMoves {
   // Those of the last day, as this node's replica has them. Reads the store.
   Moves List() const;
 
-  // These moves of List() have nothing left to do, so kRests takes their place. Blocks as above.
+  // These moves of List() have nothing left to do, so kEndedMove takes their place. Blocks as above.
   void End(const std::vector<PartitionId>& ended, const Moves& moves);
 
   // Removes older ones. Blocks as above, if there are any.

@@ -47,7 +47,7 @@ MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
       continue;
     }
     SurveyedGroup& group = found->second;
-    if (move != kRests && HasEnded(group, move)) {
+    if (move != kEndedMove && HasEnded(group, move)) {
       plan.ended.push_back(partition);
     }
     const bool moves = CanMove(group, move, nodes);

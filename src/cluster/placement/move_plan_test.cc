@@ -51,7 +51,7 @@ TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
   EXPECT_EQ(plan.ended, std::vector{kFirst});
 
   groups.at(kFirst).voters = {NodeId{1}, NodeId{2}, NodeId{3}};
-  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kRests}}, {});
+  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kEndedMove}}, {});
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.ended.empty()) << "once is enough";
 }

@@ -213,7 +213,7 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
                              "disk is almost full",
                              to.value));
   }
-  const NodeSpaceMap rooms = deps_.rooms.List();
+  const NodeSpaceMap rooms = deps_.capacity.List();
   const auto space = rooms.find(to);
   if (space != rooms.end() && space->second.spare && *space->second.spare <= group.bytes) {
     return Error(

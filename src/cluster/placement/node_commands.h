@@ -26,7 +26,7 @@ class NodeCommands {
     txn::TransactionManager& meta;
     const NodeRoles& roles;
     const GroupSurvey& survey;
-    const NodeCapacity& rooms;
+    const NodeCapacity& capacity;
     ManualMoves& orders;
   };
   explicit NodeCommands(const Deps& deps) : deps_(deps) {}

@@ -104,7 +104,7 @@ void Placement::PlaceMembers() {
   LogFitness(fitness);
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   std::erase_if(next_attempts_, [now](const auto& one) { return one.second <= now; });
-  const NodeSpaceMap rooms = deps_.rooms.List();
+  const NodeSpaceMap rooms = deps_.capacity.List();
   // A replica can win an election and never begin to lead, because its disk keeps it from applying.
   const bool stalls = !leads && deps_.health.Here().slow_log;
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {

@@ -48,7 +48,7 @@ class Placement {
     const NodeRoles& roles;
     const Departures& departures;
     const NodeHealth& health;
-    const NodeCapacity& rooms;
+    const NodeCapacity& capacity;
     const ReplicaRelease& release;
     const ChosenLeaders& chosen;
     peer::Links& links;

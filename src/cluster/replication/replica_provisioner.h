@@ -1,7 +1,7 @@
 // ReplicaProvisioner gives this node the replicas that other nodes expect of it.
 //
 // Replicas begin with a message: a member of a group writes to a replica that is closed here, or that
-// does not exist yet. The keeper then opens it, creates it as one of the group's first, or copies its
+// does not exist yet. The provisioner then opens it, creates it as one of the group's first, or copies its
 // state from the sender. It also replaces replicas that lack entries which the others have dropped.
 //
 //   message for ──► open                      its data is here

@@ -27,7 +27,7 @@ Status ReplicaRepair::Poll() {
   for (const PartitionId partition : deps_.repositories.ListDamaged()) {
     const auto named = deps_.catalog.FindNamed(partition);
     if (!named || named->second.state == CatalogRecord::State::kDeleting ||
-        deps_.keeper.IsBusy(partition)) {
+        deps_.provisioner.IsBusy(partition)) {
       continue;
     }
     const std::string& name = named->first;
@@ -100,7 +100,8 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
     reported_.erase(partition);
     leaders_applied_.erase(partition);
     const bool foreign = source_is_behind && deps_.comparison.HasFenced(partition);
-    deps_.keeper.Damaged(partition, *source, foreign ? OldReplica::kForeign : OldReplica::kDamaged);
+    deps_.provisioner.Damaged(partition, *source,
+                              foreign ? OldReplica::kForeign : OldReplica::kDamaged);
   }
   return Ok();
 }

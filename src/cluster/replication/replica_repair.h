@@ -49,7 +49,7 @@ class ReplicaRepair {
     const PartitionRegistry& registry;
     Catalog& catalog;
     Repositories& repositories;
-    ReplicaProvisioner& keeper;
+    ReplicaProvisioner& provisioner;
     const HistoryComparison& comparison;  // Polled by the same thread.
     peer::Links& links;
   };

@@ -53,7 +53,7 @@ Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archi
                                                 "`quorate backup list` shows what it has",
                                                 only));
     }
-    contents.repositories = std::vector{archive::SingleOut(contents, *found)};
+    contents.repositories = std::vector{archive::ForRestoreAlone(contents, *found)};
     QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
   }
   const auto has_push = [&](const archive::ArchivedRepository& one) {

@@ -74,7 +74,7 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
       named == nullptr || until.unix_micros == archive::kLatest ? FindLive(node, contents, from)
                                                                 : nullptr;
   if (live != nullptr || named != nullptr) {
-    return archive::SingleOut(contents, live != nullptr ? *live : *named);
+    return archive::ForRestoreAlone(contents, live != nullptr ? *live : *named);
   }
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "

@@ -111,7 +111,7 @@ void CheckChain(const Files& files) {
 
 std::optional<ServerRecords> Load(const ArchiveFiles& archive, std::int64_t until) {
   const Result<ServerState> state =
-      LoadServerState(archive, ListServerFiles(archive).value(), until);
+      LoadServerState(archive, ListManifestFiles(archive).value(), until);
   return state ? std::optional(state->records) : std::nullopt;
 }
 
@@ -123,14 +123,14 @@ void CheckServerRecords(const ArchiveFiles& archive) {
   }
   Files files;
   ArchiveFiles copy = ArchiveOf(files);
-  const ServerFileName first =
-      WriteServerFile(copy, {.unix_micros = 10, .lsn = Lsn{1}, .all = true},
-                      {.changes = Difference({}, *oldest), .is_manifest = true})
+  const ManifestFileName first =
+      WriteManifestFile(copy, {.unix_micros = 10, .lsn = Lsn{1}, .all = true},
+                        {.changes = Difference({}, *oldest), .is_manifest = true})
           .value();
-  QUORATE_CHECK(WriteServerFile(copy, {.unix_micros = 20, .lsn = Lsn{2}},
-                                {.changes = Difference(*oldest, *newest),
-                                 .is_manifest = true,
-                                 .follows = {.name = first.ToString()}}));
+  QUORATE_CHECK(WriteManifestFile(copy, {.unix_micros = 20, .lsn = Lsn{2}},
+                                  {.changes = Difference(*oldest, *newest),
+                                   .is_manifest = true,
+                                   .follows = {.name = first.ToString()}}));
   QUORATE_CHECK(Load(copy, 19) == oldest && Load(copy, 20) == newest);
 }
 

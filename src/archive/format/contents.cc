@@ -41,7 +41,7 @@ Status CheckIsKept(const ArchiveFiles& files, const ServerState& server, const U
   if (until.unix_micros >= server.time.earliest) {
     return Ok();
   }
-  const Result<ServerFile> file = ReadServerFile(files, server.last);
+  const Result<ManifestFile> file = ReadManifestFile(files, server.last);
   return !file || file->follows.name.empty()
              ? Ok()
              : Status(Error(Code::kNotFound,
@@ -54,7 +54,7 @@ Status CheckIsNotSkipped(const ArchiveFiles& files, const ServerState& server) {
   if (!server.gap || !server.next) {
     return Ok();
   }
-  const Result<ServerFile> next = ReadServerFile(files, *server.next);
+  const Result<ManifestFile> next = ReadManifestFile(files, *server.next);
   if (!next) {
     return next.error().code() == Code::kCorruption ? Ok() : Status(next.error());
   }
@@ -76,7 +76,7 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
   }
   QUORATE_TRY(CheckIsNotSkipped(files, server));
   for (const auto& [name, span] : server.unplaced) {
-    const Result<ServerFile> file = ReadServerFile(files, name);
+    const Result<ManifestFile> file = ReadManifestFile(files, name);
     QUORATE_TRY(file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
     RecordChanges changes = file ? file->changes : RecordChanges();
     if (file && name.all) {
@@ -97,30 +97,30 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
 }
 
 // Whether the state has all its files, and no file after it is left out.
-Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
+Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,
                      const ServerState& server) {
   if (!server.damage.empty() || !server.next) {
     return server.damage.empty();
   }
-  const Result<ServerFile> next = ReadServerFile(files, *server.next);
+  const Result<ManifestFile> next = ReadManifestFile(files, *server.next);
   if (!next) {
     return next.error().code() == Code::kCorruption ? Result<bool>(false) : next.error();
   }
   return !next->is_manifest ||
-         std::ranges::count(names, next->follows.name, &ServerFileName::ToString) > 0;
+         std::ranges::count(names, next->follows.name, &ManifestFileName::ToString) > 0;
 }
 
-bool HasStepBack(const std::vector<ServerFileName>& names) {
-  const auto steps_back = [](const ServerFileName& one, const ServerFileName& next) {
+bool HasStepBack(const std::vector<ManifestFileName>& names) {
+  const auto steps_back = [](const ManifestFileName& one, const ManifestFileName& next) {
     return ClampTime(next.unix_micros) + kClockSlack < one.unix_micros;
   };
   return std::ranges::adjacent_find(names, steps_back) != names.end();
 }
 
 // The files that there were when a restore began.
-std::vector<ServerFileName> KnownAt(std::vector<ServerFileName> names, std::int64_t newest) {
+std::vector<ManifestFileName> KnownAt(std::vector<ManifestFileName> names, std::int64_t newest) {
   const auto last =
-      std::ranges::find(names.rbegin(), names.rend(), newest, &ServerFileName::unix_micros);
+      std::ranges::find(names.rbegin(), names.rend(), newest, &ManifestFileName::unix_micros);
   if (last != names.rend()) {
     names.erase(last.base(), names.end());
     return names;
@@ -133,9 +133,9 @@ std::vector<ServerFileName> KnownAt(std::vector<ServerFileName> names, std::int6
 
 // A leader that could not write its last files has left a gap. Nobody knows when in it a right was taken away, so it is gone
 // for all of the gap.
-Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
+Status TakeRightsAfterGap(const ArchiveFiles& files, const ManifestFileName& next,
                           Contents& contents) {
-  const Result<ServerFile> file = ReadServerFile(files, next);
+  const Result<ManifestFile> file = ReadManifestFile(files, next);
   if (!file || file->begins_term == 0) {
     return file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
   }
@@ -148,7 +148,7 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ServerFileName& next,
            key->kind == access::Key::Kind::kMirrors;
   });
   if (!changes.empty()) {
-    ServerFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);
+    ManifestFile{.changes = std::move(changes)}.ApplyTo(contents.server.records);
     contents.rights_unix_micros = next.unix_micros;
   }
   return Ok();
@@ -188,9 +188,9 @@ void AddPurgedLfsFiles(const ServerRecords& records, const Dating& dating,
 
 // The one of `contents` to which a later file gives this name, or null.
 Result<const ArchivedRepository*> FindRenamed(const ArchiveFiles& files,
-                                              const ServerFileName& later, const std::string& name,
-                                              const Contents& contents) {
-  const Result<ServerFile> file = ReadServerFile(files, later);
+                                              const ManifestFileName& later,
+                                              const std::string& name, const Contents& contents) {
+  const Result<ManifestFile> file = ReadManifestFile(files, later);
   if (!file && file.error().code() != Code::kCorruption) {
     return file.error();
   }
@@ -259,11 +259,11 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
 
 Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
   const std::string id = QUORATE_TRY(files.ReadId());
-  const std::vector<ServerFileName> names = QUORATE_TRY(
+  const std::vector<ManifestFileName> names = QUORATE_TRY(
       until.is_own_archive
-          ? ListRecentServerFiles(files, std::min(until.unix_micros, until.now_unix_micros))
-          : ListServerFiles(files));
-  const std::vector<ServerFileName> known = KnownAt(names, until.manifest_unix_micros);
+          ? ListRecentManifestFiles(files, std::min(until.unix_micros, until.now_unix_micros))
+          : ListManifestFiles(files));
+  const std::vector<ManifestFileName> known = KnownAt(names, until.manifest_unix_micros);
   // A reader whose clock has not reached the moment is no witness.
   const std::int64_t now =
       until.unix_micros - kClockSlack > until.now_unix_micros ? kLatest : until.now_unix_micros;
@@ -332,7 +332,7 @@ Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Co
     }
   }
   // Reads each later file, because the repository may have been deleted since.
-  for (const ServerFileName& later : contents.later) {
+  for (const ManifestFileName& later : contents.later) {
     const ArchivedRepository* const renamed =
         QUORATE_TRY(FindRenamed(files, later, name, contents));
     if (renamed != nullptr) {

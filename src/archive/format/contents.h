@@ -74,7 +74,7 @@ struct Contents {
   ServerState server;
   std::vector<ArchivedRepository> repositories;  // In the order of names.
   std::int64_t newest_unix_micros = 0;           // In the name of the last file below server/.
-  std::vector<ServerFileName> later{};           // The files of its timeline after `server.last`.
+  std::vector<ManifestFileName> later{};         // The files of its timeline after `server.last`.
   std::int64_t rights_unix_micros = 0;  // Not 0: users and rights are those of this later time.
 };
 

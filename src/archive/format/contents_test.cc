@@ -35,9 +35,9 @@ class ReusedNameTest : public ArchiveFixture {
     ASSERT_TRUE(world_.Rename(former_, "legacy"));
     ASSERT_TRUE(Eventually(
         [&] { return ReadContents(files_, {})->repositories.front().name == "legacy"; }));
-    Damage(ListServerFiles(files_)->back());
+    Damage(ListManifestFiles(files_)->back());
   }
-  void Damage(const ServerFileName& name) {
+  void Damage(const ManifestFileName& name) {
     ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + name.path(), "rotten"));
   }
   static std::string Spare(PartitionId partition) {
@@ -53,14 +53,14 @@ TEST_F(ReusedNameTest, AMomentBetweenTwoManifestsHasBoth) {
   ASSERT_TRUE(world_.Rename(former_, "legacy"));
   Reuse();
   const Until moment{.unix_micros = Now()};
-  const std::size_t next = ListServerFiles(files_)->size();
+  const std::size_t next = ListManifestFiles(files_)->size();
   ArchiveAll();
 
   ASSERT_EQ(Restore(moment).size(), 2U);
   EXPECT_EQ(RestoredMain("legacy"), former_main_);
   EXPECT_EQ(RestoredMain("tool"), later_main_);
 
-  Damage(ListServerFiles(files_)->at(next));
+  Damage(ListManifestFiles(files_)->at(next));
   ASSERT_EQ(Restore(moment).size(), 2U);
   EXPECT_EQ(RestoredMain(Spare(former_)), former_main_);
   EXPECT_EQ(RestoredMain("tool"), later_main_);
@@ -90,15 +90,15 @@ TEST_F(ReusedNameTest, ASecondRenameMakesUpForTheDamagedOne) {
 class NewestManifestTest : public ArchiveFixture {
  protected:
   void LoseManifestsAfter(std::size_t kept) {
-    while (ListServerFiles(files_)->size() > kept) {
-      ASSERT_TRUE(files_.Remove(ListServerFiles(files_)->back().path()));
+    while (ListManifestFiles(files_)->size() > kept) {
+      ASSERT_TRUE(files_.Remove(ListManifestFiles(files_)->back().path()));
     }
   }
 };
 
 TEST_F(NewestManifestTest, ALaterRepositoryIsFoundWithOldOrUnreadableChanges) {
   ArchiveAll();
-  const std::size_t kept = ListServerFiles(files_)->size();
+  const std::size_t kept = ListManifestFiles(files_)->size();
   const Handle repository = world_.Create("a").value();
   const PartitionId partition = repository->partition();
   const git::ObjectId main = Push(*repository, "first");
@@ -119,7 +119,7 @@ TEST_F(NewestManifestTest, ALaterRepositoryIsFoundBelowAListedPartition) {
   ASSERT_TRUE(world_.Delete("unused"));
   ASSERT_TRUE(world_.Create("listed"));
   ArchiveAll();
-  const std::size_t kept = ListServerFiles(files_)->size();
+  const std::size_t kept = ListManifestFiles(files_)->size();
   const PartitionId partition = world_.Create("a").value()->partition();
   const git::ObjectId main = Push(*world_.Find("a").value(), "first");
   ArchiveAll();
@@ -133,7 +133,7 @@ TEST_F(NewestManifestTest, ALaterRepositoryIsFoundBelowAListedPartition) {
 
 TEST_F(NewestManifestTest, TheLastUserOfANameKeepsItWhateverItsPartition) {
   ArchiveAll();
-  const std::size_t kept = ListServerFiles(files_)->size();
+  const std::size_t kept = ListManifestFiles(files_)->size();
   std::vector<std::string> folders;
   git::ObjectId main;
   for (const char* content : {"first", "second", "third"}) {
@@ -144,7 +144,7 @@ TEST_F(NewestManifestTest, TheLastUserOfANameKeepsItWhateverItsPartition) {
   }
   std::filesystem::rename(folders.front(), target_ + "/" + FolderOf(PartitionId{1000}));
 
-  const std::vector<ServerFileName> names = ListServerFiles(files_).value();
+  const std::vector<ManifestFileName> names = ListManifestFiles(files_).value();
   for (std::size_t i = kept; i < names.size(); ++i) {
     ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + names[i].path(), "rotten"));
   }

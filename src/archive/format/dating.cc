@@ -59,7 +59,7 @@ std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change) {
   return static_cast<std::int64_t>(high >> 16) * 1000;
 }
 
-Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
+Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,
                             const ServerState& state, const ServerRecords& newest,
                             const Moment& moment) {
   ManifestTimes times = DateManifests(names, moment.now);
@@ -77,7 +77,7 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerF
   if (moment.unix_micros == kLatest) {
     return dating;
   }
-  if (const Result<ServerFile> first = ReadServerFile(files, names.front());
+  if (const Result<ManifestFile> first = ReadManifestFile(files, names.front());
       first && first->is_manifest && first->follows.name.empty()) {
     dating.begun_ = times.files.front().earliest;
   }
@@ -90,7 +90,7 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ServerF
   for (std::size_t i = state.index + 1; i < end && names[i].timeline == state.last.timeline &&
                                         dating.watched_ - kWatchedFor < moment.unix_micros;
        ++i) {
-    const Result<ServerFile> file = ReadServerFile(files, names[i]);
+    const Result<ManifestFile> file = ReadManifestFile(files, names[i]);
     if (!file) {
       QUORATE_TRY(file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
       break;

@@ -39,7 +39,7 @@ class Dating {
   };
   // `state` is what `names` have at the moment, and `newest` what they have at their end. Reads the manifests of the minutes after it. Blocks, and fails like
   // ArchiveFiles.
-  static Result<Dating> Read(const ArchiveFiles& files, const std::vector<ServerFileName>& names,
+  static Result<Dating> Read(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,
                              const ServerState& state, const ServerRecords& newest,
                              const Moment& moment);
 

@@ -32,7 +32,7 @@ class DatingTest : public OneRepositoryFixture {
     ASSERT_TRUE(restored.is_unplaced);
     EXPECT_THAT(restored.end.error().message(), HasSubstr("wrong clock"));
   }
-  std::size_t CountManifests() const { return ListServerFiles(files_)->size(); }
+  std::size_t CountManifests() const { return ListManifestFiles(files_)->size(); }
 };
 
 class WrongClockTest : public DatingTest, public ::testing::WithParamInterface<int> {};
@@ -74,7 +74,7 @@ TEST_P(WrongClockTest, ARunningServerRecordsEachStep) {
     world_.clock.ahead = ahead;
     const std::int64_t from = Now();
     return Eventually([&] {
-      const ServerFileName last = ListServerFiles(files_)->back();
+      const ManifestFileName last = ListManifestFiles(files_)->back();
       return last.unix_micros >= from && last.unix_micros <= Now();
     });
   };
@@ -84,7 +84,7 @@ TEST_P(WrongClockTest, ARunningServerRecordsEachStep) {
   const Until corrected = Moment();
   Finish();
 
-  EXPECT_EQ(DateManifests(ListServerFiles(files_).value(), kLatest).faults.size(), 1U);
+  EXPECT_EQ(DateManifests(ListManifestFiles(files_).value(), kLatest).faults.size(), 1U);
   ExpectMain(corrected, second);
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }

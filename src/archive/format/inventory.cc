@@ -13,7 +13,7 @@ namespace {
 // Follows the repositories through the files below server/.
 class Lives {
  public:
-  Status Read(const ServerFileName& name, const ServerFile& file, bool begins_timeline) {
+  Status Read(const ManifestFileName& name, const ManifestFile& file, bool begins_timeline) {
     QUORATE_TRY(NoteRenames(file));
     if (name.all) {
       for (auto life = open_.begin(); life != open_.end();) {
@@ -59,7 +59,7 @@ class Lives {
   };
   using Opens = std::map<std::string, Open>;  // By the key of the name.
 
-  Status NoteRenames(const ServerFile& file) {
+  Status NoteRenames(const ManifestFile& file) {
     for (const auto& [key, value] : file.changes) {
       const std::optional<ArchivedRepository> now =
           value ? QUORATE_TRY(ParseRepository(key, *value)) : std::nullopt;
@@ -71,7 +71,7 @@ class Lives {
     return Ok();
   }
 
-  Opens::iterator End(Opens::iterator one, const ServerFileName& name, bool begins_timeline) {
+  Opens::iterator End(Opens::iterator one, const ManifestFileName& name, bool begins_timeline) {
     one->second.life.to = name.unix_micros;
     one->second.life.ended_with_timeline = begins_timeline;
     ended_.push_back(std::move(one->second.life));
@@ -82,7 +82,7 @@ class Lives {
     return open_.erase(one);
   }
 
-  static void NotePosition(Inventory::Life& life, const ServerFileName& name,
+  static void NotePosition(Inventory::Life& life, const ManifestFileName& name,
                            const std::optional<ArchivedPosition>& position) {
     if (position && (life.positions.empty() ||
                      life.positions.back().second.segment.timeline != position->segment.timeline)) {
@@ -101,7 +101,7 @@ class Lives {
 
 Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max,
                                 std::int64_t now_unix_micros) {
-  const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files));
+  const std::vector<ManifestFileName> names = QUORATE_TRY(ListManifestFiles(files));
   Inventory inventory;
   std::size_t first = names.size() - std::min(files_max, names.size());
   while (first > 0 && !names[first].all) {
@@ -120,7 +120,7 @@ Result<Inventory> TakeInventory(const ArchiveFiles& files, std::size_t files_max
       inventory.read_from = times[first].latest;
       continue;
     }
-    const Result<ServerFile> file = ReadServerFile(files, names[i]);
+    const Result<ManifestFile> file = ReadManifestFile(files, names[i]);
     if (file) {
       QUORATE_TRY(lives.Read({.unix_micros = times[i].latest, .all = names[i].all}, *file, begins));
     } else if (file.error().code() == Code::kCorruption) {

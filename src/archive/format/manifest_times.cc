@@ -50,11 +50,11 @@ struct Explanation {
 class TimelineDater {
  public:
   // `former` is the last right time of the timelines before it; 0: there is none.
-  TimelineDater(std::span<const ServerFileName> names, std::int64_t former, std::int64_t now,
+  TimelineDater(std::span<const ManifestFileName> names, std::int64_t former, std::int64_t now,
                 ManifestTimes& times)
       : names_(names), former_(former), now_(now), times_(times), least_from_(names.size()) {
     shown_.reserve(names.size());
-    for (const ServerFileName& name : names) {
+    for (const ManifestFileName& name : names) {
       shown_.push_back(ClampTime(name.unix_micros));
     }
     std::partial_sum(shown_.rbegin(), shown_.rend(), least_from_.rbegin(), std::ranges::min);
@@ -309,7 +309,7 @@ class TimelineDater {
     }
   }
 
-  const std::span<const ServerFileName> names_;
+  const std::span<const ManifestFileName> names_;
   const std::int64_t former_;
   const std::int64_t now_;
   ManifestTimes& times_;
@@ -370,12 +370,12 @@ std::optional<TimeSpan> ManifestTimes::FindDoubt(std::int64_t moment) const {
   return found;
 }
 
-ManifestTimes DateManifests(const std::vector<ServerFileName>& names, std::int64_t now) {
+ManifestTimes DateManifests(const std::vector<ManifestFileName>& names, std::int64_t now) {
   ManifestTimes times;
   std::int64_t former = 0;
   for (auto name = names.begin(); name != names.end();) {
-    const auto end =
-        std::ranges::upper_bound(name, names.end(), name->timeline, {}, &ServerFileName::timeline);
+    const auto end = std::ranges::upper_bound(name, names.end(), name->timeline, {},
+                                              &ManifestFileName::timeline);
     former = TimelineDater({name, end}, former, ClampTime(now), times)
                  .Run(end == names.end() ? kLatest : ClampTime(end->unix_micros));
     name = end;

@@ -13,7 +13,7 @@
 
 namespace quorate::archive {
 
-struct ServerFileName;
+struct ManifestFileName;
 
 // A clock that is wrong by less is taken at its word.
 inline constexpr std::int64_t kClockSlack =
@@ -57,7 +57,7 @@ struct ManifestTimes {
 };
 
 // `names` are ordered by IsOrderedBefore(). No file is later than `now`, which may be kLatest.
-ManifestTimes DateManifests(const std::vector<ServerFileName>& names, std::int64_t now);
+ManifestTimes DateManifests(const std::vector<ManifestFileName>& names, std::int64_t now);
 
 // Keeps sums and differences of stored times from overflowing.
 std::int64_t ClampTime(std::int64_t unix_micros);

@@ -38,7 +38,7 @@ class ModelServer {
   }
 
   std::int64_t now = 1'800'000'000;
-  std::vector<ServerFileName> names;
+  std::vector<ManifestFileName> names;
   std::vector<std::int64_t> truth;
 
  private:

@@ -20,8 +20,8 @@ std::int64_t At(std::int64_t seconds) {
   return MicrosOfSeconds(kOrigin + seconds);
 }
 
-std::vector<ServerFileName> NamesAt(const std::vector<std::int64_t>& times) {
-  std::vector<ServerFileName> names;
+std::vector<ManifestFileName> NamesAt(const std::vector<std::int64_t>& times) {
+  std::vector<ManifestFileName> names;
   names.reserve(times.size());
   for (const std::int64_t time : times) {
     names.push_back({.unix_micros = At(time), .lsn = Lsn{names.size() + 1}});
@@ -30,7 +30,7 @@ std::vector<ServerFileName> NamesAt(const std::vector<std::int64_t>& times) {
 }
 
 // The positions of the files whose times do not count.
-std::vector<std::size_t> FindWrong(const std::vector<ServerFileName>& names,
+std::vector<std::size_t> FindWrong(const std::vector<ManifestFileName>& names,
                                    std::int64_t now = kLatest) {
   const ManifestTimes times = DateManifests(names, now);
   std::vector<std::size_t> wrong;
@@ -127,7 +127,7 @@ TEST(ManifestTimesTest, AnArchiveMayBeginWithAClockThatIsAhead) {
 }
 
 TEST(ManifestTimesTest, TheNextTimelineEndsAFault) {
-  std::vector<ServerFileName> names = NamesAt({0, kYear, 50});
+  std::vector<ManifestFileName> names = NamesAt({0, kYear, 50});
   names[2].timeline = 2;
   EXPECT_EQ(DateManifests(names, At(900)).files[1], (TimeSpan{At(0), At(50)}));
 }
@@ -138,7 +138,7 @@ TEST(ManifestTimesTest, TheReadersClockExposesFilesThatNothingFollows) {
 }
 
 TEST(ManifestTimesTest, ATimelineMayBeginWithTheClockOfASnapshot) {
-  std::vector<ServerFileName> names = NamesAt({0, 9 * kHour, 5, 10 * kHour});
+  std::vector<ManifestFileName> names = NamesAt({0, 9 * kHour, 5, 10 * kHour});
   names[2].timeline = names[3].timeline = 2;
   EXPECT_THAT(FindWrong(names), ElementsAre(2));
 }

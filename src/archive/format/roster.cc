@@ -72,7 +72,7 @@ class RosterReader {
                std::shared_ptr<const Dating> dating)
       : files_(files), server_(server), until_(until), dating_(std::move(dating)) {}
 
-  Result<std::vector<ArchivedRepository>> Run(const std::vector<ServerFileName>& manifests,
+  Result<std::vector<ArchivedRepository>> Run(const std::vector<ManifestFileName>& manifests,
                                               Unlisted unlisted) {
     const ServerRecords whole =
         server_.complete_until == 0
@@ -82,7 +82,8 @@ class RosterReader {
     const ByPartition listed = QUORATE_TRY(ParseRepositories(server_.records, before_damage));
     QUORATE_TRY(AddAll(listed));
     // Also the first one after a recovery.
-    const auto next = std::ranges::find(manifests, server_.last.path(), &ServerFileName::path) + 1;
+    const auto next =
+        std::ranges::find(manifests, server_.last.path(), &ManifestFileName::path) + 1;
     if (next != manifests.end()) {
       QUORATE_TRY(AddFromNextFile(*next));
     }
@@ -151,7 +152,7 @@ class RosterReader {
   }
 
   // A manifest lists a repository a second after its creation, or much later if the archive was away.
-  Status AddFromNextFile(const ServerFileName& next) {
+  Status AddFromNextFile(const ManifestFileName& next) {
     const ByPartition later = QUORATE_TRY(ReadLater(next));
     std::vector<ArchivedRepository> displaced;
     for (const auto& [partition, repository] : later) {
@@ -175,7 +176,7 @@ class RosterReader {
 
   // The server ended before their manifest, or the newest manifests are lost. A new partition can have a low id,
   // because each node takes ids from a block of its own.
-  Status AddNewerThanManifests(const std::vector<ServerFileName>& manifests, Unlisted unlisted) {
+  Status AddNewerThanManifests(const std::vector<ManifestFileName>& manifests, Unlisted unlisted) {
     std::set<PartitionId> known = partitions_;
     for (const auto& [key, value] : server_.records) {
       if (key.starts_with(kRepositoryKeys)) {
@@ -200,7 +201,7 @@ class RosterReader {
     return AddAll(newer);
   }
 
-  Status CollectIfNewer(PartitionId partition, const std::vector<ServerFileName>& manifests,
+  Status CollectIfNewer(PartitionId partition, const std::vector<ManifestFileName>& manifests,
                         ByPartition& newer) {
     constexpr std::int64_t kClockSkewSecondsMax = 86'400;
     const std::vector<SegmentName> names = QUORATE_TRY(ListNewestTimeline(files_, partition));
@@ -246,30 +247,31 @@ class RosterReader {
   Result<ByPartition> ReadListedBefore() const {
     constexpr int kManifestsMax = 1000;
     ByPartition listed;
-    std::optional<ServerFileName> name = server_.last;
+    std::optional<ManifestFileName> name = server_.last;
     for (int i = 0; i < kManifestsMax && name && name->timeline == server_.last.timeline; ++i) {
-      const Result<ServerFile> file = ReadServerFile(files_, *name);
+      const Result<ManifestFile> file = ReadManifestFile(files_, *name);
       if (!file) {
         break;
       }
       ServerRecords records;
       file->ApplyTo(records);
       listed.merge(QUORATE_TRY(ParseRepositories(records)));
-      name = file->follows.name.empty() ? std::nullopt : ServerFileName::Parse(file->follows.name);
+      name =
+          file->follows.name.empty() ? std::nullopt : ManifestFileName::Parse(file->follows.name);
     }
     return listed;
   }
 
   // Then it was deleted, or is of another history. Names have whole seconds, and the clocks of nodes differ.
   Result<bool> WasListedLately(PartitionId partition,
-                               const std::vector<ServerFileName>& manifests) const {
+                               const std::vector<ManifestFileName>& manifests) const {
     constexpr std::int64_t kLatelyMicros = 60'000'000;
     const std::int64_t from = server_.time.earliest - kLatelyMicros;
     const ServerState before = QUORATE_TRY(LoadServerState(files_, manifests, from));
     bool listed = QUORATE_TRY(ParseRepositories(before.records)).contains(partition);
     for (std::size_t i = before.time.latest > from ? 0 : before.index + 1;
          !listed && i < manifests.size(); ++i) {
-      const Result<ServerFile> file = ReadServerFile(files_, manifests[i]);
+      const Result<ManifestFile> file = ReadManifestFile(files_, manifests[i]);
       ServerRecords records;
       if (file) {
         file->ApplyTo(records);
@@ -282,8 +284,8 @@ class RosterReader {
     return listed;
   }
 
-  Result<ByPartition> ReadLater(const ServerFileName& next) const {
-    const Result<ServerFile> file = ReadServerFile(files_, next);
+  Result<ByPartition> ReadLater(const ManifestFileName& next) const {
+    const Result<ManifestFile> file = ReadManifestFile(files_, next);
     if (!file) {
       return file.error().code() == Code::kCorruption ? FindBySegments(server_.time.earliest)
                                                       : file.error();
@@ -351,7 +353,7 @@ class RosterReader {
 }  // namespace
 
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
-                                                   const std::vector<ServerFileName>& manifests,
+                                                   const std::vector<ManifestFileName>& manifests,
                                                    const ServerState& server, const Until& until,
                                                    Unlisted unlisted,
                                                    std::shared_ptr<const Dating> dating) {

@@ -16,7 +16,7 @@ namespace quorate::archive {
 
 // In the order of names, without positions and purges. `server` is the state that `manifests` have at `until`.
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
-                                                   const std::vector<ServerFileName>& manifests,
+                                                   const std::vector<ManifestFileName>& manifests,
                                                    const ServerState& server, const Until& until,
                                                    Unlisted unlisted,
                                                    std::shared_ptr<const Dating> dating);

@@ -15,14 +15,14 @@ constexpr std::string_view kFormerServerLine = "quorate server 1";
 constexpr std::string_view kServerLine = "quorate server 2";
 constexpr std::string_view kSetBack = "set-back.";
 
-using Names = std::vector<ServerFileName>;
+using Names = std::vector<ManifestFileName>;
 
 bool BelongsToNodes(std::string_view key) {
   return key.starts_with("node/") || key == "next-partition" || key.starts_with("archive/") ||
          key.starts_with("cluster/") || key.starts_with("members/") || key.starts_with("secret/");
 }
 
-bool ReadServerLine(const std::vector<std::string_view>& words, ServerFile& file) {
+bool ReadServerLine(const std::vector<std::string_view>& words, ManifestFile& file) {
   const auto first = words.size() >= 2 ? TextOfWord(words[1]) : std::nullopt;
   const auto second = words.size() == 3 ? TextOfWord(words[2]) : std::nullopt;
   if (!first || words.size() > 3 || (words.size() == 3 && !second)) {
@@ -75,7 +75,7 @@ std::optional<std::size_t> FindFollowed(const Names& names, std::size_t begin, s
          names[end].lsn == names[at].lsn) {
     ++end;
   }
-  const std::optional<ServerFileName> wanted = ServerFileName::Parse(followed);
+  const std::optional<ManifestFileName> wanted = ManifestFileName::Parse(followed);
   for (; wanted && end > begin; --end) {
     if (names[end - 1].unix_micros == wanted->unix_micros &&
         names[end - 1].ToString() == followed) {
@@ -87,10 +87,10 @@ std::optional<std::size_t> FindFollowed(const Names& names, std::size_t begin, s
 
 // Walks back from `state.last` to a file with all keys, but not beyond `begin`. Goes round damage, because most keys do not
 // depend on one file.
-Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names& names,
-                                         const std::vector<TimeSpan>& times, std::size_t begin,
-                                         ServerState& state) {
-  std::vector<ServerFile> parts;
+Result<std::vector<ManifestFile>> ReadBack(const ArchiveFiles& files, const Names& names,
+                                           const std::vector<TimeSpan>& times, std::size_t begin,
+                                           ServerState& state) {
+  std::vector<ManifestFile> parts;
   std::set<std::size_t> read;
   std::size_t at = state.index;
   const auto note = [&](Error damage) {
@@ -100,13 +100,13 @@ Result<std::vector<ServerFile>> ReadBack(const ArchiveFiles& files, const Names&
   for (;;) {
     read.insert(at);
     state.first = names[*read.begin()];
-    Result<ServerFile> file = ReadServerFile(files, names[at]);
+    Result<ManifestFile> file = ReadManifestFile(files, names[at]);
     if (!file && file.error().code() != Code::kCorruption) {
       return std::move(file).error();
     }
     if (!file) {
       note(std::move(file).error());
-    } else if (const ServerFile& part = parts.emplace_back(*std::move(file)); names[at].all) {
+    } else if (const ManifestFile& part = parts.emplace_back(*std::move(file)); names[at].all) {
       return parts;
     } else if (part.is_manifest) {
       if (const auto followed = FindFollowed(names, begin, at, part.follows.name);
@@ -153,18 +153,18 @@ RecordChanges Difference(const ServerRecords& before, const ServerRecords& after
   return changes;
 }
 
-std::string ServerFileName::ToString() const {
+std::string ManifestFileName::ToString() const {
   return fmt::format("{:020}-{:020}{}.{}", unix_micros, lsn.value,
                      digest.empty() ? "" : fmt::format(".{}.{}", timeline, digest),
                      all ? "all" : "changes");
 }
 
-std::optional<ServerFileName> ServerFileName::Parse(std::string_view text) {
+std::optional<ManifestFileName> ManifestFileName::Parse(std::string_view text) {
   const std::vector<std::string_view> parts = WordsOf(text, '.');
   const std::vector<std::string_view> numbers = WordsOf(parts.front(), '-');
-  ServerFileName name{.unix_micros = ParseNumber<std::int64_t>(numbers.front()).value_or(0),
-                      .lsn = Lsn{ParseNumber<std::uint64_t>(numbers.back()).value_or(0)},
-                      .all = parts.back() == "all"};
+  ManifestFileName name{.unix_micros = ParseNumber<std::int64_t>(numbers.front()).value_or(0),
+                        .lsn = Lsn{ParseNumber<std::uint64_t>(numbers.back()).value_or(0)},
+                        .all = parts.back() == "all"};
   if (parts.size() == 4) {
     name.timeline = ParseNumber<std::uint32_t>(parts[1]).value_or(0);
     name.digest = parts[2];
@@ -172,7 +172,7 @@ std::optional<ServerFileName> ServerFileName::Parse(std::string_view text) {
   return name.ToString() == text ? std::optional(name) : std::nullopt;
 }
 
-void ServerFile::ApplyTo(ServerRecords& records) const {
+void ManifestFile::ApplyTo(ServerRecords& records) const {
   for (const auto& [key, value] : changes) {
     if (value) {
       records[key] = *value;
@@ -182,19 +182,20 @@ void ServerFile::ApplyTo(ServerRecords& records) const {
   }
 }
 
-bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other) {
+bool IsOrderedBefore(const ManifestFileName& one, const ManifestFileName& other) {
   return std::tie(one.timeline, one.lsn, one.unix_micros) <
          std::tie(other.timeline, other.lsn, other.unix_micros);
 }
 
-Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_micros) {
+Result<Names> ListManifestFiles(const ArchiveFiles& files, std::int64_t from_unix_micros) {
   Names names;
   const std::string after = from_unix_micros > 0 ? fmt::format("{:020}", from_unix_micros) : "";
   for (const ListedFile& file : QUORATE_TRY(files.ListAfter("server", after))) {
     const bool points = file.name.starts_with(kSetBack);
-    const auto name = file.name < after ? std::nullopt  // A folder lists them all.
-                                        : ServerFileName::Parse(std::string_view(file.name).substr(
-                                              points ? kSetBack.size() : 0));
+    const auto name = file.name < after
+                          ? std::nullopt  // A folder lists them all.
+                          : ManifestFileName::Parse(
+                                std::string_view(file.name).substr(points ? kSetBack.size() : 0));
     if (name && (name->unix_micros < from_unix_micros) == points) {
       names.push_back(*name);
     }
@@ -203,12 +204,12 @@ Result<Names> ListServerFiles(const ArchiveFiles& files, std::int64_t from_unix_
   return names;
 }
 
-Result<Names> ListRecentServerFiles(const ArchiveFiles& files, std::int64_t unix_micros) {
+Result<Names> ListRecentManifestFiles(const ArchiveFiles& files, std::int64_t unix_micros) {
   constexpr std::int64_t kWidening = 8;
   const std::int64_t time = ClampTime(unix_micros);
   std::int64_t from = time - std::chrono::microseconds(kRecentListing).count();
   while (from > 0) {
-    Names names = QUORATE_TRY(ListServerFiles(files, from));
+    Names names = QUORATE_TRY(ListManifestFiles(files, from));
     const auto full = std::ranges::find_if(names.rbegin(), names.rend(), [&](const auto& name) {
       return name.all && from <= name.unix_micros && name.unix_micros <= time;
     });
@@ -217,26 +218,27 @@ Result<Names> ListRecentServerFiles(const ArchiveFiles& files, std::int64_t unix
       continue;
     }
     const std::int64_t earliest =
-        std::ranges::min_element(names.rbegin(), full + 1, {}, &ServerFileName::unix_micros)
+        std::ranges::min_element(names.rbegin(), full + 1, {}, &ManifestFileName::unix_micros)
             ->unix_micros;
     if (earliest >= from) {
-      std::erase_if(names, [from](const ServerFileName& name) { return name.unix_micros < from; });
+      std::erase_if(names,
+                    [from](const ManifestFileName& name) { return name.unix_micros < from; });
       return names;
     }
     from = earliest;
   }
-  return ListServerFiles(files);
+  return ListManifestFiles(files);
 }
 
-std::string SetBackNameOf(const ServerFileName& name) {
+std::string SetBackNameOf(const ManifestFileName& name) {
   return std::string(kSetBack) + name.ToString();
 }
 
-Status WriteSetBack(ArchiveFiles& files, const ServerFileName& name) {
+Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name) {
   return files.Write("server/" + SetBackNameOf(name), "");
 }
 
-Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name) {
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name) {
   const std::string bytes = QUORATE_TRY(files.Read(name.path()));
   const Result<std::string_view> unsealed = Unseal(bytes);
   if (!unsealed || (!name.digest.empty() && name.digest != DigestOfFile(bytes))) {
@@ -247,7 +249,7 @@ Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileNam
   if (first != kServerLine && first != kFormerServerLine) {
     return Error(Code::kInvalidArgument, name.path() + " was written by a newer release");
   }
-  ServerFile file{.is_manifest = first == kServerLine};
+  ManifestFile file{.is_manifest = first == kServerLine};
   while (!text.empty()) {
     if (!ReadServerLine(WordsOf(TakeLine(text)), file)) {
       return Damaged(name.path(), "a line cannot be read");
@@ -256,8 +258,8 @@ Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileNam
   return file;
 }
 
-Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
-                                       const ServerFile& file) {
+Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
+                                           const ManifestFile& file) {
   std::string text = fmt::format("{}\n", file.is_manifest ? kServerLine : kFormerServerLine);
   if (file.is_manifest) {
     text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
@@ -302,7 +304,7 @@ Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& name
       state.unplaced.emplace_back(names[i], WidenToFaults(times[i], dated.faults));
     }
   }
-  const std::vector<ServerFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, state));
+  const std::vector<ManifestFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, state));
   for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
     part->ApplyTo(state.records);
     state.keep_seconds = part->keep_seconds;

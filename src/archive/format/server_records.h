@@ -43,7 +43,7 @@ inline constexpr std::chrono::hours kAllEvery(24);
 // A listing from so long ago has a file with all keys of a server that has been running.
 inline constexpr std::chrono::hours kRecentListing = kAllEvery + 3 * kHeartbeat;
 
-struct ServerFileName {
+struct ManifestFileName {
   std::int64_t unix_micros = 0;  // When the keys had these values.
   Lsn lsn{};
   bool all = false;
@@ -52,10 +52,10 @@ struct ServerFileName {
 
   std::string ToString() const;
   std::string path() const { return "server/" + ToString(); }
-  static std::optional<ServerFileName> Parse(std::string_view text);
+  static std::optional<ManifestFileName> Parse(std::string_view text);
 };
 
-struct ServerFile {
+struct ManifestFile {
   RecordChanges changes{};
   // The former format has none of the following.
   bool is_manifest = false;
@@ -69,33 +69,33 @@ struct ServerFile {
 };
 
 // By timeline, and then in the order of their entries, because the clocks of leaders differ.
-bool IsOrderedBefore(const ServerFileName& one, const ServerFileName& other);
+bool IsOrderedBefore(const ManifestFileName& one, const ManifestFileName& other);
 // In that order, without the files before a time, except those that WriteSetBack() points to.
-Result<std::vector<ServerFileName>> ListServerFiles(const ArchiveFiles& files,
-                                                    std::int64_t from_unix_micros = 0);
+Result<std::vector<ManifestFileName>> ListManifestFiles(const ArchiveFiles& files,
+                                                        std::int64_t from_unix_micros = 0);
 // The same from about a day before a time, and at least from a file with all keys. Its cost does not grow with the archive's
 // age. It misses the files that a release up to 0.2.0 has written with a clock that was further behind.
-Result<std::vector<ServerFileName>> ListRecentServerFiles(const ArchiveFiles& files,
-                                                          std::int64_t unix_micros);
+Result<std::vector<ManifestFileName>> ListRecentManifestFiles(const ArchiveFiles& files,
+                                                              std::int64_t unix_micros);
 // For a file that is dated before an earlier one: writes an empty file that points to it, and is listed after all others.
-Status WriteSetBack(ArchiveFiles& files, const ServerFileName& name);
-std::string SetBackNameOf(const ServerFileName& name);
+Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name);
+std::string SetBackNameOf(const ManifestFileName& name);
 // kInvalidArgument: a newer release has written it.
-Result<ServerFile> ReadServerFile(const ArchiveFiles& files, const ServerFileName& name);
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name);
 // Returns the name with its digest.
-Result<ServerFileName> WriteServerFile(ArchiveFiles& files, ServerFileName name,
-                                       const ServerFile& file);
+Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
+                                           const ManifestFile& file);
 
 // The keys at one moment.
 struct ServerState {
   ServerRecords records{};
-  ServerFileName first{};  // The oldest and the newest file that it needs.
-  ServerFileName last{};
-  std::size_t index = 0;                 // Of `last` among the names.
-  TimeSpan time{};                       // When `last` was written.
-  std::optional<ServerFileName> next{};  // Of the same timeline.
+  ManifestFileName first{};  // The oldest and the newest file that it needs.
+  ManifestFileName last{};
+  std::size_t index = 0;                   // Of `last` among the names.
+  TimeSpan time{};                         // When `last` was written.
+  std::optional<ManifestFileName> next{};  // Of the same timeline.
   // Later files that a wrong clock has dated. They may precede the moment.
-  std::vector<std::pair<ServerFileName, TimeSpan>> unplaced{};
+  std::vector<std::pair<ManifestFileName, TimeSpan>> unplaced{};
   std::optional<TimeSpan> doubt{};  // ManifestTimes::FindDoubt()
   // The moment lies in this gap before `next`. It is too long for a running server, and no fault explains it.
   std::optional<TimeSpan> gap{};
@@ -113,7 +113,7 @@ struct ServerState {
 // Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.
 // `now_unix_micros` is that of DateManifests().
 Result<ServerState> LoadServerState(const ArchiveFiles& files,
-                                    const std::vector<ServerFileName>& names,
+                                    const std::vector<ManifestFileName>& names,
                                     std::int64_t until_unix_micros,
                                     std::int64_t now_unix_micros = kLatest);
 

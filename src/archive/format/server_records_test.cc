@@ -11,14 +11,14 @@ namespace {
 
 class ServerRecordsTest : public ::testing::Test {
  protected:
-  ServerFileName Write(std::uint64_t lsn, std::int64_t time, const ServerRecords* before,
-                       const ServerRecords& records) {
-    const ServerFile file{
+  ManifestFileName Write(std::uint64_t lsn, std::int64_t time, const ServerRecords* before,
+                         const ServerRecords& records) {
+    const ManifestFile file{
         .changes = Difference(before == nullptr ? ServerRecords() : *before, records),
         .is_manifest = manifests_,
         .follows = {.name = last_.ToString(), .digest = last_.digest}};
     last_ =
-        WriteServerFile(
+        WriteManifestFile(
             archive_,
             {.unix_micros = time, .lsn = Lsn{lsn}, .all = before == nullptr, .timeline = timeline_},
             file)
@@ -26,13 +26,13 @@ class ServerRecordsTest : public ::testing::Test {
     return last_;
   }
   Result<ServerState> LoadState(std::int64_t until) {
-    return LoadServerState(archive_, ListServerFiles(archive_).value(), until);
+    return LoadServerState(archive_, ListManifestFiles(archive_).value(), until);
   }
   ServerRecords Load(std::int64_t until) { return LoadState(until).value().records; }
 
   bool manifests_ = false;
   std::uint32_t timeline_ = 1;
-  ServerFileName last_;
+  ManifestFileName last_;
   env::TemporaryFolder place_;
   env::PosixFileSystem files_;
   ArchiveFiles archive_{std::make_unique<Folder>(place_.path(), files_, "1")};
@@ -76,9 +76,10 @@ TEST_F(ServerRecordsTest, TheRecentFilesBeginWithAllKeysAndEndWithTheNewest) {
   constexpr std::int64_t kDay = std::chrono::microseconds(std::chrono::days(1)).count();
   const auto list = [this](std::int64_t day) {
     std::vector<std::uint64_t> entries;
-    const std::vector<ServerFileName> names = ListRecentServerFiles(archive_, day * kDay).value();
+    const std::vector<ManifestFileName> names =
+        ListRecentManifestFiles(archive_, day * kDay).value();
     std::ranges::transform(names, std::back_inserter(entries),
-                           [](const ServerFileName& name) { return name.lsn.value; });
+                           [](const ManifestFileName& name) { return name.lsn.value; });
     return entries;
   };
   using Entries = std::vector<std::uint64_t>;
@@ -113,7 +114,7 @@ TEST_F(ServerRecordsTest, AFileThatIsMissingOrChangedIsNamed) {
   const ServerRecords first = {{"token/stolen", ""}};
   const ServerRecords second;
   Write(5, 100, nullptr, first);
-  const ServerFileName revocation = Write(6, 200, &first, second);
+  const ManifestFileName revocation = Write(6, 200, &first, second);
   Write(7, 300, &second, {{"group/late", ""}});
   EXPECT_TRUE(LoadState(kLatest)->damage.empty());
 

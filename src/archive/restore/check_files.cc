@@ -21,19 +21,19 @@ class FileCheck {
 
   // The files that the state needs were read for it.
   Status CheckServer() {
-    const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+    const std::vector<ManifestFileName> names = QUORATE_TRY(ListManifestFiles(files_));
     std::set<std::string> present;
-    for (const ServerFileName& name : names) {
+    for (const ManifestFileName& name : names) {
       present.insert(name.ToString());
     }
-    for (const ServerFileName& name : names) {
-      const Result<ServerFile> file = ReadServerFile(files_, name);
+    for (const ManifestFileName& name : names) {
+      const Result<ManifestFile> file = ReadManifestFile(files_, name);
       if (!file) {
         QUORATE_TRY(Report(file.error(), false));
         continue;
       }
       // Expiry deletes only the oldest files. After a repeated write or a change of leader, two may follow one of those.
-      const std::optional<ServerFileName> before = ServerFileName::Parse(file->follows.name);
+      const std::optional<ManifestFileName> before = ManifestFileName::Parse(file->follows.name);
       if (before && !present.contains(file->follows.name) && &name != &names.front() &&
           IsOrderedBefore(names.front(), *before)) {
         QUORATE_TRY(Report(Damaged(before->path(), "it is missing"), false));

@@ -182,7 +182,8 @@ TEST_F(RehearserTest, ADamagedManifestIsReplaced) {
   world_.clock.ahead = days(1);
   Start();
   ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
-  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
+  ASSERT_TRUE(
+      world_.files.WriteFile(target_ + "/" + ListManifestFiles(files_)->back().path(), "x"));
   EXPECT_EQ(RunOn(1).failing.size(), 1U);
   Finish();
   EXPECT_THAT(RunOn(2).failing, IsEmpty());

@@ -257,8 +257,8 @@ TEST_F(RestoreTest, ARepositoryThatIsNewerThanAllManifestsComesBack) {
   const std::int64_t lost_from = Now();
   const git::ObjectId main = Push(*world_.Create("new").value(), "first");
   ArchiveAll();
-  const std::vector<ServerFileName> lost = ListServerFiles(files_, lost_from).value();
-  for (const ServerFileName& name : lost) {
+  const std::vector<ManifestFileName> lost = ListManifestFiles(files_, lost_from).value();
+  for (const ManifestFileName& name : lost) {
     ASSERT_TRUE(files_.Remove(name.path()));
   }
 

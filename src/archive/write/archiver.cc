@@ -431,8 +431,8 @@ void Archiver::Control() {
 }
 
 Status Archiver::ReadListed() {
-  const std::vector<ServerFileName> names =
-      QUORATE_TRY(ListRecentServerFiles(files_, WallMicros()));
+  const std::vector<ManifestFileName> names =
+      QUORATE_TRY(ListRecentManifestFiles(files_, WallMicros()));
   if (names.empty() || names.back().path() == listed_by_) {
     return Ok();
   }

@@ -345,7 +345,7 @@ TEST_F(ArchiverTest, BeforeVersionThreeItWritesTheFormerFormatAndGoesOnAfterward
               ::testing::StartsWith("quorate archive 1 "));
   EXPECT_THAT(files_.Read(FilesOf(repository->partition(), ".changes").front()).value(),
               ::testing::StartsWith("quorate changes 1\n"));
-  EXPECT_EQ(ListServerFiles(files_)->back().digest, "");
+  EXPECT_EQ(ListManifestFiles(files_)->back().digest, "");
 
   ASSERT_TRUE(world_.node->RequireVersion(3));
   const git::ObjectId second = Push(*repository, "second", {first});

@@ -84,7 +84,7 @@ class ExpiryPlanner {
 
   // The state at `since_` and all later files stay. They name the repositories that some moment has.
   Status PlanServer() {
-    const std::vector<ServerFileName> names = QUORATE_TRY(ListServerFiles(files_));
+    const std::vector<ManifestFileName> names = QUORATE_TRY(ListManifestFiles(files_));
     const ManifestTimes times = DateManifests(names, now_);
     faults_ = times.faults;
     if (const std::optional<TimeSpan> doubt = times.FindDoubt(MicrosOfSeconds(since_))) {
@@ -112,11 +112,11 @@ class ExpiryPlanner {
     for (const auto& [key, value] : state.records) {
       QUORATE_TRY(NoteRecord(key, value));
     }
-    const auto first = std::ranges::find(names, state.first.path(), &ServerFileName::path);
+    const auto first = std::ranges::find(names, state.first.path(), &ManifestFileName::path);
     bool is_later = false;
     ServerRecords newest;
     for (auto name = first; name != names.end(); ++name) {
-      const ServerFile file = QUORATE_TRY(ReadServerFile(files_, *name));
+      const ManifestFile file = QUORATE_TRY(ReadManifestFile(files_, *name));
       needed_.insert(name->path());
       if (name->all) {
         newest.clear();
@@ -137,7 +137,7 @@ class ExpiryPlanner {
     return PlanManifests({names.begin(), first}, times.files);
   }
 
-  Status PlanManifests(const std::vector<ServerFileName>& older,
+  Status PlanManifests(const std::vector<ManifestFileName>& older,
                        const std::vector<TimeSpan>& times) {
     for (std::size_t i = 0; i < older.size(); ++i) {
       // Two servers wrote at once, so the files that stay may not list all repositories.
@@ -148,15 +148,16 @@ class ExpiryPlanner {
       }
     }
     // A former leader's file lies within the chain of another one.
-    if (std::ranges::any_of(
-            older, [this](const ServerFileName& name) { return needed_.contains(name.path()); })) {
+    if (std::ranges::any_of(older, [this](const ManifestFileName& name) {
+          return needed_.contains(name.path());
+        })) {
       return Ok();
     }
     std::map<std::string, std::uint64_t> sizes;
     for (const ListedFile& file : QUORATE_TRY(files_.List("server", Storage::Sizes::kWanted))) {
       sizes[file.name] = file.bytes;
     }
-    for (const ServerFileName& name : older) {
+    for (const ManifestFileName& name : older) {
       if (sizes.contains(SetBackNameOf(name))) {
         plan_.files.push_back({.name = "server/" + SetBackNameOf(name)});
       }

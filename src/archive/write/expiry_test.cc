@@ -295,7 +295,8 @@ TEST_F(ExpiryTest, AnInterruptedRunKeepsItsProofsAndNoRepositoryHoldsUpAnother) 
 TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
   Push(*world_.Create("a").value(), "first");
   ArchiveOn(0, 0);
-  ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + ListServerFiles(files_)->back().path(), "x"));
+  ASSERT_TRUE(
+      world_.files.WriteFile(target_ + "/" + ListManifestFiles(files_)->back().path(), "x"));
 
   EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10, witnesses_).error().code(),
             Code::kCorruption);
@@ -324,7 +325,7 @@ TEST_F(ExpiryTest, FilesThatAreDatedAheadHoldNothingUp) {
   Expire();
   EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
   EXPECT_THAT(FilesOf(repository->partition(), ".changes"), IsEmpty());
-  EXPECT_LT(std::ranges::max(ListServerFiles(files_).value(), {}, &ServerFileName::unix_micros)
+  EXPECT_LT(std::ranges::max(ListManifestFiles(files_).value(), {}, &ManifestFileName::unix_micros)
                 .unix_micros,
             Now());
 }

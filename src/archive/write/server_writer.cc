@@ -181,7 +181,7 @@ void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, Rec
   to_commit_.merge(orphans);
 }
 
-void ServerWriter::Queue(const ServerFileName& name, RecordChanges changes, bool begins_term) {
+void ServerWriter::Queue(const ManifestFileName& name, RecordChanges changes, bool begins_term) {
   const MutexLock lock(mutex_);
   pending_keys_ += changes.size();
   pending_.push_back({.name = name,

@@ -59,8 +59,8 @@ class ServerWriter {
 
  private:
   struct Pending {
-    ServerFileName name;
-    ServerFile file;
+    ManifestFileName name;
+    ManifestFile file;
     Term term;
     bool begins_term = false;
     std::chrono::nanoseconds noted_at{0};
@@ -70,7 +70,7 @@ class ServerWriter {
   bool IsUrgent(const RecordChanges& changes) const;
   void Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
            bool begins_term, bool rewrites);
-  void Queue(const ServerFileName& name, RecordChanges changes, bool begins_term);
+  void Queue(const ManifestFileName& name, RecordChanges changes, bool begins_term);
 
   const Deps deps_;
 

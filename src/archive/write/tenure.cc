@@ -25,12 +25,12 @@ std::int64_t MicrosOf(std::chrono::microseconds span) {
   return span.count();
 }
 
-std::int64_t EarliestTimeOf(const std::vector<ServerFileName>& names) {
-  return std::ranges::min(names, {}, &ServerFileName::unix_micros).unix_micros;
+std::int64_t EarliestTimeOf(const std::vector<ManifestFileName>& names) {
+  return std::ranges::min(names, {}, &ManifestFileName::unix_micros).unix_micros;
 }
 
-std::int64_t LatestTimeOf(const std::vector<ServerFileName>& names) {
-  return std::ranges::max(names, {}, &ServerFileName::unix_micros).unix_micros;
+std::int64_t LatestTimeOf(const std::vector<ManifestFileName>& names) {
+  return std::ranges::max(names, {}, &ManifestFileName::unix_micros).unix_micros;
 }
 
 }  // namespace
@@ -58,9 +58,10 @@ Result<bool> Tenure::IsCurrent(Term term) const {
 }
 
 // Or else of a later leader. `name` and `file` are those of a term's first file.
-Result<bool> Tenure::IsOfAnotherHistory(const ServerFileName& newest, const ServerFileName& name,
-                                        const ServerFile& file, const Writers& recorded) const {
-  const Result<ServerFile> read = ReadServerFile(deps_.files, newest);
+Result<bool> Tenure::IsOfAnotherHistory(const ManifestFileName& newest,
+                                        const ManifestFileName& name, const ManifestFile& file,
+                                        const Writers& recorded) const {
+  const Result<ManifestFile> read = ReadManifestFile(deps_.files, newest);
   if (!read && read.error().code() != Code::kCorruption) {
     return read.error();
   }
@@ -70,13 +71,13 @@ Result<bool> Tenure::IsOfAnotherHistory(const ServerFileName& newest, const Serv
          recorded.Has(Contest::State::kYielded);
 }
 
-Result<ServerFileName> Tenure::Write(const ServerFileName& name, ServerFile file,
-                                     const ServerFileName* before) const {
+Result<ManifestFileName> Tenure::Write(const ManifestFileName& name, ManifestFile file,
+                                       const ManifestFileName* before) const {
   file.follows = before == nullptr
                      ? Predecessor()
                      : Predecessor{.name = before->ToString(), .digest = before->digest};
   QUORATE_TRY(deps_.identity.CheckMounted());
-  ServerFileName written = QUORATE_TRY(WriteServerFile(deps_.files, name, file));
+  ManifestFileName written = QUORATE_TRY(WriteManifestFile(deps_.files, name, file));
   if (before != nullptr && written.unix_micros + kClockSlack < before->unix_micros) {
     QUORATE_TRY(WriteSetBack(deps_.files, written));
   }
@@ -84,18 +85,18 @@ Result<ServerFileName> Tenure::Write(const ServerFileName& name, ServerFile file
   return written;
 }
 
-Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
+Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file) {
   const MutexLock lock(mutex_);
   held_ = {};
   QUORATE_TRY(deps_.identity.CheckMounted());
-  Manifests names = QUORATE_TRY(ListRecentServerFiles(deps_.files, Now()));
+  Manifests names = QUORATE_TRY(ListRecentManifestFiles(deps_.files, Now()));
   const Writers recorded = QUORATE_TRY(ReadRecorded());
   // The number of a new timeline must be above all others, however old they are.
   if (!names.empty() && recorded.timeline.value_or(0) > names.back().timeline) {
-    names = QUORATE_TRY(ListServerFiles(deps_.files));
+    names = QUORATE_TRY(ListManifestFiles(deps_.files));
   }
   QUORATE_TRY(deps_.identity.CheckMounted());
-  const ServerFileName newest = names.empty() ? ServerFileName() : names.back();
+  const ManifestFileName newest = names.empty() ? ManifestFileName() : names.back();
   const bool displaces =
       !names.empty() && QUORATE_TRY(IsOfAnotherHistory(newest, name, file, recorded));
   if (displaces && !QUORATE_TRY(IsCurrent(term))) {
@@ -127,7 +128,7 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
            .state = file,
            .chain = {name},
            // Files of former leaders may still arrive, but they have earlier entries.
-           .floor = std::max(newest, ServerFileName{.lsn = name.lsn, .timeline = name.timeline},
+           .floor = std::max(newest, ManifestFileName{.lsn = name.lsn, .timeline = name.timeline},
                              IsOrderedBefore),
            .own = {name.unix_micros},
            .former_until = now,
@@ -144,12 +145,12 @@ Status Tenure::Begin(Term term, ServerFileName name, const ServerFile& file) {
   return Ok();
 }
 
-Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
+Status Tenure::Continue(const ManifestFileName& name, const ManifestFile& file) {
   const MutexLock lock(mutex_);
   if (held_.term == Term{}) {
     return Ok();
   }
-  ServerFileName next = name;
+  ManifestFileName next = name;
   next.timeline = held_.written.timeline;
   held_.own.insert(next.unix_micros);  // A write that fails may have happened.
   held_.attempted = next.unix_micros;
@@ -170,7 +171,7 @@ Status Tenure::Continue(const ServerFileName& name, const ServerFile& file) {
 }
 
 void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
-  for (const ServerFileName& name : names) {
+  for (const ManifestFileName& name : names) {
     if (name.unix_micros > now + kClockSlack) {
       held_.dated_ahead.insert(name.unix_micros);
     } else {
@@ -216,7 +217,7 @@ Status Tenure::ConfirmAlone() {
                                      "another node or a second writer may be using the archive"));
 }
 
-bool Tenure::IsForeign(const ServerFileName& name) const {
+bool Tenure::IsForeign(const ManifestFileName& name) const {
   return name.timeline < held_.written.timeline
              ? name.unix_micros > held_.former_until &&
                    !held_.dated_ahead.contains(name.unix_micros)
@@ -225,7 +226,7 @@ bool Tenure::IsForeign(const ServerFileName& name) const {
 
 Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
   Manifests foreign;
-  for (const ServerFileName& name : names) {
+  for (const ManifestFileName& name : names) {
     if (IsForeign(name)) {
       foreign.push_back(name);
     }
@@ -237,7 +238,7 @@ Status Tenure::Poll(bool at_all) {
   const std::int64_t now = Now();
   const std::int64_t from =
       std::min(held_.listed_at, now) - MicrosOf(at_all ? kRecentListing : kRecentManifests);
-  const Manifests names = QUORATE_TRY(ListServerFiles(deps_.files, from));
+  const Manifests names = QUORATE_TRY(ListManifestFiles(deps_.files, from));
   QUORATE_TRY(deps_.identity.CheckMounted());
   if (const Manifests foreign = FindForeign(names); !foreign.empty()) {
     return at_all ? React(names, foreign) : Poll(true);
@@ -255,7 +256,7 @@ Status Tenure::Poll(bool at_all) {
 }
 
 Status Tenure::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
-  const auto lost = std::ranges::find_if(held_.chain, [&](const ServerFileName& name) {
+  const auto lost = std::ranges::find_if(held_.chain, [&](const ManifestFileName& name) {
     return name.unix_micros >= listed_from &&
            !std::ranges::binary_search(names, name, IsOrderedBefore);
   });
@@ -273,7 +274,7 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
     return Ok();
   }
   const std::uint32_t timeline = held_.written.timeline;
-  const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ServerFileName::timeline);
+  const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ManifestFileName::timeline);
   // A server that continues in a former timeline is about to yield, or is of a release that never does.
   const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
                                                    !HasPassed(Contest::kSettlesIn, held_.begun_at)
@@ -291,11 +292,11 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
 }
 
 // A server that starts begins a term. One that was running continues its term, also when it takes the archive back.
-Result<bool> Tenure::WasHereBefore(const ServerFileName& foreign) const {
+Result<bool> Tenure::WasHereBefore(const ManifestFileName& foreign) const {
   if (held_.displaced && !HasPassed(Contest::kSettlesIn, held_.begun_at)) {
     return false;  // The displaced cluster may have changed its leader before it noticed.
   }
-  const Result<ServerFile> file = ReadServerFile(deps_.files, foreign);
+  const Result<ManifestFile> file = ReadManifestFile(deps_.files, foreign);
   if (!file) {
     return file.error().code() == Code::kCorruption ? Result<bool>(true) : file.error();
   }
@@ -329,13 +330,13 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
   QUORATE_CHECK(timeline > held_.written.timeline);
   QUORATE_TRY(RecordContest(Contest::State::kOpen, foreign, timeline));
   Manifests own;
-  for (const ServerFileName& name : names) {
+  for (const ManifestFileName& name : names) {
     if (name.timeline == held_.written.timeline && !IsForeign(name) &&
         !IsOrderedBefore(held_.written, name)) {
       own.push_back(name);
     }
   }
-  ServerFileName last = foreign.back();
+  ManifestFileName last = foreign.back();
   const Status copied =
       own.empty()
           ? Ok()
@@ -343,10 +344,10 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
   QUORATE_TRY(copied || copied.error().code() == Code::kCorruption ? Ok() : copied);
   // The other server may have deleted files of this one.
   if (last.timeline != timeline || last.unix_micros != held_.written.unix_micros) {
-    const ServerFileName name{.unix_micros = held_.written.unix_micros,
-                              .lsn = held_.written.lsn,
-                              .all = true,
-                              .timeline = timeline};
+    const ManifestFileName name{.unix_micros = held_.written.unix_micros,
+                                .lsn = held_.written.lsn,
+                                .all = true,
+                                .timeline = timeline};
     last = QUORATE_TRY(Write(name, held_.state, &last));
   }
   held_.written = last;
@@ -359,12 +360,12 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
 
 // Writes the state at `from` and the later files into `timeline`, each after `last`. Ends where one is missing.
 Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
-                       ServerFileName& last) {
+                       ManifestFileName& last) {
   const ServerState state = QUORATE_TRY(LoadServerState(deps_.files, own, from));
   if (!state.damage.empty()) {
     return state.damage.front();
   }
-  ServerFile file = held_.state;
+  ManifestFile file = held_.state;
   file.changes = {state.records.begin(), state.records.end()};
   held_.own.insert(state.last.unix_micros);
   last = QUORATE_TRY(Write({.unix_micros = state.last.unix_micros,
@@ -373,9 +374,9 @@ Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t ti
                             .timeline = timeline},
                            file, &last));
   std::string copied = state.last.ToString();
-  for (ServerFileName name : own) {
-    file = IsOrderedBefore(state.last, name) ? QUORATE_TRY(ReadServerFile(deps_.files, name))
-                                             : ServerFile();
+  for (ManifestFileName name : own) {
+    file = IsOrderedBefore(state.last, name) ? QUORATE_TRY(ReadManifestFile(deps_.files, name))
+                                             : ManifestFile();
     if (file.follows.name == copied) {
       copied = name.ToString();
       name.timeline = timeline;

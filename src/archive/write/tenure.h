@@ -45,9 +45,9 @@ class Tenure {
   explicit Tenure(Deps deps) : deps_(std::move(deps)) {}
 
   // Writes the first file of a term, unless a later leader has written newer ones.
-  Status Begin(Term term, ServerFileName name, const ServerFile& file);
+  Status Begin(Term term, ManifestFileName name, const ManifestFile& file);
   // Writes the next file, unless the first one was left out or this cluster has yielded.
-  Status Continue(const ServerFileName& name, const ServerFile& file);
+  Status Continue(const ManifestFileName& name, const ManifestFile& file);
   // Looks for another server's manifests every few seconds, or `at_once`, and reacts to them.
   // Requests a file with all keys if one of this server is missing.
   Status Watch(bool at_once);
@@ -61,7 +61,7 @@ class Tenure {
   bool is_announced() const { return announced_; }
 
  private:
-  using Manifests = std::vector<ServerFileName>;
+  using Manifests = std::vector<ManifestFileName>;
 
   // Times are in microseconds since 1970.
   struct Held {
@@ -71,12 +71,12 @@ class Tenure {
     bool displaced = false;  // It began a timeline after files of another history.
     bool reclaimed = false;
 
-    ServerFileName written{};
-    ServerFile state{};  // All keys as of `written`.
+    ManifestFileName written{};
+    ManifestFile state{};  // All keys as of `written`.
     Manifests
         chain{};  // The files that a reader needs for `state`, unless one is known to be lost.
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
-    ServerFileName floor{};
+    ManifestFileName floor{};
     std::set<std::int64_t> own{};
     std::int64_t attempted =
         kLatest;  // Of the last write. After a step back it precedes `written`.
@@ -94,24 +94,24 @@ class Tenure {
   Result<Writers> ReadRecorded() const;
   Status Record(const KeyValues& values) const;
   Result<bool> IsCurrent(Term term) const;
-  Result<bool> IsOfAnotherHistory(const ServerFileName& newest, const ServerFileName& name,
-                                  const ServerFile& file, const Writers& recorded) const;
-  Result<ServerFileName> Write(const ServerFileName& name, ServerFile file,
-                               const ServerFileName* before) const;
+  Result<bool> IsOfAnotherHistory(const ManifestFileName& newest, const ManifestFileName& name,
+                                  const ManifestFile& file, const Writers& recorded) const;
+  Result<ManifestFileName> Write(const ManifestFileName& name, ManifestFile file,
+                                 const ManifestFileName* before) const;
 
   void NoteFormer(const Manifests& names, std::int64_t now) QUORATE_REQUIRES(mutex_);
   bool Leads() const QUORATE_REQUIRES(mutex_);
-  bool IsForeign(const ServerFileName& name) const QUORATE_REQUIRES(mutex_);
+  bool IsForeign(const ManifestFileName& name) const QUORATE_REQUIRES(mutex_);
   Manifests FindForeign(const Manifests& names) const QUORATE_REQUIRES(mutex_);
   Status Poll(bool at_all) QUORATE_REQUIRES(mutex_);
   Status ReplaceLost(const Manifests& names, std::int64_t listed_from) QUORATE_REQUIRES(mutex_);
   Status React(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
-  Result<bool> WasHereBefore(const ServerFileName& foreign) const QUORATE_REQUIRES(mutex_);
+  Result<bool> WasHereBefore(const ManifestFileName& foreign) const QUORATE_REQUIRES(mutex_);
   Status RecordContest(Contest::State state, const Manifests& foreign, std::uint32_t timeline)
       QUORATE_REQUIRES(mutex_);
   Status Reclaim(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
   Status CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
-                 ServerFileName& last) QUORATE_REQUIRES(mutex_);
+                 ManifestFileName& last) QUORATE_REQUIRES(mutex_);
   Status EndContest() QUORATE_REQUIRES(mutex_);
 
   const Deps deps_;

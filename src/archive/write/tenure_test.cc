@@ -133,10 +133,10 @@ TEST_F(SecondWriterTest, WhatACopyHasDeletedIsWrittenAgain) {
   const git::ObjectId other = Push(*repository, "other");
   Start();
   ASSERT_TRUE(IsUpToDate());
-  const ServerFileName foreign{.unix_micros = Now(), .all = true, .timeline = 2};
+  const ManifestFileName foreign{.unix_micros = Now(), .all = true, .timeline = 2};
   std::filesystem::rename(target_ + "/server", folder_.path() + "/expired");
   std::filesystem::remove_all(target_ + "/" + FolderOf(repository->partition()));
-  ASSERT_TRUE(WriteServerFile(files_, foreign, {.is_manifest = true, .begins_term = 2}));
+  ASSERT_TRUE(WriteManifestFile(files_, foreign, {.is_manifest = true, .begins_term = 2}));
   Finish();
 
   ExpectRestored({}, {{"a", first_}, {"b", other}});
@@ -145,12 +145,12 @@ TEST_F(SecondWriterTest, WhatACopyHasDeletedIsWrittenAgain) {
 TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   RollBack([&] { Push(*world_.Create("b").value(), "other"); });
   ArchiveAll();
-  ASSERT_EQ(ListServerFiles(files_)->back().timeline, 2U);
+  ASSERT_EQ(ListManifestFiles(files_)->back().timeline, 2U);
   Start();
   ASSERT_TRUE(IsUpToDate());
   world_.clock.ahead = 2 * Contest::kSettlesIn;
   ASSERT_TRUE(
-      WriteServerFile(files_, {.unix_micros = Now(), .timeline = 1}, {.is_manifest = true}));
+      WriteManifestFile(files_, {.unix_micros = Now(), .timeline = 1}, {.is_manifest = true}));
   Finish();
 
   EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
@@ -260,7 +260,7 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
                  .logger = world_.logger,
                  .cancelled = {}});
   const auto at = world_.node->meta().LocalSnapshot()->position();
-  const ServerFile file{.is_manifest = true, .cluster = HexEncode(world_.node->cluster_id())};
+  const ManifestFile file{.is_manifest = true, .cluster = HexEncode(world_.node->cluster_id())};
   world_.clock.ahead = std::chrono::hours(5);
   ASSERT_TRUE(tenure.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
   world_.clock.ahead = std::chrono::hours(0);
@@ -273,14 +273,14 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
 
 TEST_F(TenureTest, TwoOldestManifestsMayFollowAnExpiredOne) {
   ArchiveAll();
-  ServerFileName name = ListServerFiles(files_)->front();
-  ServerFile file = ReadServerFile(files_, name).value();
-  ServerFileName expired = name;
+  ManifestFileName name = ListManifestFiles(files_)->front();
+  ManifestFile file = ReadManifestFile(files_, name).value();
+  ManifestFileName expired = name;
   expired.unix_micros -= 10;
   file.follows = {.name = expired.ToString(), .digest = expired.digest};
   for (int i = 0; i < 2; ++i) {
     --name.unix_micros;
-    ASSERT_TRUE(WriteServerFile(files_, name, file));
+    ASSERT_TRUE(WriteManifestFile(files_, name, file));
   }
 
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());

@@ -112,8 +112,8 @@ Status BackupExpire(const ArchiveArguments& arguments) {
   std::int64_t keep = QUORATE_TRY(archive::ParseKeep(arguments.keep)).count();
   archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
   if (keep == 0) {
-    const std::vector<archive::ServerFileName> names =
-        QUORATE_TRY(archive::ListServerFiles(archived));
+    const std::vector<archive::ManifestFileName> names =
+        QUORATE_TRY(archive::ListManifestFiles(archived));
     keep = QUORATE_TRY(archive::LoadServerState(archived, names, archive::kLatest)).keep_seconds;
   }
   if (keep == 0) {

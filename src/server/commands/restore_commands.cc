@@ -129,7 +129,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
   return totals;
 }
 
-void PrintAgeOfManifest(const archive::ServerFileName& manifest) {
+void PrintAgeOfManifest(const archive::ManifestFileName& manifest) {
   if (manifest.digest.empty()) {
     cli::Print(
         "this archive has no manifest, so a repository whose files are all gone cannot be "

@@ -361,8 +361,8 @@ Status YearChecks::AddUnexpired(UnixTime cutoff, Overdue& overdue) const {
       overdue.push_back("the backup of " + deleted.name + " has not expired");
     }
   }
-  const std::vector<archive::ServerFileName> manifests =
-      QUORATE_TRY(archive::ListServerFiles(archive_));
+  const std::vector<archive::ManifestFileName> manifests =
+      QUORATE_TRY(archive::ListManifestFiles(archive_));
   for (std::size_t i = 1; i < manifests.size(); ++i) {
     // A write whose answer was lost leaves two files of one time.
     if (manifests[i].all && archive::IsOrderedBefore(manifests.front(), manifests[i]) &&

@@ -42,7 +42,7 @@ test_expect_success 'a repository comes back as it was after any push, beside th
   test_must_fail quorate repo restore nothing --as x 2>said && grep "the archive has no repository nothing" said'
 
 test_expect_success 'a deleted repository comes back' '
-  test_must_fail quorate repo restore gone --as gone 2>said && grep "before it was deleted" said && sleep 1 &&
+  test_must_fail quorate repo restore gone --as gone 2>said && grep "before it was deleted" said &&
   quorate repo restore gone --until "$(<"$work/kept")" --as gone && same "$(refs "$url/gone.git" | wc -l)" 2'
 
 test_expect_success 'a repository that is deleted and pushed again at once is archived again' '
@@ -51,7 +51,7 @@ test_expect_success 'a repository that is deleted and pushed again at once is ar
   git -C w push --quiet "$url/again.git" main && eventually archives 2 && quorate repo delete again'
 
 test_expect_success 'who lost everything but the archive gets it all back, with users and their tokens' '
-  eventually archived gone && "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >token && sleep 2.5 && stop_server &&
+  eventually archived gone && "$QUORATE" user create ann --admin --server "unix:$data/admin.sock" >token && stop_server &&
   "$QUORATE" backup verify "$archive" | grep "everything in .* can be restored" &&
   "$QUORATE" restore "$archive" --data "$work/restored" | tee restored_said && grep "^5 repositories" restored_said &&
   start_node restored "$work/restored" && other_pids+=("$node_pid") &&

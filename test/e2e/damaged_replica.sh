@@ -30,8 +30,9 @@ test_expect_success 'a node that is damaged itself gets a copy after its answer'
   test_commit w more && git -C w push --quiet "$url/tool.git" main &&
   is_whole "$(url_of node3)"'
 
+misses_a_node() { "$QUORATE" cluster status --server "$first" | grep "Not reachable: node"; }
 test_expect_success 'without an answer of all nodes, nothing is replaced' '
-  kill -9 "${other_pids[0]}" && sleep 1 && fsck "$first" >said 2>&1 && cat said && grep "^tool is whole on the nodes that were checked:" said &&
+  kill -9 "${other_pids[0]}" && eventually misses_a_node && fsck "$first" >said 2>&1 && cat said && grep "^tool is whole on the nodes that were checked:" said &&
   rm -f "$(pack_of "$data-3")" && test_must_fail fsck "$first" >said 2>&1 && cat said &&
   grep "^node 2 was not checked: " said && grep "^node 3: " said'
 

@@ -82,10 +82,11 @@ test_expect_success 'a purged object leaves no byte on any node' '
   repo purge purge "$secret" >said && grep "has no such object" said'
 
 if ((${QUORATE_NODES:-1} == 3)); then
+misses_a_node() { "$QUORATE" cluster status --server "$url" | grep "Not reachable: node"; }
 test_expect_success 'a node that was away is named, and the repeated command finishes there' '
   text="token: $RANDOM staple battery horse" && git init --quiet a && test_commit a base && git -C a push --quiet "$url/away.git" main && echo "$text" >a/token && git -C a add token &&
   git -C a commit --quiet --message oops && git -C a push --quiet "$url/away.git" main && token=$(git -C a rev-parse main:token) &&
-  git -C a reset --quiet --hard HEAD~1 && git -C a push --quiet --force "$url/away.git" main && kill -9 "${other_pids[0]}" && sleep 1 &&
+  git -C a reset --quiet --hard HEAD~1 && git -C a push --quiet --force "$url/away.git" main && kill -9 "${other_pids[0]}" && eventually misses_a_node &&
   test_must_fail repo purge away "$token" >said 2>&1 && cat said && grep "may still have the bytes: 2" said &&
   start_node node2 "$data-2" --create-on-push true && other_pids[0]=$node_pid &&
   again() { repo purge away "$token"; } && eventually again && test_must_fail has_bytes "$text

@@ -69,10 +69,11 @@ test_expect_success 'it can have another node lead' '
 test_expect_success 'a name that does not exist gets 404' '
   test_must_fail "$QUORATE" repo info no/such --server "${url_of[$fourth]}" 2>why && grep "no repository" why'
 
+misses_a_node() { "$QUORATE" cluster status --server "${url_of[$fourth]}" | grep "Not reachable: node"; }
 test_expect_success 'the node that answered is killed, and the next one answers' '
   gone=$(answered) && [[ $gone == [1234] ]] &&
   { for client in 1 2 3 4; do while kill -0 "${pid[$gone]}" && git ls-remote "$there"; do :; done & done; } >asked 2>&1 &&
-  sleep 0.5 && kill -KILL "${pid[$gone]}" && sleep 0.5 && kill -0 "${pid[$fourth]}" &&
+  eventually grep --quiet refs/heads/main asked && kill -KILL "${pid[$gone]}" && eventually misses_a_node && kill -0 "${pid[$fourth]}" &&
   "$QUORATE" repo info group/project --server "${url_of[$fourth]}" &&
   test_commit w third && git -C w push --quiet "$there" main && sees && git clone --quiet "$there" after &&
   [[ $(answered) != "$gone" ]]'

@@ -23,8 +23,10 @@ version() { "$QUORATE" cluster status --json --server "${urls[1]}" | python3 -c 
 keep_pushing() {
   while [[ ! -e $work/enough ]]; do
     test_commit w file "$(date +%s%N)" && git -C w push --quiet "${urls[1]}/tool.git" main || touch "$work/failed"
+    touch "$work/pushed"
   done
 }
+another_push_ends() { rm -f "$work/pushed" && eventually test -e "$work/pushed"; }
 
 for n in 1 2 3; do node "$n" --config "$work/before" || exit 1; done
 url=${urls[1]}
@@ -33,7 +35,7 @@ eventually has_voters 3 || exit 1
 test_expect_success 'no push fails while each node is restarted with the new release' '
   git init --quiet w && test_commit w begin && git -C w push --quiet "${urls[1]}/tool.git" main &&
   { keep_pushing & } && pusher=$! &&
-  for n in 2 3; do end "$n" && node "$n" && sleep 1 || return 1; done && touch "$work/enough" && wait "$pusher" && test ! -e "$work/failed" &&
+  for n in 2 3; do end "$n" && node "$n" && another_push_ends && another_push_ends || return 1; done && touch "$work/enough" && wait "$pusher" && test ! -e "$work/failed" &&
   same "$(git ls-remote "${urls[3]}/tool.git" refs/heads/main | cut -f1)" "$(git -C w rev-parse main)"'
 
 test_expect_success 'the LFS client shows why it cannot upload or lock yet' '

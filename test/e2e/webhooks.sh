@@ -19,6 +19,10 @@ class Receiver(http.server.BaseHTTPRequestHandler):
             self.send_response(429)
             self.send_header("Retry-After", "7200")
             return self.end_headers()
+        if self.path == "/witness":
+            open(sys.argv[2] + ".witness", "w").close()
+            self.send_response(204)
+            return self.end_headers()
         wanted = "sha256=" + hmac.new(b"hush", body, hashlib.sha256).hexdigest()
         good = self.headers["X-Hub-Signature-256"] == wanted and self.headers["X-GitHub-Event"] == "push"
         with open(sys.argv[2] + ".ids", "a+") as ids, open(sys.argv[2], "a") as events:
@@ -66,8 +70,11 @@ test_expect_success 'a push is told with its commits and files, signed' '
   same "$(field 1 "[(c[\"message\"], c[\"added\"], c[\"removed\"]) for c in event[\"commits\"]]")" "[('"'"'change it\n'"'"', ['"'"'src/a'"'"'], ['"'"'old'"'"'])]" &&
   same "$(field 1 "event[\"after\"]")" "$(git -C w rev-parse main)" && same "$(field 2 "event[\"ref\"], event[\"created\"]")" "refs/tags/v1 True"'
 
+# A second webhook shows when the server has dealt with the push.
 test_expect_success 'other repositories are not told' '
-  git -C w push --quiet "$url/private.git" main && sleep 1.5 && same "$(wc -l <"$work/events")" 2'
+  quorate webhook add witness "http://127.0.0.1:$receiver_port/witness" --scope private &&
+  git -C w push --quiet "$url/private.git" main && eventually test -e "$work/events.witness" && eventually lists private "everything delivered" &&
+  test_must_fail lists private "^ci " && quorate webhook remove witness && same "$(wc -l <"$work/events")" 2'
 
 test_expect_success 'a receiver that is away delays no push, and gets everything in order later' '
   stop_receiver && for i in 1 2 3; do test_commit w "away$i" && git -C w push --quiet "$url/team/tool.git" main || return 1; done &&
@@ -81,7 +88,7 @@ test_expect_success 'what waits is delivered after a restart' '
 test_expect_success 'it can be delivered again, and ended' '
   test_must_fail quorate webhook redeliver ci team/tool --from 9999 2>said && grep "the last entry of team/tool is" said &&
   eventually all_delivered && rm "$work/events.ids" && quorate webhook redeliver ci team/tool --from 1 && eventually events 9 && quorate webhook remove ci &&
-  same "$(quorate webhook list | wc -l)" 1 && test_must_fail grep forged "$work/events"'
+  same "$(quorate webhook list | wc -l)" 1 && test_must_fail grep -e forged -e private.git "$work/events"'
 
 test_expect_success 'a name of this machine that is not allowed is not called' '
   quorate webhook add near "http://localhost:$receiver_port/x" --scope near && git -C w push --quiet "$url/near.git" main &&

@@ -57,7 +57,7 @@ set_tests_properties(e2e.ssh_crowded PROPERTIES RUN_SERIAL ON)  # Its 200 client
 quorate_e2e(crowded SCRIPT crowded.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(crowded_on_three_nodes SCRIPT crowded.sh ARGUMENTS 3 60 LABEL slow TIMEOUT 1200)
 quorate_e2e(container SCRIPT container.sh LABEL e2e TIMEOUT 600)
-set_tests_properties(e2e.container PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(e2e.container e2e.disk_full PROPERTIES SKIP_RETURN_CODE 77)
 quorate_e2e(first_cluster SCRIPT first_cluster.sh LABEL e2e TIMEOUT 600)
 set_tests_properties(e2e.first_cluster PROPERTIES SKIP_RETURN_CODE 77)
 quorate_e2e(documents SCRIPT documents.sh LABEL e2e TIMEOUT 600)

@@ -1,6 +1,10 @@
 #!/usr/bin/env bash
 # A full disk refuses pushes with a clear message while fetches go on; pushes work again when there is space.
-# Where this may mount (as root), the disk is a small tmpfs that is really full; elsewhere only the guard is tried.
+# The disk is a small tmpfs that is really full. Any user but root mounts it in a user namespace. Where the mount fails, only
+# the guard is tried, and the test counts as skipped.
+if ((EUID != 0)) && unshare --map-root-user --mount true 2>/dev/null; then
+  exec unshare --map-root-user --mount bash "$0"
+fi
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
@@ -16,23 +20,26 @@ test_expect_success 'a repository with something in it' '
   git init --quiet a && test_commit a one && git -C a push --quiet "$url/r.git" main &&
   head -c 1000000 /dev/urandom >a/large && git -C a add large && git -C a commit --quiet --message large'
 
+spare_is() {
+  "$QUORATE" cluster status --json --server "$url" | python3 -c "import json, sys; sys.exit(not json.load(sys.stdin)['nodes'][0]['spare_bytes'] $1)"
+}
 nothing_comes_in() { [[ -z $(find "$data/partitions" -path "*/incoming/*") ]]; }
 
 if [[ -n ${really_full:-} ]]; then
   test_expect_success 'below the limit, small and large pushes are refused and say why; fetches go on' '
     free=$(df --output=avail --block-size=1 "$data" | tail -n 1) &&
-    head -c "$((free - 30000000))" /dev/zero >"$data/ballast" && sleep 0.5 &&
+    head -c "$((free - 30000000))" /dev/zero >"$data/ballast" && eventually spare_is "== 0" &&
     test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/large >out 2>&1 && grep -i "disk" out &&
     test_must_fail git -C a push "$url/r.git" main~1:refs/heads/small >out 2>&1 && grep -i "disk" out &&
     rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict'
 
   test_expect_success 'filled to the last byte the server still serves, and ends cleanly' '
-    { head -c 300000000 /dev/zero >"$data/ballast2" || true; } 2>/dev/null && sleep 0.5 &&
+    { head -c 300000000 /dev/zero >"$data/ballast2" || true; } 2>/dev/null &&
     test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/large >out 2>&1 &&
     rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict'
 
   test_expect_success 'pushes work again when there is space' '
-    rm "$data/ballast" "$data/ballast2" && sleep 0.5 && git -C a push --quiet "$url/r.git" HEAD:refs/heads/large &&
+    rm "$data/ballast" "$data/ballast2" && eventually spare_is "> 0" && git -C a push --quiet "$url/r.git" HEAD:refs/heads/large &&
     git -C a push --quiet "$url/r.git" main~1:refs/heads/small && rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict &&
     same "$(remote_ref r refs/heads/large)" "$(git -C a rev-parse HEAD)"'
 
@@ -40,14 +47,18 @@ if [[ -n ${really_full:-} ]]; then
     head -c 230000000 /dev/urandom >a/huge && git -C a add huge && git -C a commit --quiet --message huge &&
     test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/huge >out 2>&1 && eventually nothing_comes_in && git -C a reset --quiet --hard HEAD~1 &&
     test_commit a after && git -C a push --quiet "$url/r.git" HEAD:refs/heads/after'
-else
-  test_expect_success 'the guard refuses pushes, fetches go on' '
-    stop_server && printf "[limits]\nfree_disk_bytes = 1000000000000000\n" >guard.toml && start_server --config guard.toml &&
-    test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/large >out 2>&1 && grep -i "disk" out &&
-    git clone --quiet "$url/r.git" b && stop_server && start_server && git -C a push --quiet "$url/r.git" HEAD:refs/heads/large'
 fi
+
+test_expect_success 'the guard refuses pushes, fetches go on' '
+  stop_server && printf "[limits]\nfree_disk_bytes = 1099511627776\n" >guard.toml && start_server --config guard.toml &&
+  test_commit a guarded && test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/guarded >out 2>&1 && grep -i "disk" out &&
+  rm -rf b && git clone --quiet "$url/r.git" b && stop_server && start_server && git -C a push --quiet "$url/r.git" HEAD:refs/heads/guarded'
 
 test_expect_success 'everything is there after a restart' '
   stop_server && start_server && rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict'
 
+if [[ -z ${really_full:-} ]] && (test_done); then
+  echo "the cases with a full disk need the right to mount a tmpfs, or user namespaces"
+  exit 77
+fi
 test_done

@@ -9,21 +9,18 @@
 #include "service/read_repository.h"
 
 namespace quorate::service {
-namespace {
 
-// Without a majority, each further node would only make the client wait for one more timeout.
-bool ReachesMajority(cluster::Node& node, const std::string& name) {
-  const RepositoryHandle open = node.FindOpenRepository(name);
-  const std::vector<NodeId> voters = open == nullptr
-                                         ? std::vector<NodeId>()
-                                         : cluster::NodesOf(open->transactions().members().voters);
+Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
+                      const std::string& name, Error failure) {
+  const std::vector<NodeId> voters = cluster::NodesOf(partition.members().voters);
   const auto is_reached = [&node](NodeId voter) {
     return voter == node.id() || node.NextHop(voter) != NodeId{};
   };
-  return 2 * std::ranges::count_if(voters, is_reached) > std::ssize(voters);
+  // Without a majority, each further node would only make the client wait for one more timeout.
+  const bool may_help = failure.code() == Code::kUnavailable &&
+                        2 * std::ranges::count_if(voters, is_reached) > std::ssize(voters);
+  return may_help ? node.ReferElsewhere(std::move(failure), name) : failure;
 }
-
-}  // namespace
 
 bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
                     const Error& failure) {
@@ -55,10 +52,12 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
             ((reads && closing.stop_requested()) || HasLostReplica(node, name, closing, error))) {
           continue;
         }
-        if (!reads || error.code() != Code::kUnavailable || !ReachesMajority(node, name)) {
+        if (const RepositoryHandle open = reads ? node.FindOpenRepository(name) : nullptr) {
+          answered = ReferFailedRead(node, open->transactions(), name, error);
+        }
+        if (cluster::NoLocalReplicaOf(answered.error()) == nullptr) {
           co_return answered;
         }
-        answered = node.ReferElsewhere(error, name);
       }
     }
     if (cluster::NoLocalReplicaOf(answered.error()) != nullptr) {

@@ -34,6 +34,11 @@ class ReplicaRequest {
 Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& context,
                                  const std::string& name, Effect effect, ReplicaRequest& request);
 
+// Adds a cluster::NoLocalReplica to the failure of a read, if another replica of `partition` may serve it.
+// ServeAtReplica() does that for repositories. For the catalog, `name` is empty.
+Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
+                      const std::string& name, Error failure);
+
 // Whether a write has done nothing, and ServeAtReplica() would try it elsewhere. `closing` is that of its repository.
 bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
                     const Error& failure);

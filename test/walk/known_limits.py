@@ -29,12 +29,6 @@ LIMITS = [
         r'wrong change: \[\] .*"objects_removed":0',
     ),
     Limit(
-        "A node does not pass these reads on when its own replica fails them.",
-        ["stalled_apply", "lagging_replica"],
-        ["POST /{repository}/git-upload-archive", "GET /api/v1/repositories"],
-        "not served: try again .*the newest changes",
-    ),
-    Limit(
         "A change of custom hooks is logged only if its outcome is known.",
         ["removed_replica"],
         ["RepositoryService/RestoreCustomHooks", "RepositoryService/SetCustomHooks"],

@@ -16,6 +16,7 @@
 #include "service/commands/transact.h"
 #include "service/letter_case.h"
 #include "service/push/default_branch.h"
+#include "service/route.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
 
@@ -140,7 +141,10 @@ Json WithNameWarning(const Request& request, const std::string& name, Json answe
 
 Result<Json> ListRepositories(Request& request) {
   if (!request.stale_age) {
-    QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
+    txn::TransactionManager& catalog = request.node().meta();
+    if (const Result<txn::Snapshot> current = txn::AwaitSnapshot(catalog); !current) {
+      return service::ReferFailedRead(request.node(), catalog, "", current.error());
+    }
   }
   Json list = Json::array();
   for (const cluster::RepositoryDescription& one : QUORATE_TRY(request.node().ListRepositories())) {

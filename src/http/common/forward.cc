@@ -54,8 +54,9 @@ bool IsNewerRead(Exchange& exchange) {
 }
 
 bool OnlyReads(Exchange& exchange) {
-  return exchange.head().method() == "GET" || exchange.notes().service == "git-upload-pack" ||
-         exchange.notes().service == "lfs batch" || exchange.notes().service == "lfs verify";
+  const std::string_view service = exchange.notes().service;
+  return exchange.head().method() == "GET" || service == "git-upload-pack" ||
+         service == "git-upload-archive" || service == "lfs batch" || service == "lfs verify";
 }
 
 bool HasTransactionId(Exchange& exchange, bool is_write) {

@@ -1817,6 +1817,7 @@ components:
         objects_removed: {type: integer}
         lfs_files_removed: {type: integer}
         lfs_bytes_removed: {type: integer}
+        prune_error: {type: string, nullable: true, description: Why pruning has failed. The packs are joined all the same.}
         waits_for_archive: {type: boolean}
         clock_doubt: {type: string, nullable: true, description: Why the node removed nothing for its age.}
     CheckResult:

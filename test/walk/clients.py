@@ -92,8 +92,11 @@ def judge_http(status, kind, body):
         return Verdict.REFUSED
     if kind == "application/x-git-receive-pack-result":
         return judge_report(body)
-    if kind == "application/x-ndjson" and body and (error := json.loads(body.splitlines()[-1]).get("error")):
+    last = json.loads(body.splitlines()[-1]) if kind == "application/x-ndjson" and body else {}
+    if error := last.get("error"):
         return OF_ERROR_CODE.get(error["code"], Verdict.REFUSED)
+    if last.get("result", {}).get("prune_error"):
+        return Verdict.TRY_AGAIN
     return Verdict.DONE
 
 

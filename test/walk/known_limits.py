@@ -23,12 +23,6 @@ LIMITS = [
         "not served: .*no checksum of node",
     ),
     Limit(
-        "If pruning fails, gc says so only in its progress, repacks, and reports that it has removed nothing.",
-        ["lagging_replica"],
-        ["POST /api/v1/repositories/{repository}/gc"],
-        r'wrong change: \[\] .*"objects_removed":0',
-    ),
-    Limit(
         "A change of custom hooks is logged only if its outcome is known.",
         ["removed_replica"],
         ["RepositoryService/RestoreCustomHooks", "RepositoryService/SetCustomHooks"],

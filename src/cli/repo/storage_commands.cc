@@ -168,6 +168,9 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
   if (result.value("lfs_files_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that nothing pointed to\n", Count(result, "lfs_files_removed", "LFS file"));
   }
+  if (result.value("prune_error", Json()).is_string()) {
+    Print("could not prune: {}\n", Text(result, "prune_error"));
+  }
   if (result.value("clock_doubt", Json()).is_string()) {
     Print("{}; --prune now needs no clock\n", Text(result, "clock_doubt"));
   }

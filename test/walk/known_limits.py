@@ -22,10 +22,4 @@ LIMITS = [
         ["PraefectInfoService/RepositoryReplicas"],
         "not served: .*no checksum of node",
     ),
-    Limit(
-        "A change of custom hooks is logged only if its outcome is known.",
-        ["removed_replica"],
-        ["RepositoryService/RestoreCustomHooks", "RepositoryService/SetCustomHooks"],
-        "wrong audit: 0 events .* after outcome unknown",
-    ),
 ]

@@ -115,14 +115,15 @@ Status WriteCustomHooks(const service::Services& services, const GitLabOptions& 
   const auto stage = [&](txn::Transaction& transaction) {
     return transaction.StageConfig(repository.id(), kCustomHooksVariable, std::nullopt, values);
   };
-  const txn::CommitOutcome outcome = QUORATE_TRY(
-      service::Transact(services, context, service::Action::kConfigure, repository, stage));
-  if (outcome.lsn != Lsn{}) {
-    services.deps.logger.Info(
-        "custom hooks changed",
-        {{"repository", repository.name()}, {"change", values.empty() ? "removed" : "set"}});
+  const Result<txn::CommitOutcome> outcome =
+      service::Transact(services, context, service::Action::kConfigure, repository, stage);
+  if (service::MayHaveChanged(outcome)) {
+    services.deps.logger.Info("custom hooks changed",
+                              {{"repository", repository.name()},
+                               {"change", values.empty() ? "removed" : "set"},
+                               {"outcome", outcome ? "committed" : "unknown"}});
   }
-  return Ok();
+  return txn::StatusOf(outcome);
 }
 
 }  // namespace quorate::gitlab

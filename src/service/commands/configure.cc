@@ -109,7 +109,7 @@ Result<Lsn> Configure(const Services& services, const RequestContext& context,
   };
   const Result<txn::CommitOutcome> outcome =
       Transact(services, context, Action::kConfigure, repository, stage);
-  if (outcome ? outcome->lsn != Lsn{} : outcome.error().code() == Code::kOutcomeUnknown) {
+  if (MayHaveChanged(outcome)) {
     for (const ConfigChange& change : changes) {
       services.deps.logger.Info("repository configured",
                                 {{"by", context.actor},

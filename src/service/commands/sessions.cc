@@ -106,8 +106,12 @@ Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view s
     return std::vector<NodeId>();
   }
   const std::string actor = caller->ToString();
-  QUORATE_TRY(node.ChangeAccess(actor).EndSession(caller->session));
-  services.deps.logger.Info("signed out", {{"by", actor}});
+  const Status ended = node.ChangeAccess(actor).EndSession(caller->session);
+  if (ended || ended.error().code() == Code::kOutcomeUnknown) {
+    services.deps.logger.Info("signed out",
+                              {{"by", actor}, {"outcome", ended ? "committed" : "unknown"}});
+  }
+  QUORATE_TRY(ended);
   return node.ShareAccess();
 }
 

@@ -19,4 +19,9 @@ Result<txn::CommitOutcome> Transact(const Services& services, const RequestConte
 // error is kOutcomeUnknown, because the read's own error would promise that nothing was done.
 Result<RepositoryView> ViewAfterCommit(cluster::Repository& repository);
 
+// Whether the log needs an event for it.
+inline bool MayHaveChanged(const Result<txn::CommitOutcome>& outcome) {
+  return outcome ? outcome->lsn != Lsn{} : outcome.error().code() == Code::kOutcomeUnknown;
+}
+
 }  // namespace quorate::service

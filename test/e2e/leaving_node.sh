@@ -3,28 +3,41 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-file_at() { echo "${url_of[$1]}/app.git/info/lfs/objects/$(sha256sum <art | cut -c1-64)"; }
-# download NODE NAME: pauses after its first bytes, until the file `go` exists. No buffer on the way holds the rest.
+id_of() { sha256sum <"$1" | cut -c1-64; }
+# upload REPOSITORY FILE
+upload() { curl --silent --show-error --fail --upload-file "$2" "${url_of[3]}/$1.git/info/lfs/objects/$(id_of "$2")"; }
+# download PATH NAME: from node 3. Pauses after its first bytes, until the file `go` exists. No buffer on the way holds the rest.
 download() {
-  curl --silent --show-error --fail "$(file_at "$1")" | {
+  curl --silent --show-error --fail "${url_of[3]}/$1" | {
     dd bs=1 count=1 status=none
     until [[ -e go || ! -d $work/ports ]]; do sleep 0.1; done
     cat
   } >"$2"
 }
 says() { curl --silent "${url_of[$1]}/readyz" | grep "$2"; }
-has_no_file() { prints_nothing find "$work/data-$1" -size +30M -not -path '*/db/*'; }
+is_gone() { prints_nothing find "$work/data-3" -size "$(stat --format=%s "$1")c" -not -path '*/db/*'; }
 
 # The notice of node 3 lasts longer than the test.
-test_expect_success 'a node that leaves is unready, and still serves' '
+test_expect_success 'setup' '
   printf "[timeouts]\nannounce_stop_ms = 3600000\n" >long.toml && start_member 1 && start_member 2 && start_member 3 --config long.toml &&
-  git init --quiet app && test_commit app one && git -C app push --quiet "${url_of[1]}/app.git" main && eventually has_voters 3 &&
-  head --bytes 40000000 /dev/urandom >art && curl --silent --show-error --fail --upload-file art "$(file_at 3)" && start_member 4 &&
-  { download 3 direct & } && direct=$! && eventually test -s direct && curl --silent --fail "${url_of[3]}/readyz" &&
-  curl --silent --show-error --fail --request DELETE "${url_of[1]}/api/v1/cluster/nodes/3" && eventually says 3 "is leaving" &&
-  eventually eval "says 3 \"is leaving\" && has_no_file 3" && test_commit app two && git -C app push --quiet "${url_of[3]}/app.git" main'
+  git init --quiet app && test_commit app one && git -C app push --quiet "${url_of[1]}/site.git" main &&
+  git -C app push --quiet "${url_of[1]}/app.git" main && eventually has_voters 3 &&
+  head --bytes 40000000 /dev/urandom >art && head --bytes 30000000 art >film && upload app art && upload site film &&
+  git clone --quiet app site && echo "*.bin filter=lfs" >site/.gitattributes &&
+  printf "version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize 30000000\n" "$(id_of film)" | tee site/a.bin >site/b.bin &&
+  git -C site add . && git -C site commit --quiet --message films && git -C site push --quiet --no-verify "${url_of[1]}/site.git" main && start_member 4'
 
-test_expect_success 'a download outlasts the replica' '
+test_expect_success 'a node that leaves is unready, and still serves' '
+  { download site/archive/main.tar packed & } && packed=$! && eventually test -s packed &&
+  { download "app.git/info/lfs/objects/$(id_of art)" direct & } && direct=$! && eventually test -s direct &&
+  curl --silent --fail "${url_of[3]}/readyz" && ! is_gone art &&
+  curl --silent --show-error --fail --request DELETE "${url_of[1]}/api/v1/cluster/nodes/3" && eventually says 3 "is leaving" &&
+  eventually is_gone art && says 3 "is leaving" && test_commit app two && git -C app push --quiet "${url_of[3]}/app.git" main'
+
+test_expect_success 'an LFS download outlasts its replica' '
   touch go && wait "$direct" && cmp art direct'
+
+test_expect_success 'a replica outlasts an archive with LFS files' '
+  wait "$packed" && tar --extract --to-stdout --wildcards --file packed "*/b.bin" | cmp - film && eventually is_gone film'
 
 test_done

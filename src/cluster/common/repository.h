@@ -53,6 +53,12 @@ class Repository {
   virtual Status SpreadLfsFile(const Sha256Digest& id) = 0;
   // Requested when the repository is deleted or the node stops. Then its files may disappear.
   virtual std::stop_token closing() const = 0;
+  // For a long request that needs the files until its end. While the result exists, a move of the replica waits longer.
+  std::shared_ptr<const void> DelayMove() const { return move_delays_; }
+  bool is_move_delayed() const { return move_delays_.use_count() > 1; }
+
+ private:
+  const std::shared_ptr<const void> move_delays_ = std::make_shared<char>();
 };
 
 struct CreateRepositoryOptions {

@@ -16,9 +16,9 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kReleaseTimeout(1);
-// A client may hold a request open for ever. A large push gets more time, because repeating it costs more.
+// A client may hold a request open for ever. A long transfer gets more time, because repeating it costs more.
 constexpr std::chrono::seconds kRequestsMax(10);
-constexpr std::chrono::minutes kLargePushMax(10);
+constexpr std::chrono::minutes kLongTransferMax(10);
 
 }  // namespace
 
@@ -38,7 +38,9 @@ bool ReplicaRelease::IsInUse(PartitionId partition) {
   }
   const std::chrono::nanoseconds waited = deps_.lagging.NoteLeaving(partition);
   return open != nullptr && deps_.repositories.IsUsedSince(partition, deps_.clock.Monotonic()) &&
-         (waited < kRequestsMax || (waited < kLargePushMax && open->IsReceiving()));
+         (waited < kRequestsMax ||
+          (waited < kLongTransferMax &&
+           (open->IsReceiving() || deps_.repositories.IsMoveDelayed(partition))));
 }
 
 bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChange& change) const {

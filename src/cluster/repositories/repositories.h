@@ -158,6 +158,7 @@ class Repositories {
   // The repositories without users that no client has requested since `before`, the oldest first.
   std::vector<PartitionId> ListUnused(std::chrono::nanoseconds before) const;
   bool IsUsedSince(PartitionId id, std::chrono::nanoseconds before) const;
+  bool IsMoveDelayed(PartitionId id) const;  // By Repository::DelayMove().
   // Closes such a repository although its group has other members. kUnavailable: it is in use.
   Status CloseUnused(PartitionId id, std::chrono::nanoseconds before);
 

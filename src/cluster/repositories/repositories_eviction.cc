@@ -155,6 +155,13 @@ bool Repositories::IsUsedSince(PartitionId id, std::chrono::nanoseconds before) 
          !IsUnused(found->second, before);
 }
 
+bool Repositories::IsMoveDelayed(PartitionId id) const {
+  const MutexLock lock(mutex_);
+  const auto found = slots_.find(id);
+  return found != slots_.end() && found->second.open != nullptr &&
+         found->second.open->is_move_delayed();
+}
+
 Status Repositories::CloseUnused(PartitionId id, std::chrono::nanoseconds before) {
   const MutexLock lock(mutex_);
   const auto found = slots_.find(id);

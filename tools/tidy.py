@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "9374dca1e17ba0022866ee93bac5e823116b0be2"
+BASE = "d025da0d9d24ed84d2649df212f43b3fd8beca6f"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

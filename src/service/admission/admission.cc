@@ -166,10 +166,11 @@ Admission::Admission(const ServiceOptions& options, const ServiceDeps& deps)
                                     .what = "requests that need memory (limits.memory_bytes)"},
           deps.clock, LimiterMetrics(deps.metrics, "memory"))),
       children_(std::make_shared<ChildMemory>(memory_, deps.children, deps.timers, deps.cache)),
-      breaker_(std::make_unique<DeadlockBreaker>(*memory_, deps.clock, deps.metrics)),
       requests_(deps.clock, LimiterMetrics(deps.metrics, "request")) {
   ReportCapacity(deps.metrics, "memory", memory_bytes_max_);
   AddClasses(options, deps);
+  ConcurrencyLimiter& downloads = ClassOf(WorkClass::kDownloadMemory).places;
+  breaker_ = std::make_unique<DeadlockBreaker>(*memory_, downloads, deps.clock, deps.metrics);
   const auto share = [&](const char* name, env::StrandPool& pool, std::size_t threads) {
     return std::make_shared<PoolShares>(pool, threads, deps.clock,
                                         LimiterMetrics(deps.metrics, name));

@@ -106,7 +106,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   const std::uint64_t memory_bytes_max_;
   const std::shared_ptr<ConcurrencyLimiter> memory_;
   const std::shared_ptr<ChildMemory> children_;
-  const std::unique_ptr<DeadlockBreaker> breaker_;
+  std::unique_ptr<DeadlockBreaker> breaker_;
   RequestTable requests_;
   std::vector<std::unique_ptr<Class>> classes_;       // By WorkClass.
   std::vector<std::shared_ptr<PoolShares>> threads_;  // By ThreadsFor.

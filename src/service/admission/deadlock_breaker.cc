@@ -32,9 +32,10 @@ struct DeadlockBreaker::Holder {
   ConcurrencyLimiter::Holding memory{};
 };
 
-DeadlockBreaker::DeadlockBreaker(ConcurrencyLimiter& memory, const env::Clock& clock,
-                                 env::Metrics& metrics)
+DeadlockBreaker::DeadlockBreaker(ConcurrencyLimiter& memory, const ConcurrencyLimiter& downloads,
+                                 const env::Clock& clock, env::Metrics& metrics)
     : memory_(memory),
+      downloads_(downloads),
       clock_(clock),
       restarts_(metrics.GetCounter("quorate_admission_restarts_total",
                                    "Queries that started again to make room for another request.",
@@ -50,7 +51,8 @@ std::shared_ptr<const void> DeadlockBreaker::Watch(net::Client& client, Concurre
                                                    ConcurrencyLimiter::Claim& claim,
                                                    const Demand& demand) {
   const MutexLock lock(mutex_);
-  const auto wait = waits_.emplace(&client, Wait{limiter, claim, demand, clock_.Monotonic()});
+  const auto wait =
+      waits_.emplace(&client, Wait{limiter, claim, demand, clock_.Monotonic(), ++waits_begun_});
   ++limiters_[&limiter];
   Resolve();
   return {nullptr, [this, wait, &limiter](const void*) {
@@ -102,6 +104,33 @@ std::vector<DeadlockBreaker::Holder> DeadlockBreaker::Survey(Uses& uses) const {
   return holders;
 }
 
+// Adds the waits for memory that cannot end while the downloads run, and that only these and waiting requests hold up.
+void DeadlockBreaker::AddCrowdedOut(const Use& memory, std::vector<Holder>& blocked) const {
+  const ConcurrencyLimiter::Holdings downloads = downloads_.holdings();
+  std::uint64_t of_downloads = std::min(downloads_.overdraft(), memory_.overdraft());
+  for (const auto& [client, share] : downloads) {
+    of_downloads += FindWait(client) == nullptr ? memory.Of(client).amount : 0;
+  }
+  if (of_downloads == 0) {
+    return;
+  }
+  const std::uint64_t of_others = memory.running - std::min(memory.running, of_downloads);
+  std::vector<Holder> found;
+  for (const auto& [client, wait] : waits_) {
+    const std::uint64_t needed = memory.Of(client).amount + wait.demand.amount;
+    if (&wait.limiter == &memory_ && of_downloads + needed > memory_.share_max() &&
+        (of_others == 0 || of_others + needed <= memory_.share_max()) &&
+        !downloads.contains(client) && memory_.IsPending(wait.claim)) {
+      found.push_back(
+          {.client = client, .wait = &wait, .use = &memory, .memory = memory.Of(client)});
+    }
+  }
+  std::ranges::sort(found, [](const Holder& a, const Holder& b) {
+    return std::tie(b.memory.amount, a.wait->number) < std::tie(a.memory.amount, b.wait->number);
+  });
+  blocked.insert(blocked.end(), found.begin(), found.end());
+}
+
 // Ends at most one wait. That request then runs, and its next wait or a poll continues from there.
 void DeadlockBreaker::Resolve() {
   resolved_ = clock_.Monotonic();
@@ -118,6 +147,7 @@ void DeadlockBreaker::Resolve() {
       }
     }
   }
+  AddCrowdedOut(uses.at(&memory_), blocked);
   const bool all_wait = uses.at(&memory_).running == 0;
   for (const Holder& holder : blocked) {
     const Wait& wait = *holder.wait;

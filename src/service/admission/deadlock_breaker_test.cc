@@ -265,6 +265,25 @@ TEST_F(DeadlockBreakerTest, StalledDownloadsLeaveHalfOfTheMemoryAndAllPlacesOfQu
   }
 }
 
+void FillShareOfDownloads(Crowd& crowd) {
+  crowd.StartMany(40, [](Crowd::Request& request) -> Status {
+    request.worker->BeginDownload();
+    QUORATE_TRY(request.Grow(Mib(4)));
+    return request.Stall();
+  });
+  crowd.Settle();
+}
+
+TEST_F(DeadlockBreakerTest, QueriesThatFitAloneEndWhileDownloadsStall) {
+  Crowd crowd(services(), 1);
+  FillShareOfDownloads(crowd);
+  crowd.StartMany(4, [](Crowd::Request& request) { return request.GrowInSteps(150); });
+  crowd.StartMany(4, [](Crowd::Request& request) { return request.Grow(Mib(150)); });
+  crowd.Settle();
+  EXPECT_EQ(crowd.Count("ok"), 8);
+  EXPECT_LE(crowd.peak(), Crowd::kBudget + Mib(150));
+}
+
 // Takes memory, processes and a lock in any order, at most `bytes_max` and two processes. Each attempt does the same.
 Status ActAtRandom(Crowd& crowd, Crowd::Request& request, Prng prng, std::uint64_t bytes_max) {
   const std::vector<WorkClass> classes = {WorkClass::kQueryProcess, WorkClass::kPushProcess,

@@ -120,6 +120,9 @@ int NiceFor(std::uint64_t processes) {
 // A slow client must not keep the high estimate of a download's process for long.
 constexpr std::uint64_t kSettledDownloadBytes = 4 * kMebibyte;
 
+// In the share of downloads, these have the reserve that pushes have in the memory.
+constexpr std::uint64_t kSmallDownloadBytesMax = 256 << 10;
+
 // One of the permits of a grant.
 struct GrantPart {
   ConcurrencyLimiter& limiter;
@@ -195,6 +198,7 @@ void Admission::AddClasses(const ServiceOptions& options, const ServiceDeps& dep
                           row.work == WorkClass::kDownloadMemory;
     const ConcurrencyLimiterOptions places{
         .capacity = row.places,
+        .push_reserve = row.work == WorkClass::kDownloadMemory ? row.places / 32 : 0,
         .waiting_max = options.children_waiting_max,
         .wait_max = row.wait_max,
         .refusal = is_query ? Code::kResourceExhausted : Code::kUnavailable,
@@ -258,6 +262,7 @@ Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Clie
   const bool settles = work == WorkClass::kDownloadProcess;
   const std::uint64_t settled = settles ? std::min(bytes, kSettledDownloadBytes) : bytes;
   GrantPart place{its.places, counts_bytes ? bytes : 1};
+  place.is_push = work == WorkClass::kDownloadMemory && bytes <= kSmallDownloadBytesMax;
   ConcurrencyLimiter& downloads = ClassOf(WorkClass::kDownloadMemory).places;
   // An archive that has begun must not wait for slow downloads before each of its LFS files.
   const bool needs_share =

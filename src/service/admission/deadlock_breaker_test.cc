@@ -284,6 +284,17 @@ TEST_F(DeadlockBreakerTest, QueriesThatFitAloneEndWhileDownloadsStall) {
   EXPECT_LE(crowd.peak(), Crowd::kBudget + Mib(150));
 }
 
+TEST_F(DeadlockBreakerTest, ASmallDownloadPassesStalledOnes) {
+  Crowd crowd(services(), 1);
+  FillShareOfDownloads(crowd);
+  const Crowd::Request& small = crowd.Start("ann", [](Crowd::Request& request) {
+    request.worker->BeginDownload();
+    return request.Grow(100'000);
+  });
+  crowd.Settle();
+  EXPECT_EQ(small.outcome, "ok");
+}
+
 // Takes memory, processes and a lock in any order, at most `bytes_max` and two processes. Each attempt does the same.
 Status ActAtRandom(Crowd& crowd, Crowd::Request& request, Prng prng, std::uint64_t bytes_max) {
   const std::vector<WorkClass> classes = {WorkClass::kQueryProcess, WorkClass::kPushProcess,

@@ -168,12 +168,14 @@ Admission::Admission(const ServiceOptions& options, const ServiceDeps& deps)
                                     .refusal = Code::kResourceExhausted,
                                     .what = "requests that need memory (limits.memory_bytes)"},
           deps.clock, LimiterMetrics(deps.metrics, "memory"))),
-      children_(std::make_shared<ChildMemory>(memory_, deps.children, deps.timers, deps.cache)),
       requests_(deps.clock, LimiterMetrics(deps.metrics, "request")) {
   ReportCapacity(deps.metrics, "memory", memory_bytes_max_);
   AddClasses(options, deps);
-  ConcurrencyLimiter& downloads = ClassOf(WorkClass::kDownloadMemory).places;
-  breaker_ = std::make_unique<DeadlockBreaker>(*memory_, downloads, deps.clock, deps.metrics);
+  const auto& of_downloads = classes_[static_cast<std::size_t>(WorkClass::kDownloadMemory)];
+  const std::shared_ptr<ConcurrencyLimiter> downloads(of_downloads, &of_downloads->places);
+  children_ =
+      std::make_shared<ChildMemory>(memory_, downloads, deps.children, deps.timers, deps.cache);
+  breaker_ = std::make_unique<DeadlockBreaker>(*memory_, *downloads, deps.clock, deps.metrics);
   const auto share = [&](const char* name, env::StrandPool& pool, std::size_t threads) {
     return std::make_shared<PoolShares>(pool, threads, deps.clock,
                                         LimiterMetrics(deps.metrics, name));
@@ -203,7 +205,7 @@ void Admission::AddClasses(const ServiceOptions& options, const ServiceDeps& dep
         .wait_max = row.wait_max,
         .refusal = is_query ? Code::kResourceExhausted : Code::kUnavailable,
         .what = row.what};
-    classes_.push_back(std::make_unique<Class>(row, places, deps));
+    classes_.push_back(std::make_shared<Class>(row, places, deps));
     classes_.back()->limits =
         row.place == PlaceKind::kQueryProcess
             ? env::ChildLimits{options.request_bytes_max + stacks, kQuerySecondsMax}
@@ -267,7 +269,7 @@ Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Clie
   // An archive that has begun must not wait for slow downloads before each of its LFS files.
   const bool needs_share =
       settles || (work == WorkClass::kLfsDownload && !downloads.holdings().contains(&client));
-  GrantPart share{downloads, needs_share ? settled + demand.amount : 0};
+  GrantPart share{downloads, needs_share ? bytes : 0};
   GrantPart memory{*memory_, bytes};
   // Commands must leave enough of the reserve for the processes that their pushes need next.
   memory.is_push = work == WorkClass::kPushProcess || work == WorkClass::kQuarantineProcess ||
@@ -298,8 +300,10 @@ Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Clie
               .download_share = std::move(share.permit),
               .limits = its.limits};
   if (its.has_processes()) {
-    grant.watch = children_->Watch(*std::move(grant.memory), bytes, settled);
+    grant.watch =
+        children_->Watch(*std::move(grant.memory), std::move(grant.download_share), bytes, settled);
     grant.memory.reset();
+    grant.download_share.reset();
     grant.limits.nice = NiceFor(grant.place.caller_held());
   }
   co_return std::move(grant);
@@ -330,7 +334,7 @@ NodeUsage Admission::Describe() const {
     });
   };
   add(*memory_, &Usage::memory_bytes);
-  for (const std::unique_ptr<Class>& its : classes_) {
+  for (const std::shared_ptr<Class>& its : classes_) {
     add(its->places, its->has_processes() ? &Usage::processes : nullptr);
   }
   node.repositories.erase("");

@@ -61,7 +61,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     ConcurrencyLimiter::Permit place;
     std::optional<ConcurrencyLimiter::Permit> memory{};
     std::optional<ConcurrencyLimiter::Permit> download_share{};
-    std::shared_ptr<const void> watch{};  // In place of `memory`, for processes.
+    std::shared_ptr<const void> watch{};  // In place of these two, for processes.
     env::ChildLimits limits{};            // For the processes of this work.
   };
   using OnWait = std::function<Awaitable<void>()>;  // Demand::on_wait
@@ -105,10 +105,10 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   const std::uint64_t memory_bytes_max_;
   const std::shared_ptr<ConcurrencyLimiter> memory_;
-  const std::shared_ptr<ChildMemory> children_;
+  std::shared_ptr<ChildMemory> children_;
   std::unique_ptr<DeadlockBreaker> breaker_;
   RequestTable requests_;
-  std::vector<std::unique_ptr<Class>> classes_;       // By WorkClass.
+  std::vector<std::shared_ptr<Class>> classes_;       // By WorkClass.
   std::vector<std::shared_ptr<PoolShares>> threads_;  // By ThreadsFor.
 };
 

@@ -89,20 +89,25 @@ TEST_F(AdmissionTest, MeasurementsReplaceTheEstimateOfAProcess) {
   env::ManualEnv env;
   const auto budget = std::make_shared<ConcurrencyLimiter>(
       ConcurrencyLimiterOptions{.capacity = 80}, env, LimiterMetrics(world_.metrics, "test"));
-  const auto memory = std::make_shared<ChildMemory>(budget, children, env, env);
+  const auto downloads = std::make_shared<ConcurrencyLimiter>(
+      ConcurrencyLimiterOptions{.capacity = 40}, env, LimiterMetrics(world_.metrics, "share"));
+  const auto memory = std::make_shared<ChildMemory>(budget, downloads, children, env, env);
   std::shared_ptr<const void> watch;
   Run(AsWorker([&](Worker& worker) {
-    auto permit = worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(
-        [&] { return budget->Acquire(client_, {.amount = 32}); });
-    watch = memory->Watch(std::move(permit).value(), 32, 4);
+    const auto take = [&](ConcurrencyLimiter& limiter) {
+      const auto acquire = [&] { return limiter.Acquire(client_, {.amount = 32}); };
+      return worker.fiber().Await<Result<ConcurrencyLimiter::Permit>>(acquire).value();
+    };
+    watch = memory->Watch(take(*budget), take(*downloads), 32, 4);
   }));
   env.Advance(std::chrono::seconds(1));
   EXPECT_EQ(budget->used(), 32U);
   env.Advance(std::chrono::seconds(1));
   EXPECT_EQ(budget->used(), 10U);
+  EXPECT_EQ(downloads->used(), 10U);
   watch = nullptr;
   env.Advance(std::chrono::seconds(1));
-  EXPECT_EQ(budget->used(), 0U);
+  EXPECT_EQ(budget->used() + downloads->used(), 0U);
 }
 
 TEST_F(AdmissionTest, AChargeEndsWithItsRequestAtTheLatest) {

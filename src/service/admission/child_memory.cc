@@ -5,11 +5,12 @@
 
 namespace quorate::service {
 
-std::shared_ptr<const void> ChildMemory::Watch(ConcurrencyLimiter::Permit permit,
-                                               std::uint64_t bytes, std::uint64_t settled_bytes) {
+std::shared_ptr<const void> ChildMemory::Watch(
+    ConcurrencyLimiter::Permit permit, std::optional<ConcurrencyLimiter::Permit> download_share,
+    std::uint64_t bytes, std::uint64_t settled_bytes) {
   const MutexLock lock(mutex_);
-  const auto charge =
-      charges_.insert(charges_.end(), Charge{std::move(permit), bytes, settled_bytes});
+  const auto charge = charges_.insert(
+      charges_.end(), Charge{std::move(permit), std::move(download_share), bytes, settled_bytes});
   if (timer_ == nullptr) {
     MeasureLater();
   }
@@ -33,14 +34,22 @@ void ChildMemory::Measure() {
   const std::uint64_t measured = children_.MeasureMemory();
   const MutexLock lock(mutex_);
   std::uint64_t charged = 0;
+  std::uint64_t downloads = 0;
   for (Charge& charge : charges_) {
     charge.bytes = ++charge.measurements > 4 ? charge.settled_bytes : charge.bytes;
     charged += charge.bytes;
+    downloads += charge.download_share ? 1 : 0;
   }
   // First, so that no request gets memory that a process really uses.
-  budget_->SetOverdraft(charged == 0 ? 0 : measured - std::min(measured, charged));
+  const std::uint64_t overdraft = charged == 0 ? 0 : measured - std::min(measured, charged);
+  budget_->SetOverdraft(overdraft);
+  // Only the sum is measured, so all processes count alike.
+  downloads_->SetOverdraft(downloads == 0 ? 0 : overdraft * downloads / charges_.size());
   for (Charge& charge : charges_) {
     charge.permit.Shrink(charge.bytes);
+    if (charge.download_share) {
+      charge.download_share->Shrink(charge.bytes);
+    }
   }
   timer_ = nullptr;
   if (charged > 0) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/mutex.h"
@@ -18,20 +19,24 @@ namespace quorate::service {
 class ChildMemory : public std::enable_shared_from_this<ChildMemory> {
  public:
   // The references outlive the tasks of `pool`, which may block.
-  ChildMemory(std::shared_ptr<ConcurrencyLimiter> budget, env::ChildLauncher& children,
+  ChildMemory(std::shared_ptr<ConcurrencyLimiter> budget,
+              std::shared_ptr<ConcurrencyLimiter> downloads, env::ChildLauncher& children,
               env::Timers& timers, env::StrandPool& pool)
       : budget_(std::move(budget)),
+        downloads_(std::move(downloads)),
         children_(children),
         timers_(timers),
         strand_(pool.NewStrand()) {}
 
-  // Keeps the permit for `bytes` while the result exists. After a second it keeps only `settled_bytes`.
-  std::shared_ptr<const void> Watch(ConcurrencyLimiter::Permit permit, std::uint64_t bytes,
-                                    std::uint64_t settled_bytes);
+  // Keeps the permits for `bytes` while the result exists. After a second it keeps only `settled_bytes`.
+  std::shared_ptr<const void> Watch(ConcurrencyLimiter::Permit permit,
+                                    std::optional<ConcurrencyLimiter::Permit> download_share,
+                                    std::uint64_t bytes, std::uint64_t settled_bytes);
 
  private:
   struct Charge {
     ConcurrencyLimiter::Permit permit;
+    std::optional<ConcurrencyLimiter::Permit> download_share;
     std::uint64_t bytes;
     std::uint64_t settled_bytes;
     int measurements = 0;
@@ -42,6 +47,7 @@ class ChildMemory : public std::enable_shared_from_this<ChildMemory> {
   void Forget(std::list<Charge>::iterator charge);
 
   const std::shared_ptr<ConcurrencyLimiter> budget_;
+  const std::shared_ptr<ConcurrencyLimiter> downloads_;  // Their share of it.
   env::ChildLauncher& children_;
   env::Timers& timers_;
   const std::unique_ptr<env::Strand> strand_;

@@ -287,9 +287,15 @@ Result<Job> PurgeObjects(Request& request) {
   if (objects.empty()) {
     return Error(Code::kInvalidArgument, "\"objects\" must list object ids");
   }
-  return Job{.repository = request.repository, .work = [&request, objects](const JobHandle& job) {
-               return Purge(request, objects, job);
-             }};
+  // The bytes are erased after the commit, so the job must go on if its outcome is unknown.
+  const auto work = [&request, objects](const JobHandle& job) -> Result<Json> {
+    Result<Json> purged = Purge(request, objects, job);
+    if (!purged && purged.error().code() == Code::kOutcomeUnknown) {
+      return Error(Code::kUnavailable, purged.error().message());
+    }
+    return purged;
+  };
+  return Job{.repository = request.repository, .work = work};
 }
 
 Result<Job> JoinPacks(Request& request) {

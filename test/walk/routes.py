@@ -198,6 +198,7 @@ CONTENTS = [
 REPOSITORIES = [
     server_read(f"GET {API}/repositories", "$id"),
     catalog_write(f"POST {API}/repositories", ["+new with 0 references"], {"name": "$new"}),
+    catalog_write(f"POST {API}/repositories", ["+new with 0 references"], {"name": "$new", "reuse_name": True}, variant="reuse_name"),
     read(f"GET {REPOSITORY}", "$main", query="refs=100"),
     write(f"PATCH {REPOSITORY}", ["+write HEAD"], {"default_branch": "side"}, **AGREES),
     *(write(f"DELETE {REPOSITORY}", ["-repository"], **step) for step in DELETION),

@@ -70,7 +70,7 @@ def second_steps(samples):
     """A creation commits in the catalog, and then in the new repository."""
     for sample in samples:
         if isinstance(sample, Write) and all(change.startswith(("+new ", "+pool ")) for change in sample.changes):
-            yield dataclasses.replace(sample, at=At.NEW, variant=At.NEW.value, relayed=True)
+            yield dataclasses.replace(sample, at=At.NEW, variant=f"{sample.variant} {At.NEW.value}".strip(), relayed=True)
 
 
 def route(row, body=None, query="", headers=None, over_socket=False, **parameters):

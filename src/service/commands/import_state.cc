@@ -18,6 +18,7 @@
 #include "service/commands/repository_commands.h"
 #include "service/commands/transact.h"
 #include "service/fork_guard.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -136,7 +137,7 @@ Result<RepositoryHandle> CreateForImport(const Services& services, const Request
   QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kCreate, options.name));
   QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfMovingIn));
   RepositoryHandle made = QUORATE_TRY(CreateRepository(services, context, std::move(options)));
-  QUORATE_TRY(BeginImport(services, context, *made));
+  QUORATE_TRY(txn::AfterCommit(BeginImport(services, context, *made)));
   return made;
 }
 

@@ -13,6 +13,7 @@
 #include "service/commands/transact.h"
 #include "service/push/default_branch.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -65,8 +66,9 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   RepositoryHandle made = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(
       [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));
   if (reuses_name) {  // A node that lacks the change would send pushes to the other repository.
-    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    const Result<txn::Snapshot> applied = txn::AwaitSnapshot(node.meta());
     node.ShareAccess();
+    QUORATE_TRY(txn::AfterCommit(applied));
   }
   return made;
 }

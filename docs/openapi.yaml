@@ -1015,7 +1015,12 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {name: {type: string}, token: {type: string, nullable: true}, first: {type: boolean}, expires_unix: {type: integer, nullable: true}}
+                properties:
+                  name: {type: string}
+                  token: {type: string, nullable: true}
+                  first: {type: boolean}
+                  expires_unix: {type: integer, nullable: true}
+                  nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}:
     parameters: [{$ref: '#/components/parameters/user'}]

@@ -19,4 +19,8 @@ test_expect_success 'a purge waits, and then erases the bytes' '
   eventually grep -e "waiting: " -e "\"error\"" purged && resume && wait "$purge" &&
   grep "removing the bytes" purged && grep "\"result\"" purged'
 
+test_expect_success 'the first user learns that the node is still open' '
+  stall 1 && "$QUORATE" user create root --admin --server "unix:$work/data-1/admin.sock" >created && resume &&
+  grep "Node 1 has not confirmed" created && grep "access changed.*create administrator root" "$work/1.log"'
+
 test_done

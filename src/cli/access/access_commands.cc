@@ -97,6 +97,10 @@ Status UserCreate(ApiClient& client, const AccessArguments& arguments) {
   }
   if (user.value("first", false)) {
     ExplainFirstUser(Text(user, "name"));
+    for (const Json& node : user.value("nodes_not_told", Json::array())) {
+      Print("Node {} has not confirmed this. It may stay open to everybody until it catches up.\n",
+            node.dump());
+    }
   }
   return Ok();
 }

@@ -118,11 +118,12 @@ Result<Json> CreateUser(Request& request) {
   };
   const std::string what =
       fmt::format("create {} {}", user.administrator ? "administrator" : "user", user.name);
-  QUORATE_TRY(Change(request, OfUsers(what), make));
+  Json not_told = QUORATE_TRY(Change(request, OfUsers(what), make));
   return Json{{"name", user.name},
               {"token", token.empty() ? Json() : Json(token)},
               {"first", first},
-              {"expires_unix", TimeJson(expires)}};
+              {"expires_unix", TimeJson(expires)},
+              {"nodes_not_told", std::move(not_told)}};
 }
 
 Result<Json> ChangeUser(Request& request) {

@@ -6,6 +6,7 @@
 
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
+#include "service/admission/concurrency_limiter.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
@@ -16,8 +17,8 @@ Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
   const auto is_reached = [&node](NodeId voter) {
     return voter == node.id() || node.NextHop(voter) != NodeId{};
   };
-  // Without a majority, each further node would only make the client wait for one more timeout.
-  const bool may_help = failure.code() == Code::kUnavailable &&
+  // Under overload or without a majority, each further node would only make the client wait for one more timeout.
+  const bool may_help = failure.code() == Code::kUnavailable && !IsOverload(failure) &&
                         2 * std::ranges::count_if(voters, is_reached) > std::ssize(voters);
   return may_help ? node.ReferElsewhere(std::move(failure), name) : failure;
 }

@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::chrono::seconds kStarvedAfter(5);
 
-struct RestartMark final : ErrorDetail {};
+struct OverloadMark : ErrorDetail {};
+struct RestartMark final : OverloadMark {};
 
 // Ends the sleep of a waiting coroutine.
 struct WaitAlarm {
@@ -55,6 +56,10 @@ struct ConcurrencyLimiter::Claim {
   Claims::iterator position{};         // Among its caller's waiters, and then among the holders.
   std::shared_ptr<WaitAlarm> alarm{};  // Null unless it had to wait.
 };
+
+bool IsOverload(const Error& error) {
+  return dynamic_cast<const OverloadMark*>(error.detail()) != nullptr;
+}
 
 bool AsksForRestart(const Error& error) {
   return dynamic_cast<const RestartMark*>(error.detail()) != nullptr;
@@ -143,7 +148,8 @@ Result<bool> ConcurrencyLimiter::Enqueue(const std::shared_ptr<Claim>& claim,
   }
   // The last places of the queue are reserved, too.
   if (waiting_ > options_.waiting_max - (queue.size() > 1 ? options_.waiting_max / 8 : 0)) {
-    return Error(options_.refusal, fmt::format("too many {} wait already", options_.what));
+    return Error(options_.refusal, fmt::format("too many {} wait already", options_.what))
+        .WithDetail(std::make_shared<OverloadMark>());
   }
   claim->since = clock_.Monotonic();
   claim->alarm = std::make_shared<WaitAlarm>(executor);
@@ -193,7 +199,8 @@ Status ConcurrencyLimiter::OutcomeOf(const Claim& claim) const {
     return Ok();
   }
   return Error(options_.refusal, fmt::format("too many {} are running", options_.what))
-      .WithDetail(claim.must_restart ? std::make_shared<RestartMark>() : nullptr);
+      .WithDetail(claim.must_restart ? std::make_shared<RestartMark>()
+                                     : std::make_shared<OverloadMark>());
 }
 
 bool ConcurrencyLimiter::IsPending(const Claim& claim) const {

@@ -66,6 +66,8 @@ struct Demand {
   bool has_restarted = false;  // It has just done so, and lets the requests that grow go first.
 };
 
+// Whether it is the refusal of a limiter.
+bool IsOverload(const Error& error);
 // Whether Acquire() has failed so that the request starts again.
 bool AsksForRestart(const Error& error);
 

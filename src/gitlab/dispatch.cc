@@ -434,10 +434,13 @@ Awaitable<Result<CallStatus>> Dispatcher::RelayTo(NodeId node) {
       own.emplace_back(kTransactionKey, HexEncode(*transaction_));
       own.emplace_back(kRepeatedKey, policy_.may_be_committed() ? "1" : "");
     }
-    std::function<bool()> is_alive = [this, node] {
-      // A removed node hears no other one, but its running calls can still end well.
-      return backend_.referrals.IsAlive(node) ||
-             deps_.node.FindMembership() == cluster::Node::Membership::kRemoved;
+    std::function<bool()> is_alive = [this, node, heard = deps_.clock.Monotonic()]() mutable {
+      if (backend_.referrals.IsAlive(node)) {
+        heard = deps_.clock.Monotonic();
+        return true;
+      }
+      return deps_.node.FindMembership() == cluster::Node::Membership::kRemoved &&
+             deps_.clock.Monotonic() - heard < service::kRelayAfterRemovalMax;
     };
     outcome =
         co_await Relay(served_, exchange_, *endpoint, std::move(own), std::move(is_alive), deps_);

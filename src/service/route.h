@@ -1,6 +1,7 @@
 // Decides which node serves a request, whatever its protocol (docs/decisions/0061).
 #pragma once
 
+#include <chrono>
 #include <stop_token>
 #include <string>
 
@@ -42,6 +43,9 @@ Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
 // Whether a write has done nothing, and ServeAtReplica() would try it elsewhere. `closing` is that of its repository.
 bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
                     const Error& failure);
+
+// A removed node hears no other one. For so long, the requests that it has passed on can still end well.
+inline constexpr std::chrono::minutes kRelayAfterRemovalMax(10);
 
 struct RequestNeeds {
   std::string replica_of{};  // A repository. Empty: the request needs no replica.

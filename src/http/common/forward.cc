@@ -16,6 +16,7 @@
 #include "service/forwarder.h"
 #include "service/push/transaction_name.h"
 #include "service/retry_policy.h"
+#include "service/route.h"
 
 namespace quorate::http {
 namespace {
@@ -242,7 +243,8 @@ Awaitable<void> Forwarding::WatchAcceptance(const Relay& relay, NodeId node, Wat
 // A host that lost its power does not end its connections.
 Awaitable<void> Forwarding::WatchLife(NodeId node, Watch& watch) {
   int missed = 0;
-  while (!watch.ended && missed < kMissedMax) {
+  int missed_max = kMissedMax;
+  while (!watch.ended && missed < missed_max) {
     error_code ignored;  // The end of the answer cancels the timer.
     watch.tick.expires_after(kWatchTick);
     co_await watch.tick.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
@@ -251,10 +253,10 @@ Awaitable<void> Forwarding::WatchLife(NodeId node, Watch& watch) {
     if (!serves && is_heard && IsRepeatable()) {
       break;  // Its disk hangs. A request that cannot be repeated waits, because the disk may return.
     }
-    // A removed node hears no other one, but the requests that it has passed on can still end well.
-    missed = is_heard || services_.deps.node.FindMembership() == cluster::Node::Membership::kRemoved
-                 ? 0
-                 : missed + 1;
+    missed = is_heard ? 0 : missed + 1;
+    if (services_.deps.node.FindMembership() == cluster::Node::Membership::kRemoved) {
+      missed_max = service::kRelayAfterRemovalMax / kWatchTick;
+    }
   }
 }
 

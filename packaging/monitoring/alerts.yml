@@ -32,7 +32,7 @@ groups:
           summary: "{{ $labels.instance }} knows no leader for {{ $value }} partitions."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratenoleader
       - alert: QuorateNotReady
-        expr: quorate_ready == 0
+        expr: quorate_ready == 0 unless quorate_leaving == 1
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -32,6 +32,7 @@ test_expect_success 'a node that leaves is unready, and still serves' '
   { download "app.git/info/lfs/objects/$(id_of art)" direct & } && direct=$! && eventually test -s direct &&
   curl --silent --fail "${url_of[3]}/readyz" && ! is_gone art &&
   curl --silent --show-error --fail --request DELETE "${url_of[1]}/api/v1/cluster/nodes/3" && eventually says 3 "is leaving" &&
+  curl --silent "${url_of[3]}/metrics" | grep "^quorate_leaving 1" &&
   eventually is_gone art && says 3 "is leaving" && test_commit app two && git -C app push --quiet "${url_of[3]}/app.git" main'
 
 test_expect_success 'an LFS download outlasts its replica' '

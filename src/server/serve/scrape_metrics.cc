@@ -47,6 +47,8 @@ void ScrapeMetrics::Set(const char* name, const char* help, double value) {
 void ScrapeMetrics::Update(const cluster::Node& node, bool ready) {
   const MutexLock lock(mutex_);
   Set("quorate_ready", "1 if /readyz answers 200.", ready ? 1 : 0);
+  Set("quorate_leaving", "1 while this node hands over its replicas to leave the cluster.",
+      node.FindMembership() == cluster::Node::Membership::kLeaves ? 1 : 0);
   UpdateProcess();
   UpdatePeers(node);
   // Each sleeping replica costs a read of the store. With very many, counting them takes 2 % of the time at most.

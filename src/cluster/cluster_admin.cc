@@ -173,7 +173,7 @@ std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const 
 Result<FinalizeReport> ClusterAdmin::Finalize() {
   ClusterVersion& version = impl_->version();
   const std::uint32_t before = version.in_use();
-  QUORATE_TRY(version.Require(version.own()));
+  QUORATE_TRY(version.Adopt(version.own()));
   if (OtherNodes* const others = impl_->others()) {
     others->services()
         .notices()

@@ -163,6 +163,13 @@ Status ClusterVersion::Store(const std::optional<std::string>& before,
 }
 
 Status ClusterVersion::Require(std::uint32_t version) {
+  QUORATE_TRY(Adopt(version));
+  return in_use_ >= version
+             ? Ok()
+             : Error(Code::kUnavailable, "this node has not applied the new cluster version");
+}
+
+Status ClusterVersion::Adopt(std::uint32_t version) {
   if (in_use_ < version && version >= kVersionOfServiceLayer) {
     // Without a majority the attempt would fail before it can name a node.
     const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
@@ -187,10 +194,7 @@ Status ClusterVersion::Raise(std::uint32_t version) {
   if (QUORATE_TRY(txn::RunTransaction(*meta_, options, stage)).lsn != Lsn{}) {
     logger_.Info("cluster version raised", {{"version", std::uint64_t{version}}});
   }
-  return txn::AfterCommit(
-      in_use_ >= version
-          ? Ok()
-          : Error(Code::kUnavailable, "this node has not applied the new cluster version"));
+  return Ok();
 }
 
 Result<std::vector<NodeId>> ClusterVersion::ListLocalMembers() const {

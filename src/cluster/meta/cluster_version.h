@@ -60,6 +60,8 @@ class ClusterVersion {
   // From now on `version` is in use, if all nodes understand it. kUnavailable names those that do not. From version 3
   // on a node that does not answer is among them: it may have gone back since it announced itself.
   Status Require(std::uint32_t version);
+  // The same, but it also succeeds if this node cannot apply the new version in time.
+  Status Adopt(std::uint32_t version);
 
   // These read this node's replica of the meta partition.
 

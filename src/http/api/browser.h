@@ -34,7 +34,7 @@ class Browser {
  public:
   using Handler = Status (*)(Browser& browser);
 
-  // Answers the request, also with the error of `handler`. REQUIRES: the route runs at a replica.
+  // Answers the request, or returns the error of `handler`. REQUIRES: the route runs at a replica.
   static Awaitable<Status> Run(Request& request, Exchange& exchange, Handler handler);
 
   const Request& request() const { return request_; }

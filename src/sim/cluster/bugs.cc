@@ -122,12 +122,12 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
      }},
     {"removed-replica", "a replica that its group has removed stays, and asks for votes", 10,
      [](ClusterRunOptions& /*options*/) { injected_bugs.keep_removed_replicas = true; }},
-    {"old-directory", "an old directory says that a repository does not exist", 40,
+    {"old-directory", "an old catalog says that a repository does not exist", 40,
      [](ClusterRunOptions& options) {
        options.often = "create";
        injected_bugs.trust_old_directory = true;
      }},
-    {"stuck-directory", "a node goes on with a directory that cannot catch up", 40,
+    {"stuck-directory", "a node goes on with a catalog that cannot catch up", 40,
      [](ClusterRunOptions& options) {
        options.often = "long-cut";
        injected_bugs.keep_old_directory = true;
@@ -197,12 +197,12 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.often = "drained-create";
        injected_bugs.begin_alone = true;
      }},
-    {"deleted-alive", "only the directory knows of a deletion", 60,
+    {"deleted-alive", "only the catalog knows of a deletion", 60,
      [](ClusterRunOptions& options) {
        options.often = "split-delete";
        injected_bugs.delete_without_entry = true;
      }},
-    {"renamed-away", "a node drops its replica when a name leaves the directory", 10,
+    {"renamed-away", "a node drops its replica when a name leaves the catalog", 10,
      [](ClusterRunOptions& options) {
        options.often = "rename";
        injected_bugs.drop_renamed = true;

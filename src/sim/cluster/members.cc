@@ -82,7 +82,7 @@ void SimulationRun::RemoveLost() {
     auto [done, answer] = cluster::World::Promise<Result<txn::Snapshot>>();
     life->node().meta().ReadSnapshot(std::move(done));
     if (!answer.get()) {
-      return through.name() + " cannot read the directory";
+      return through.name() + " cannot read the catalog";
     }
     for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
       const bool is_there = std::ranges::count(place_.nodes(), one.id, &SimulatedNode::id) > 0;

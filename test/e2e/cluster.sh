@@ -75,13 +75,15 @@ lists_nothing_old() {
   listed=$(git ls-remote "${url_of[$1]}/group/project.git" refs/heads/main) || return 0
   same "$(cut -f1 <<<"$listed")" "$(git -C w rev-parse main)"
 }
+omits_no_repository() { ! "$QUORATE" repo list --server "${url_of[$1]}" >listed || grep --line-regexp later listed; }
 cut_off() { local node; for node in "$@"; do kill -USR1 "$(<"$work/$node.proxy.pid")"; done; }
 connect() { local node; for node in "$@"; do kill -USR2 "$(<"$work/$node.proxy.pid")"; done; }
 
 test_expect_success 'a leader that nobody reaches answers nothing old' '
   gone=$(leader group/project a) && other=$(other "$gone") && kill -USR1 "$(<"$work/$gone.proxy.pid")" &&
   push_through "$other" && lists_nothing_old "$gone" &&
-  test_must_fail "$QUORATE" repo list --server "${url_of[$gone]}" && eventually has_readiness "$gone" 503 && has_readiness "$other" 200 &&
+  eventually git -C w push --quiet "${url_of[$other]}/later.git" main && omits_no_repository "$gone" &&
+  eventually has_readiness "$gone" 503 && has_readiness "$other" 200 &&
   kill -USR2 "$(<"$work/$gone.proxy.pid")" && eventually sees "$gone" && eventually has_readiness "$gone" 200'
 
 test_expect_success 'nodes that are all without a majority are not ready, and recover by themselves' '

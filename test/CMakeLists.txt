@@ -126,8 +126,9 @@ add_test(NAME e2e.soak COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak
 set_tests_properties(e2e.soak PROPERTIES LABELS ${slow_unless_sanitized} TIMEOUT 900)
 foreach(name tables stalled_apply lost_race leader_change lagging_replica leaving_replica removed_replica no_replica)
   add_test(NAME walk.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk/walk.py ${name} $<TARGET_FILE:quorate>)
-  set_tests_properties(walk.${name} PROPERTIES LABELS e2e TIMEOUT 900)
+  set_tests_properties(walk.${name} PROPERTIES LABELS "e2e;extended" TIMEOUT 900)
 endforeach()
+set_tests_properties(walk.tables walk.stalled_apply PROPERTIES LABELS e2e)
 # Builds the former release the first time.
 foreach(release e5ee062 7161ae2c 0f12dd34)
   quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)

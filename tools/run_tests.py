@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs ctest so that tests that only wait run side by side, and prints the time of the slowest. tools/test calls it.
 
-There are two slots for each core. A test that waits or a short unit test takes one slot, and any other takes two. Long tests start first.
+There are three slots for each core. A test that waits or a short unit test takes one slot, and any other takes two. Long tests start first.
 test/schedule.txt lists the long tests and which of them wait. Unit tests keep their files in memory, unless TMPDIR is set.
 """
 
@@ -17,7 +17,8 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-SLOTS_PER_CORE = 2
+SLOTS_PER_CORE = 3
+SLOTS_TO_COMPUTE = 2  # Such tests wait for a part of their time, too.
 WAITING_SHARE_MAX = 0.4  # Of one core.
 LISTED_SECONDS_MIN = 2
 SLOWEST_COUNT = 25
@@ -77,11 +78,11 @@ def quoted(value: object) -> str:
 def scheduled(properties: dict[str, Any], plan: Plan) -> dict[str, Any]:
     cores = properties.get("PROCESSORS", 1)
     if cores > 1:
-        # It leaves a slot to a test that waits. It starts first, because later so many slots are hardly ever free at once.
-        return properties | {"PROCESSORS": cores * SLOTS_PER_CORE - 1, "COST": 100_000 + plan.seconds}
+        # It leaves slots to tests that wait. It starts first, because later so many slots are hardly ever free at once.
+        return properties | {"PROCESSORS": cores * SLOTS_TO_COMPUTE, "COST": 100_000 + plan.seconds}
     # Short tests spend much of their time on starting and on brief waits, which would leave their core idle.
     is_light = plan.waits or (plan.seconds == 0 and is_unit_test(properties))
-    return properties | {"PROCESSORS": 1 if is_light else SLOTS_PER_CORE, "COST": plan.seconds}
+    return properties | {"PROCESSORS": 1 if is_light else SLOTS_TO_COMPUTE, "COST": plan.seconds}
 
 
 def is_unit_test(properties: dict[str, Any]) -> bool:

@@ -76,7 +76,7 @@ class RunTestsTest(FolderTest):
     def test_gives_slots_by_the_schedule(self) -> None:
         tests = json.loads(self.run_tool("--show-only=json-v1").stdout)["tests"]
         properties = {test["name"]: {item["name"]: item["value"] for item in test["properties"]} for test in tests}
-        self.assertEqual([properties[name].get("PROCESSORS", 1) for name in ("crashes", "sleeps", "skips", "binary")], [1, 2, 3, 1])
+        self.assertEqual([properties[name].get("PROCESSORS", 1) for name in ("crashes", "sleeps", "skips", "binary")], [1, 2, 4, 1])
         self.assertEqual(properties["crashes"]["COST"], 30)
 
     def test_saves_the_last_run_and_keeps_tests_that_did_not_run(self) -> None:

@@ -11,6 +11,7 @@ use crate::abi::{Sink, Slice};
 use crate::error::*;
 use crate::guards;
 use crate::node::Node;
+use crate::polls;
 use crate::probes;
 use crate::reads;
 use crate::transfers;
@@ -22,6 +23,7 @@ pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
             return OK;
         }
         probes::tick(node);
+        polls::tick(node);
         node.raw.tick();
         status_of_result(transfers::tick(node))
     })
@@ -41,6 +43,10 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
         if guards::is_stale_rejection(node, &message) || reads::intercept(node, &message) {
             return OK;
         }
+        let message = match polls::filter(node, message) {
+            Some(message) => message,
+            None => return OK,
+        };
         transfers::note(node, &message);
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
         let status = status_of_result(probes::step(node, message));

@@ -15,6 +15,7 @@ mod guards;
 mod input;
 mod log;
 mod node;
+mod polls;
 mod probes;
 mod reads;
 mod ready;

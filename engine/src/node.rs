@@ -12,6 +12,7 @@ use crate::determinism::SeededTimeouts;
 use crate::error::{record_panic, status_of, with, BAD_ARG, OK, POISONED};
 use crate::guards;
 use crate::log::logger;
+use crate::polls::Polls;
 use crate::probes::LargeProbe;
 use crate::storage::Store;
 use crate::transfers::KeptOrder;
@@ -27,6 +28,7 @@ pub struct Node {
     pub trust_any_follower: bool,
     /// The members whose answers completed the majority for the last read.
     pub confirmers: Vec<u64>,
+    pub polls: Polls,
     pub large_probes: Vec<LargeProbe>,
     /// Members whose pause a heartbeat has ended since the last tick or ping.
     pub resumed: Vec<u64>,
@@ -83,6 +85,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
         allow_remove_leader: config.allow_remove_leader != 0,
         trust_any_follower: config.trust_any_follower != 0,
         confirmers: Vec::new(),
+        polls: Polls::default(),
         large_probes: Vec::new(),
         resumed: Vec::new(),
         kept_order: None,

@@ -60,6 +60,8 @@ void RaftRouter::Deliver(raft::Message message) {
     if (helpers == nullptr || !helpers->lagging.Drops(*partition, message.bytes)) {
       partition->Step(std::move(message));
     }
+  } else if (consensus::IsPoll(message.bytes)) {
+    return;  // Its sender does not lead, so it is no reason to open or copy a replica.
   } else if (message.partition != kMetaPartition) {
     // The replica is closed or missing. Or the group has removed the open one, and added a new one here.
     if (helpers != nullptr && (partition == nullptr || message.to > partition->replica())) {

@@ -14,7 +14,7 @@ quorate_module(consensus
   SOURCES conf_state.cc message.cc raw_node.cc internal/storage_bridge.cc internal/wire.cc
   TESTS abi_test.cc batch_append_probe_test.cc checkpoint_probe_test.cc conf_state_test.cc
         engine_fuzz_test.cc large_entry_probe_test.cc membership_probe_test.cc message_bytes_test.cc injected_bugs_fuzz_test.cc order_probe_test.cc
-        poison_probe_test.cc raw_node_test.cc read_probe_test.cc
+        poison_probe_test.cc raw_node_test.cc poll_probe_test.cc read_probe_test.cc
   TEST_DEPS consensus_testing consensus_abi_c99 engine
   DEPS base
   EXTERNAL absl::any_invocable

@@ -4,6 +4,11 @@
 
 namespace quorate::consensus {
 
+bool IsPoll(std::string_view message) {
+  const auto header = PeekMessage(message);
+  return header && header->type == static_cast<std::uint32_t>(MessageType::kCheckQuorum);
+}
+
 bool IsVoteRequest(std::string_view message) {
   const auto header = PeekMessage(message);
   return header && (header->type == static_cast<std::uint32_t>(MessageType::kRequestVote) ||

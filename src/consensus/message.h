@@ -26,7 +26,7 @@ enum class MessageType : std::uint32_t {
   kHeartbeatResponse = 9,
   kUnreachable = 10,
   kSnapshotStatus = 11,
-  kCheckQuorum = 12,
+  kCheckQuorum = 12,  // Between replicas: a poll, or its confirmation (engine/src/polls.rs).
   kTransferLeader = 13,
   kTimeoutNow = 14,
   kReadIndex = 15,
@@ -63,6 +63,7 @@ Result<MessageHeader> PeekMessage(std::string_view bytes);
 
 // Whether it asks for a vote or a pre-vote.
 bool IsVoteRequest(std::string_view message);
+bool IsPoll(std::string_view message);
 
 // Calls `visit` for each entry in an append. Stops at malformed bytes.
 void VisitEntries(std::string_view message,

@@ -178,11 +178,12 @@ void Replica::SendAheadOfSyncs(std::vector<consensus::OutgoingMessage>& messages
   Send(std::move(ahead));
 }
 
-// These two messages only state that this replica is still in its term. A crash that loses entries
+// These messages only state that this replica is still in its term. A crash that loses entries
 // does not make that false (docs/decisions/0041).
 bool Replica::MayPassSyncs(const consensus::OutgoingMessage& message) const {
   using Type = consensus::MessageType;
-  if (message.Is(Type::kHeartbeatResponse) || message.Is(Type::kReadIndex)) {
+  if (message.Is(Type::kHeartbeatResponse) || message.Is(Type::kReadIndex) ||
+      message.Is(Type::kCheckQuorum)) {
     return persists_.vote_is_durable() && persists_.Age(ticks_) < options_.write_ticks_max &&
            !QUORATE_INJECTED(options_.testing, answer_behind_syncs);
   }

@@ -49,9 +49,9 @@ void Partition::EndQuiescence() {
   }
 }
 
-// The answer to the last heartbeat may come after the notice.
+// The answer to the last heartbeat may come after the notice. So may a poll, of which the leader hears nothing.
 void Partition::NoteTraffic(std::string_view message) {
-  if (quiesced_ticks_ == 0) {
+  if (quiesced_ticks_ == 0 || consensus::IsPoll(message)) {
     return;
   }
   woke_alone_ = message.empty();

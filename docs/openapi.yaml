@@ -1512,6 +1512,17 @@ paths:
                         problems: {type: array, items: {type: string}}
                         settings: {type: object, nullable: true, additionalProperties: {type: string}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/replicas:
+    put:
+      operationId: setReplicas
+      tags: [cluster]
+      summary: Set the number of voters of every repository
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [replicas], properties: {replicas: {type: integer, enum: [3, 5]}}}}}
+      responses:
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {replicas: {type: integer}}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/finalize:
     post:
       operationId: finalize
@@ -2128,6 +2139,7 @@ components:
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
         advice: {type: array, items: {type: string}}
+        replicas: {type: integer}
         version: {type: integer}
         version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
@@ -2186,6 +2198,7 @@ components:
         fenced: {type: boolean}
         repositories: {type: array, items: {type: string}}
         available: {type: boolean}
+        majority: {type: integer}
         replicas_missing: {type: integer}
         replicas: {type: array, items: {$ref: '#/components/schemas/Replica'}}
         move: {type: object, nullable: true, properties: {from: {type: integer}, to: {type: integer}}}

@@ -18,6 +18,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/overdue_jobs.h
     common/paused_tasks.h
     common/periodic_tasks.h
+    common/replica_count.h
     common/replica_ids.h
     common/repository.h
     common/repository_identity.h
@@ -319,6 +320,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_quota_test.cc
     cluster_recovery_test.cc
     cluster_rename_test.cc
+    cluster_replicas_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_test.cc

@@ -114,6 +114,20 @@ Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) 
                                           partition, {.from = from, .to = to});
 }
 
+Status ClusterAdmin::SetReplicas(std::size_t replicas) {
+  if (replicas != kDefaultReplicas && replicas != kReplicasMax) {
+    return Error(Code::kInvalidArgument, fmt::format("the number of replicas must be {} or {}",
+                                                     kDefaultReplicas, kReplicasMax));
+  }
+  if (impl_->others() == nullptr) {
+    return StandsAlone();
+  }
+  ClusterServices& services = impl_->others()->services();
+  QUORATE_TRY(services.commands().SetReplicas(replicas));
+  services.notices().ShareCatalog();  // The next repository may be created through any node.
+  return Ok();
+}
+
 Result<std::size_t> ClusterAdmin::DiscardKept(NodeId node) {
   if (impl_->others() == nullptr) {
     return StandsAlone();

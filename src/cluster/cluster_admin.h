@@ -48,8 +48,8 @@ class ClusterAdmin {
   Status RemoveNode(NodeId node);
   // Takes back the removal of a node that still leaves. kConflict: it does not, or it is too late. Blocks.
   Status KeepNode(NodeId node);
-  // Leaderships and replicas leave a node that runs, and it remains a member. Replicas stay if fewer than
-  // three other nodes run. Errors as above. Blocks.
+  // Leaderships and replicas leave a node that runs, and it remains a member. Replicas stay if too few
+  // other nodes run. Errors as above. Blocks.
   Status DrainNode(NodeId node);
   // It may have leaderships and replicas again. kConflict: it is not drained. Blocks.
   Status EndDrain(NodeId node);
@@ -59,6 +59,11 @@ class ClusterAdmin {
   // Has one replica move from a node to another one that has none. Ok: it will begin within seconds. Errors as above,
   // and kConflict: it cannot move now; the message says why. Blocks.
   Status MoveReplica(PartitionId partition, NodeId from, NodeId to);
+  // Every repository gets so many voters. Ok: the groups will follow. Blocks.
+  //   kInvalidArgument   the number is neither 3 nor 5
+  //   kConflict          too few nodes can vote
+  //   kUnavailable       a node runs an earlier release, or the catalog has no majority
+  Status SetReplicas(std::size_t replicas);
   // Lets a node delete the former replicas that it keeps for a person. Returns their number. Blocks.
   Result<std::size_t> DiscardKept(NodeId node);
   // kNotFound: there is no such node. Asks all other nodes. Blocks.

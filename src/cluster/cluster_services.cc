@@ -108,7 +108,8 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                  .roles = roles_,
                  .survey = survey_,
                  .capacity = capacity_,
-                 .orders = orders_}),
+                 .orders = orders_,
+                 .version = base_.version}),
       departures_({.env = base_.env,
                    .stores = *base_.stores,
                    .records = base_.records,
@@ -389,7 +390,13 @@ void ClusterServices::Stop() {
 // A process whose disk hangs still answers other nodes, so they would never replace it. Ending it helps only if they can
 // continue without it.
 void ClusterServices::EndIfDiskHangs() {
-  if (network_.disk_stalls.Hangs() && health_.CountOthersWithFastLogs() >= 2) {
+  const auto majority = [this] {
+    return std::clamp(local_.meta.members().voters.size(), kDefaultReplicas,
+                      network_.nodes.replicas()) /
+               2 +
+           1;
+  };
+  if (network_.disk_stalls.Hangs() && health_.CountOthersWithFastLogs() >= majority()) {
     watching_.Cancel();
     base_.options.on_fatal(Error(
         Code::kUnavailable,

@@ -18,7 +18,6 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kStatusTimeout(2);
-constexpr std::size_t kReplicas = 3;
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::uint64_t kSpareBytesLow = 1 << 30;
 constexpr std::string_view kArchiveTopic = "archive";
@@ -28,12 +27,10 @@ const NodeDescription* FindNode(const ClusterDescription& cluster, NodeId id) {
   return found == cluster.nodes.end() ? nullptr : &*found;
 }
 
-// As many as the cluster can have. With two nodes the second has a copy without a vote.
+// A cluster may be too small for the default. A number that an administrator has chosen counts in any case.
 std::size_t VotersWanted(const ClusterDescription& cluster) {
-  const auto members = static_cast<std::size_t>(std::ranges::count_if(
-      cluster.nodes,
-      [](const NodeDescription& node) { return !node.leaving && !node.read_replica; }));
-  return members >= kReplicas ? kReplicas : 1;
+  const bool is_small = CountNodesThatMayVote(cluster.nodes) < kDefaultReplicas;
+  return is_small && cluster.replicas == kDefaultReplicas ? 1 : cluster.replicas;
 }
 
 void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partition) {
@@ -50,7 +47,8 @@ void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partit
     add(learner, false);
   }
   std::ranges::sort(partition.replicas, {}, &ReplicaDescription::node);
-  partition.available = voters_alive > partition.voters.size() / 2;
+  partition.majority = partition.voters.size() / 2 + 1;
+  partition.available = voters_alive >= partition.majority;
   const std::size_t wanted = VotersWanted(cluster);
   partition.replicas_missing = wanted > voters_alive ? wanted - voters_alive : 0;
 }
@@ -369,7 +367,14 @@ void AdviseOnLayout(const ClusterDescription& cluster, std::vector<std::string>&
         "No node that may lead is in cluster.leader_zones, so all zones lead: correct that key, or "
         "the nodes' --zone.");
   }
-  if (CountFullNodes(cluster.nodes) == 2) {
+  const std::size_t nodes = CountNodesThatMayVote(cluster.nodes);
+  if (cluster.replicas > std::max(nodes, kDefaultReplicas)) {
+    advice.push_back(
+        fmt::format("{0} replicas need {0} nodes that can vote, and the cluster has {1}: add "
+                    "nodes, or run `quorate cluster replicas {2}`.",
+                    cluster.replicas, nodes, kDefaultReplicas));
+  }
+  if (nodes == 2) {
     advice.emplace_back(
         "Two nodes tolerate no failure, because the second has a copy without a vote: add a third "
         "node, and any one of them may fail.");

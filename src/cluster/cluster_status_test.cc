@@ -46,6 +46,14 @@ class ClusterStatusTest : public testing::Test {
   NodeReports reports_;
 };
 
+TEST_F(ClusterStatusTest, FiveReplicasAreMissedOnThreeNodes) {
+  cluster_.replicas = 5;
+
+  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("add nodes, or run `quorate cluster replicas 3`")));
+  EXPECT_EQ(partition().replicas_missing, 2U);
+  EXPECT_EQ(partition().majority, 2U);
+}
+
 TEST_F(ClusterStatusTest, AWholeClusterNeedsNobody) {
   EXPECT_THAT(Advice(), IsEmpty());
   EXPECT_TRUE(partition().available);

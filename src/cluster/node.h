@@ -153,6 +153,9 @@ class Node {
 
   // The nodes of the cluster as this one knows them, in the order of ids; none if it stands alone.
   std::vector<NodeDescription> DescribeNodes() const;
+  // The voters that each repository should have, and as many of them as the cluster has nodes for. These read memory only.
+  std::size_t replicas() const;
+  std::size_t CountReplicasKept() const;
   // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
   // of its disk, for some seconds. Cheap.
   Status CheckContact() const;

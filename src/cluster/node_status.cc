@@ -148,6 +148,7 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   cluster.partitions = QUORATE_TRY(DescribePartitions());
   if (others_ != nullptr) {
     cluster.nodes = others_->services().ListNodes();
+    cluster.replicas = others_->replicas();
     cluster.transfers = others_->services().provisioner().Transfers();
   }
   if (cluster.nodes.empty()) {
@@ -260,6 +261,14 @@ Result<std::vector<PartitionDescription>> Node::DescribePartitions() const {
 std::vector<NodeDescription> Node::DescribeNodes() const {
   OtherNodes* const others = impl_->others();
   return others == nullptr ? std::vector<NodeDescription>() : others->services().ListNodes();
+}
+
+std::size_t Node::replicas() const {
+  return impl_->others() == nullptr ? kDefaultReplicas : impl_->others()->replicas();
+}
+
+std::size_t Node::CountReplicasKept() const {
+  return VotersFor(std::max<std::size_t>(CountNodesThatMayVote(DescribeNodes()), 1), replicas());
 }
 
 Status Node::CheckContact() const {

@@ -55,6 +55,7 @@ class OtherNodes {
     nodes_.OnKey(key, value);
     descriptors_.OnKey(key, value);
   }
+  std::size_t replicas() const { return nodes_.replicas(); }
   std::shared_ptr<const txn::Pace> pace() const { return pace_; }
   // RollbackDetector::durable()
   std::uint64_t durable() const { return rollback_.durable(); }

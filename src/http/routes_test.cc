@@ -104,8 +104,8 @@ std::map<std::string, Expectation> Expectations() {
        "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}",
        "POST repositories/{repository}/restore", "POST repositories/{repository}/archive"});
   add(Need::kServer, api + "cluster",
-      {"GET ", "POST /leader", "POST /move", "POST /finalize", "GET /recovery", "POST /recovery",
-       "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
+      {"GET ", "POST /leader", "POST /move", "PUT /replicas", "POST /finalize", "GET /recovery",
+       "POST /recovery", "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
        "POST /nodes/{node}/keep", "POST /nodes/{node}/discard", "POST /nodes/{node}/drain",
        "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
   add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top"});

@@ -11,6 +11,7 @@ from nodes import OTHER, SPARE, wait_for
 from samples import At, Loser, Read, Write, route
 
 REASONS = {
+    "PUT /api/v1/cluster/replicas": "A change needs five nodes, and gives each a replica. The simulation sends it during faults.",
     "POST /api/v1/cluster/recovery": "It needs a lost majority, and replaces the cluster. test/e2e/recover.sh interrupts it at each step.",
 }
 

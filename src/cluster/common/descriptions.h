@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/common/replica_count.h"
 
 namespace quorate::cluster {
 
@@ -48,7 +49,8 @@ struct PartitionDescription {
 
   // Only with DescribeCluster():
   std::vector<ReplicaDescription> replicas{};
-  bool available = true;                  // A majority of the voters can be reached.
+  bool available = true;     // A majority of the voters can be reached.
+  std::size_t majority = 0;  // Voters on removed nodes count for it until they are replaced.
   std::size_t replicas_missing = 0;       // Voters that are not reachable, or not there yet.
   std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
 };
@@ -147,9 +149,10 @@ struct NodeDescription {
   std::vector<std::string> unanswered{};
 };
 
-// Those that are not read replicas.
-inline std::ptrdiff_t CountFullNodes(const std::vector<NodeDescription>& nodes) {
-  return std::ranges::count(nodes, false, &NodeDescription::read_replica);
+// Those that stay and are not read replicas, whether they run or not.
+inline std::size_t CountNodesThatMayVote(const std::vector<NodeDescription>& nodes) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      nodes, [](const NodeDescription& node) { return !node.leaving && !node.read_replica; }));
 }
 
 // What a node has to do for the cluster.
@@ -197,6 +200,7 @@ struct ClusterDescription {
   std::vector<TransferDescription> transfers;   // To this node.
   std::optional<ArchiveDescription> archive{};  // Nothing: there is none.
   std::vector<NodeId> without_archive{};        // Nodes that write none, although others do.
+  std::size_t replicas = kDefaultReplicas;      // Node::replicas()
   std::uint32_t version = 1;                    // cluster_version.h
   std::optional<FinalizationDescription>
       finalization{};               // Nothing: this release knows no newer version.

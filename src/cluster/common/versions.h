@@ -22,6 +22,7 @@ inline constexpr std::uint32_t kVersionOfQuotas       = 4;  // Quotas; the count
 inline constexpr std::uint32_t kVersionOfReadReplicas = 4;  // The roles of nodes; missed purges.
 inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the leases of those that push.
 inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bound to an OpenID Connect provider.
+inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of replicas in the catalog.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.
@@ -40,6 +41,7 @@ inline constexpr auto kProtections = std::to_array<Protection>({
     {kVersionOfGroupRecords, "the catalog knows the members of each group"},
     {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
     {kVersionOfQuotas, "quotas can limit the size of repositories"},
+    {kVersionOfFiveReplicas, "repositories can have five replicas"},
 });
 
 }  // namespace quorate::cluster

@@ -26,8 +26,10 @@ constexpr int kWithRemovals =
     5;  // Earlier releases would show removed objects, and fork data as their own.
 constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
 constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
-constexpr std::array kKnownVersions = {kWithoutIdentity,  kPlain,     kWithUsers, kWithRemovals,
-                                       kWithServiceLayer, kWithQuotas};
+constexpr int kWithFiveReplicas = 8;  // Earlier releases would remove two of them.
+constexpr std::array kKnownVersions = {
+    kWithoutIdentity,  kPlain,      kWithUsers,       kWithRemovals,
+    kWithServiceLayer, kWithQuotas, kWithFiveReplicas};
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -214,6 +216,9 @@ Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
     if (!bootstrapped_ || version < kVersionOfRemovals) {
       return Ok();
     }
+  }
+  if (version >= kVersionOfFiveReplicas) {
+    return RaiseVersion(kWithFiveReplicas);
   }
   if (version >= kVersionOfQuotas) {
     return RaiseVersion(kWithQuotas);

@@ -16,6 +16,16 @@ constexpr char kWithoutZone = 1;  // The versions of the format.
 constexpr char kWithZone = 2;
 constexpr char kWithRole = 3;
 constexpr std::size_t kNodeFixedBytes = 1 + 1 + 8 + 1;  // Up to the size of the first address.
+constexpr std::string_view kReplicasKey = "cluster/replicas";
+
+// The default has no key, so choosing it needs no cluster version.
+std::optional<std::string> EncodeReplicas(std::size_t replicas) {
+  return replicas == kDefaultReplicas ? std::nullopt : std::optional(std::to_string(replicas));
+}
+
+std::size_t DecodeReplicas(const std::optional<std::string>& value) {
+  return value ? kReplicasMax : kDefaultReplicas;
+}
 
 std::string NodeRecordKey(NodeId id) {
   return fmt::format("{}{}", kNodeKeys, id.value);
@@ -133,6 +143,11 @@ Result<NodeTable::Nodes> ReadNodes(const txn::Snapshot& meta) {
 }
 
 void NodeTable::OnKey(const std::string& key, const std::optional<std::string>& value) {
+  if (key == kReplicasKey) {
+    const MutexLock lock(mutex_);
+    replicas_ = DecodeReplicas(value);
+    return;
+  }
   const std::optional<NodeId> id = ParseNodeKey(key);
   if (!id || !value) {
     return;
@@ -144,7 +159,16 @@ void NodeTable::OnKey(const std::string& key, const std::optional<std::string>& 
 
 Status NodeTable::Load(txn::TransactionManager& meta) {
   meta_ = &meta;
+  {
+    const MutexLock lock(mutex_);
+    replicas_.reset();  // A copy may have replaced the replica since the last call.
+  }
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
+  const std::size_t stored = DecodeReplicas(QUORATE_TRY(snapshot.FindKey(kReplicasKey)));
+  {
+    const MutexLock lock(mutex_);
+    replicas_ = replicas_.value_or(stored);  // OnKey() may have had a newer one.
+  }
   return snapshot.ForEachKey(kNodeKeys, [this](std::string_view key, std::string_view value) {
     OnKey(std::string(key), std::string(value));
     return true;
@@ -174,6 +198,22 @@ std::optional<NodeRecord::Role> NodeTable::FindRole(NodeId node) const {
   const MutexLock lock(mutex_);
   const auto found = nodes_.find(node);
   return found == nodes_.end() ? std::nullopt : std::optional(found->second.role);
+}
+
+std::size_t NodeTable::replicas() const {
+  const MutexLock lock(mutex_);
+  return replicas_.value_or(kDefaultReplicas);
+}
+
+Status NodeTable::SetReplicas(std::size_t replicas) {
+  QUORATE_CHECK(replicas == kDefaultReplicas || replicas == kReplicasMax);
+  const auto stage = [value = EncodeReplicas(replicas)](txn::Transaction& transaction) -> Status {
+    const std::optional<std::string> before = QUORATE_TRY(transaction.FindKey(kReplicasKey));
+    return before == value
+               ? transaction.Abort()
+               : transaction.StageKey(std::string(kReplicasKey), std::make_optional(before), value);
+  };
+  return txn::StatusOf(txn::RunTransaction(*meta_, {}, stage));
 }
 
 Result<NodeId> NodeTable::Join(const NodeRecord& node) {

@@ -1,7 +1,7 @@
-// NodeTable lists the nodes of the cluster with their addresses.
+// NodeTable lists the nodes of the cluster with their addresses, and knows how many of them should have each repository.
 //
-// The keys `node/<id>` of the meta partition hold the truth. The copy in memory follows the entries
-// that this node's replica of the meta partition applies. docs/formats/catalog.md.
+// The keys `node/<id>` and `cluster/replicas` of the meta partition hold the truth. The copy in memory follows the
+// entries that this node's replica of the meta partition applies. docs/formats/catalog.md.
 //
 // Safe from any thread. Join() and Announce() block on the group of the meta partition.
 #pragma once
@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/replica_count.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
@@ -80,7 +81,11 @@ class NodeTable {
   // Nothing: this node has not heard of it yet.
   std::optional<NodeRecord::Role> FindRole(NodeId node) const;
   bool IsReadReplica(NodeId node) const { return FindRole(node) == NodeRecord::Role::kReadReplica; }
+  // The voters that each repository should have.
+  std::size_t replicas() const;
 
+  // NodeCommands::SetReplicas() checks the number.
+  Status SetReplicas(std::size_t replicas);
   // Takes a node in and returns its id. A second call with the same incarnation returns the same id, and keeps the role.
   Result<NodeId> Join(const NodeRecord& node);
   // `node` has these addresses from now on. An empty one for clients leaves that as it is.
@@ -100,7 +105,8 @@ class NodeTable {
   const Observer on_change_;
   txn::TransactionManager* meta_ = nullptr;  // Set by Load().
 
-  mutable Mutex mutex_;  // Guards nodes_.
+  mutable Mutex mutex_;  // Guards what follows.
+  std::optional<std::size_t> replicas_ QUORATE_GUARDED_BY(mutex_);
   Nodes nodes_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string_view>
 
 #include "cluster/liveness/node_capacity.h"
@@ -125,8 +124,8 @@ class Loads {
 
 class ReplicaPlanner {
  public:
-  ReplicaPlanner(const Groups& groups, const std::vector<BalancedNode>& nodes)
-      : groups_(groups), loads_(groups, nodes) {
+  ReplicaPlanner(const Groups& groups, const std::vector<BalancedNode>& nodes, std::size_t replicas)
+      : groups_(groups), loads_(groups, nodes), replicas_(replicas) {
     for (const BalancedNode& node : nodes) {
       nodes_.emplace(node.node, &node);
     }
@@ -167,18 +166,19 @@ class ReplicaPlanner {
 
   bool MayMove(const SurveyedGroup& group) const {
     const auto runs = [this](NodeId node) { return nodes_.contains(node); };
-    return !group.stays && group.voters.size() == kVoters &&
+    return !group.stays && group.voters.size() == replicas_ &&
            std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs);
   }
 
-  // Another zone is worth more than a voter in a leader zone.
+  // Each pair of voters in one zone costs more than a voter in a leader zone is worth.
   int ScoreZones(const std::vector<NodeId>& nodes) const {
-    std::set<std::string_view> zones;
+    std::map<std::string_view, int> voters;
+    int pairs = 0;
     for (const NodeId node : nodes) {
-      zones.insert(nodes_.at(node)->zone);
+      pairs += voters[nodes_.at(node)->zone]++;
     }
     const auto leads = [this](NodeId node) { return nodes_.at(node)->in_leader_zone; };
-    return 2 * static_cast<int>(zones.size()) + (std::ranges::any_of(nodes, leads) ? 1 : 0);
+    return (std::ranges::any_of(nodes, leads) ? 1 : 0) - 2 * pairs;
   }
 
   // A move that has begun ends unless it makes things worse: its data is copied already.
@@ -202,6 +202,7 @@ class ReplicaPlanner {
 
   const Groups& groups_;
   const Loads loads_;
+  const std::size_t replicas_;
   std::map<NodeId, const BalancedNode*> nodes_;  // Those that run.
   std::optional<ReplicaMove> best_;
   Gain best_gain_;
@@ -214,8 +215,9 @@ double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes) {
 }
 
 std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
-                                           const std::vector<BalancedNode>& nodes) {
-  return ReplicaPlanner(groups, nodes).Run();
+                                           const std::vector<BalancedNode>& nodes,
+                                           std::size_t replicas) {
+  return ReplicaPlanner(groups, nodes, replicas).Run();
 }
 
 std::optional<LeaderMove> PlanLeaderMove(const Groups& groups,

@@ -1,7 +1,7 @@
 // Decides which replica and which leadership should move next, so that the nodes have about as much data,
 // as many replicas and as many leaderships, and the replicas of a group are in different zones.
 //
-// Every step makes the cluster better by the same measure: more zones for a group first, then a voter in a
+// Every step makes the cluster better by the same measure: a more even spread of a group over the zones first, then a voter in a
 // leader zone, then a lower Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
 // more than copying its data is worth.
 //
@@ -39,10 +39,11 @@ struct ReplicaMove {
 // little lowers it. Without the catalog.
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
 
-// `nodes` are those that run and can take replicas. Only groups whose members are all among them are
+// `nodes` are those that run and can take replicas. Only groups with `replicas` voters, all among these nodes, are
 // touched. A move that has begun comes first: its new replica is in the group, and does not vote yet.
 std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
-                                           const std::vector<BalancedNode>& nodes);
+                                           const std::vector<BalancedNode>& nodes,
+                                           std::size_t replicas);
 
 struct LeaderMove {
   PartitionId partition;

@@ -31,7 +31,7 @@ class Cluster {
       group.partition = PartitionId{groups_.size() + 2};
       std::vector<BalancedNode> shuffled = nodes_;
       std::ranges::shuffle(shuffled, random_);
-      for (std::size_t n = 0; n < kVoters; ++n) {
+      for (std::size_t n = 0; n < kDefaultReplicas; ++n) {
         group.members.voters.push_back(FirstReplicaId(shuffled[n].node));
         AddProgress(group, group.members.voters.back());
       }
@@ -58,8 +58,9 @@ class Cluster {
   // Until there is nothing left to do.
   void ComeToRest() {
     int moves = 0;
-    const int moves_max = static_cast<int>(groups_.size() * kVoters * 3 + 10);
-    while (const std::optional<ReplicaMove> move = PlanReplicaMove(Report(), Running())) {
+    const int moves_max = static_cast<int>(groups_.size() * kDefaultReplicas * 3 + 10);
+    while (const std::optional<ReplicaMove> move =
+               PlanReplicaMove(Report(), Running(), kDefaultReplicas)) {
       ASSERT_LT(++moves, moves_max) << "it never ends";
       GroupState& group = groups_[move->partition.value - 2];
       const std::size_t zones = ZonesOf(group);
@@ -191,7 +192,7 @@ class Cluster {
     }
     group.last = group.last.Next();
     ASSERT_GT(LiveVoters(group), group.members.voters.size() / 2) << "no majority is left";
-    ASSERT_EQ(group.members.voters.size(), kVoters);
+    ASSERT_EQ(group.members.voters.size(), kDefaultReplicas);
   }
 
   Groups Report() const {
@@ -307,11 +308,11 @@ TEST(BalancePlanTest, WhatAPersonHasMovedStays) {
   }
   const std::vector<BalancedNode> nodes = {
       {.node = NodeId{1}}, {.node = NodeId{2}}, {.node = NodeId{3}}, {.node = NodeId{4}}};
-  const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes);
+  const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes, kDefaultReplicas);
   ASSERT_TRUE(move);
   EXPECT_EQ(move->partition, PartitionId{4});
   groups[PartitionId{4}].stays = true;
-  EXPECT_FALSE(PlanReplicaMove(groups, nodes));
+  EXPECT_FALSE(PlanReplicaMove(groups, nodes, kDefaultReplicas));
 }
 
 TEST(BalancePlanTest, ALeadershipStaysWhileAReplicaOfItsGroupMoves) {
@@ -442,9 +443,27 @@ TEST(LeaderZonesTest, AReplicaMovesThere) {
       {partition, {.partition = partition, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
   std::vector<BalancedNode> nodes = {
       {NodeId{1}, "a"}, {NodeId{2}, "b"}, {NodeId{3}, "c"}, {NodeId{4}, "d"}};
-  EXPECT_FALSE(PlanReplicaMove(groups, nodes));
+  EXPECT_FALSE(PlanReplicaMove(groups, nodes, kDefaultReplicas));
   nodes.back().in_leader_zone = true;
-  EXPECT_EQ(PlanReplicaMove(groups, nodes).value_or(ReplicaMove()).move.to, NodeId{4});
+  EXPECT_EQ(PlanReplicaMove(groups, nodes, kDefaultReplicas).value_or(ReplicaMove()).move.to,
+            NodeId{4});
+}
+
+TEST(BalancePlanTest, NoZoneKeepsThreeOfFiveVoters) {
+  std::vector<BalancedNode> nodes;
+  for (const char* zone : {"a", "a", "a", "b", "c", "c"}) {
+    nodes.push_back({.node = NodeId{nodes.size() + 1}, .zone = zone});
+  }
+  const PartitionId partition{2};
+  const Groups groups = {{partition,
+                          {.partition = partition,
+                           .voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}}}}};
+
+  const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes, 5);
+
+  ASSERT_TRUE(move);
+  EXPECT_LE(move->move.from, NodeId{3});
+  EXPECT_FALSE(PlanReplicaMove(groups, nodes, 3)) << "the group is about to shrink";
 }
 
 }  // namespace

@@ -53,7 +53,8 @@ std::vector<BalancedNode> Balancer::NodesWithRooms() const {
 }
 
 bool Balancer::MoveReplicas(const Groups& groups) {
-  const MovePlan plan = PlanMoves(groups, NodesWithRooms(), orders_, moving_);
+  const MovePlan plan =
+      PlanMoves(groups, NodesWithRooms(), orders_, moving_, deps_.roles.replicas());
   if (!plan.ended.empty()) {
     deps_.orders.End(plan.ended, orders_);
   }

@@ -33,26 +33,28 @@ std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& rando
       (record.state == NodeRecord::State::kRemoved ? removed : away).push_back(node);
     }
   }
-  if (others.size() + 1 < kVoters) {  // Better than a node that is away.
+  const std::size_t known = 1 + others.size() + drained.size() + away.size() + removed.size();
+  const std::size_t voters = VotersFor(known, view.nodes.replicas());
+  if (others.size() + 1 < voters) {  // Better than a node that is away.
     others.insert(others.end(), drained.begin(), drained.end());
   }
   if (others.size() + away.size() + 1 <
-      kVoters) {  // The successor of such a node takes over its vote.
+      voters) {  // The successor of such a node takes over its vote.
     away.insert(away.end(), removed.begin(), removed.end());
   }
-  if (others.size() + away.size() + 1 >= kVoters) {
+  if (voters > 1) {
     Weights weights = WeighRooms(view.capacity.List(), /*bytes=*/0);
     for (const NodeId node : others) {
       if (view.peers.FitnessOf(node) >= Fitness::kHandicapped) {
         weights[node] = 0;
       }
     }
-    return ChooseFirstMembers(view.self, std::move(others), std::move(away), random.Next(), zones,
-                              weights, view.in_leader_zones);
+    return ChooseFirstMembers(voters, view.self, std::move(others), std::move(away), random.Next(),
+                              zones, weights, view.in_leader_zones);
   }
   // The node that creates a group is a member. Placement soon leaves the only vote to that of the catalog.
   std::set<ReplicaId> members = {FirstReplicaId(view.self)};
-  if (view.catalog_voters.size() < kVoters) {
+  if (view.catalog_voters.size() < kDefaultReplicas) {
     std::ranges::transform(view.catalog_voters, std::inserter(members, members.end()),
                            FirstReplicaId);
   }

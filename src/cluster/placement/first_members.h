@@ -24,8 +24,8 @@ struct ClusterView {
   peer::Links& links;
 };
 
-// A group begins with as many voters as the catalog has, up to three, even if some of them are away. If the catalog
-// has one voter, that node is among them. None: the group is that of a node without a cluster.
+// A group begins with as many voters as the catalog has, up to the number of replicas, even if some of them are away.
+// If the catalog has one voter, that node is among them. None: the group is that of a node without a cluster.
 // Nodes with a problem or a handicap are the last choice.
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
 

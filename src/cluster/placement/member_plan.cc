@@ -14,13 +14,6 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::size_t kMetaVoters = 5;
-
-std::size_t VotersFor(std::size_t nodes, std::size_t most) {
-  const std::size_t odd = nodes % 2 == 0 && nodes > 0 ? nodes - 1 : nodes;
-  return std::min(odd, most);
-}
-
 // Spreads the partitions over the nodes: each node has its own place in the order of each partition.
 std::uint64_t Rank(NodeId node, std::uint64_t salt) {
   std::uint64_t mixed =
@@ -49,18 +42,17 @@ std::string ZoneOf(const Zones& zones, NodeId node) {
   return found == zones.end() ? std::string() : found->second;
 }
 
-// Of `nodes`, the one that comes first, and if possible one in a zone where none of `members` is.
+std::ptrdiff_t CountInZoneOf(NodeId node, const std::vector<NodeId>& members, const Zones& zones) {
+  return std::ranges::count(members, ZoneOf(zones, node),
+                            [&zones](NodeId member) { return ZoneOf(zones, member); });
+}
+
+// The first of `nodes` that is in a zone with the fewest `members`.
 std::optional<NodeId> ChooseByZone(const std::vector<NodeId>& nodes,
                                    const std::vector<NodeId>& members, const Zones& zones) {
-  const auto is_new = [&](NodeId node) {
-    return std::ranges::none_of(
-        members, [&](NodeId member) { return ZoneOf(zones, member) == ZoneOf(zones, node); });
-  };
-  const auto found = std::ranges::find_if(nodes, is_new);
-  if (found != nodes.end()) {
-    return *found;
-  }
-  return nodes.empty() ? std::nullopt : std::optional(nodes.front());
+  const auto found = std::ranges::min_element(
+      nodes, {}, [&](NodeId node) { return CountInZoneOf(node, members, zones); });
+  return found == nodes.end() ? std::nullopt : std::optional(*found);
 }
 
 bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
@@ -79,7 +71,7 @@ NodesForReplicas SortOutDrained(const GroupState& group, NodesForReplicas nodes)
   std::vector<NodeId> drained = std::exchange(nodes.drained, {});
   const std::size_t kept = group.partition == kMetaPartition
                                ? drained.size()
-                               : kVoters - std::min(kVoters, nodes.usable.size());
+                               : nodes.replicas - std::min(nodes.replicas, nodes.usable.size());
   const auto is_member = [&group](NodeId node) {
     const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
     return std::ranges::any_of(group.members.voters, lives_there) ||
@@ -107,10 +99,12 @@ bool CanSpread(const NodesForReplicas& nodes, std::size_t count) {
   return static_cast<std::size_t>(std::ranges::count_if(nodes.usable, may_vote)) >= count;
 }
 
-// Three votes that survive the loss of a zone are better than five that do not.
+// Three votes that survive the loss of a zone are better than five that do not, unless the repositories have five.
 std::size_t MetaVotersFor(const NodesForReplicas& nodes) {
-  const std::size_t most = VotersFor(nodes.usable.size(), kMetaVoters);
-  return most > kVoters && !CanSpread(nodes, most) && CanSpread(nodes, kVoters) ? kVoters : most;
+  const std::size_t most = VotersFor(nodes.usable.size(), kReplicasMax);
+  const bool fewer_are_safer =
+      most > nodes.replicas && !CanSpread(nodes, most) && CanSpread(nodes, nodes.replicas);
+  return fewer_are_safer ? nodes.replicas : most;
 }
 
 struct View {
@@ -130,11 +124,13 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
     return std::ranges::find(voters, node, NodeOf) != voters.end();
   };
   const auto is_other = [&group](ReplicaId voter) { return NodeOf(voter) != group.move->from; };
-  if (!group.move || group.partition == kMetaPartition || voters.size() < kVoters ||
+  if (!group.move || group.partition == kMetaPartition || voters.size() < nodes.replicas ||
+      voters.size() > nodes.replicas + 1 ||
       std::ranges::any_of(voters,
                           [&](ReplicaId voter) { return is_other(voter) && is_unwanted(voter); }) ||
       std::ranges::count(view.nodes.usable, group.move->to) == 0 || !votes(group.move->from) ||
-      group.move->from == group.move->to || (votes(group.move->to) && voters.size() == kVoters)) {
+      group.move->from == group.move->to ||
+      (votes(group.move->to) && voters.size() == nodes.replicas)) {
     return view;
   }
   view.waits = !std::ranges::all_of(voters, [&](ReplicaId voter) {
@@ -143,7 +139,10 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
   if (view.waits) {
     return view;
   }
-  view.nodes = {.usable = {group.move->to}, .leaving = {group.move->from}, .gone = {}};
+  view.nodes = {.usable = {group.move->to},
+                .leaving = {group.move->from},
+                .gone = {},
+                .replicas = nodes.replicas};
   for (const NodeId node : NodesOf(voters)) {
     if (node != group.move->from && node != group.move->to) {
       view.nodes.usable.push_back(node);
@@ -168,8 +167,8 @@ class Planner {
         nodes_(std::move(view.nodes)),
         waits_(view.waits),
         meta_(group.partition == kMetaPartition),
-        voters_(meta_ ? MetaVotersFor(nodes_) : VotersFor(nodes_.usable.size(), kVoters)),
-        members_(meta_ ? nodes_.usable.size() : std::min(nodes_.usable.size(), kVoters)) {
+        voters_(meta_ ? MetaVotersFor(nodes_) : VotersFor(nodes_.usable.size(), nodes_.replicas)),
+        members_(meta_ ? nodes_.usable.size() : std::min(nodes_.usable.size(), nodes_.replicas)) {
     for (const ReplicaId voter : group.members.voters) {
       (IsUnwanted(voter) ? unwanted_voters_ : good_voters_).push_back(voter);
     }
@@ -207,22 +206,25 @@ class Planner {
     const bool leaves = std::ranges::any_of(
         unwanted_voters_, [this](ReplicaId voter) { return Has(nodes_.leaving, voter); });
     if (leaves) {
-      return nodes_.others && good_voters_.size() > voters_ ? MemberPlan()
-                                                            : DropUnwanted(DemoteSurplus());
+      return nodes_.others && WouldLoseVotes() ? MemberPlan() : DropUnwanted(DemoteSurplus());
+    }
+    if (KeepsGoneVoters()) {
+      return ReplaceOneGoneVoter();
     }
     // With an even number left, as many may fail as with the one that is gone.
     if (!unwanted_voters_.empty() && good_voters_.size() % 2 == 1) {
       return DropUnwanted({});
     }
-    if (!meta_ && !nodes_.others && good_voters_.size() >= kVoters && GoodMembers() > kVoters) {
+    if (!meta_ && !nodes_.others && good_voters_.size() >= nodes_.replicas &&
+        GoodMembers() > nodes_.replicas) {
       return DropSurplus();
     }
     if (const std::optional<MemberPlan> safer = meta_ ? SpreadVotes() : std::nullopt) {
       return *safer;
     }
     // Until the others are back. A group that sleeps would stay as it is.
-    const bool lacks_voters = nodes_.silent && good_voters_.size() < kVoters;
-    const bool has_surplus = nodes_.others && !meta_ && GoodMembers() > kVoters;
+    const bool lacks_voters = nodes_.silent && good_voters_.size() < nodes_.replicas;
+    const bool has_surplus = nodes_.others && !meta_ && GoodMembers() > nodes_.replicas;
     return {.change = std::nullopt,
             .complete = GoodMembers() >= members_ && !lacks_voters && !has_surplus};
   }
@@ -278,6 +280,32 @@ class Planner {
     const bool needs_successor =
         Has(nodes_.leaving, group_.leader) && !ChooseNextLeader(group_, group_.may_lead);
     return needs_successor ? PromoteSuccessors(std::move(steps)) : DropUnwanted(std::move(steps));
+  }
+
+  // Whether the group would have fewer votes without the nodes that leave, although others may be back soon.
+  bool WouldLoseVotes() const {
+    return good_voters_.size() > voters_ ||
+           (voters_ >= kDefaultReplicas && voters_ < nodes_.replicas);
+  }
+
+  // Three of five could drop the other two. But writes would then be on two disks, and a zone that returns would have to
+  // copy everything.
+  bool KeepsGoneVoters() const {
+    const auto may_return = [this](ReplicaId voter) { return Has(nodes_.may_return, voter); };
+    return group_.members.voters.size() == nodes_.replicas && unwanted_voters_.size() > 1 &&
+           good_voters_.size() > unwanted_voters_.size() &&
+           std::ranges::any_of(unwanted_voters_, may_return);
+  }
+
+  // Too few nodes are free to replace them all. A removed one goes first.
+  MemberPlan ReplaceOneGoneVoter() const {
+    if (good_learners_.empty() || !MayVote(good_learners_.front())) {
+      return {.complete = good_learners_.empty() && GoodMembers() >= members_};
+    }
+    const auto may_return = [this](ReplicaId voter) { return Has(nodes_.may_return, voter); };
+    return Change(
+        {{consensus::ConfChangeKind::kAddVoter, good_learners_.front()},
+         {consensus::ConfChangeKind::kRemove, std::ranges::min(unwanted_voters_, {}, may_return)}});
   }
 
   // The leader leaves, and only a learner can take over. One learner waits for the leader's vote, unless it is the only one.
@@ -354,7 +382,7 @@ class Planner {
 
   // Each exchange of a vote lowers the risk, so they end. Nothing: none does.
   std::optional<MemberPlan> SpreadVotes() const {
-    if (good_voters_.size() > voters_ && nodes_.usable.size() >= kMetaVoters && !nodes_.others &&
+    if (good_voters_.size() > voters_ && nodes_.usable.size() >= kReplicasMax && !nodes_.others &&
         nodes_.absent.empty()) {
       return Change(DemoteSurplus());
     }
@@ -393,11 +421,30 @@ class Planner {
     return runs(voter) && away != voters.end() ? *away : voter;
   }
 
-  // What a move that was given up has left.
+  // What a move that was given up, or a lower number of replicas, has left. Voters go only when all that stay have the log.
   MemberPlan DropSurplus() const {
-    const ReplicaId surplus =
-        good_learners_.empty() ? VotersToLose().front() : good_learners_.front();
-    return Change({{consensus::ConfChangeKind::kRemove, surplus}});
+    if (!good_learners_.empty()) {
+      return Change({{consensus::ConfChangeKind::kRemove, good_learners_.front()}});
+    }
+    Steps steps;
+    std::vector<ReplicaId> staying = good_voters_;
+    while (staying.size() > nodes_.replicas) {
+      steps.push_back({consensus::ConfChangeKind::kRemove, ChooseSurplus(staying)});
+      std::erase(staying, steps.back().replica);
+    }
+    const auto is_current = [this](ReplicaId voter) {
+      return voter == group_.leader || MayVote(voter);
+    };
+    return std::ranges::all_of(staying, is_current) ? DropUnwanted(std::move(steps)) : MemberPlan();
+  }
+
+  // A follower in the zone with most voters, if possible one that lags. The rank spreads the relief over the nodes.
+  ReplicaId ChooseSurplus(const std::vector<ReplicaId>& voters) const {
+    const std::vector<NodeId> members = NodesOf(voters);
+    return std::ranges::max(voters, {}, [&](ReplicaId voter) {
+      return std::tuple(voter != group_.leader, CountInZoneOf(NodeOf(voter), members, nodes_.zones),
+                        !MayVote(voter), Rank(NodeOf(voter), group_.partition.value));
+    });
   }
 
   // Those that are away first, and never the leader.
@@ -472,12 +519,13 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
   return next;
 }
 
-std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
-                                          std::vector<NodeId> away, std::uint64_t salt,
-                                          const Zones& zones, const Weights& weights,
+std::vector<ReplicaId> ChooseFirstMembers(std::size_t count, NodeId self,
+                                          std::vector<NodeId> others, std::vector<NodeId> away,
+                                          std::uint64_t salt, const Zones& zones,
+                                          const Weights& weights,
                                           const std::vector<NodeId>& in_leader_zones) {
   std::vector<NodeId> nodes = {self};
-  if (others.size() + away.size() + 1 >= kVoters) {
+  if (others.size() + away.size() + 1 >= count) {
     SortByRank(others, salt, weights);
     SortByRank(away, salt);
     if (const auto leader = std::ranges::find_first_of(others, in_leader_zones);
@@ -485,7 +533,7 @@ std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> other
       nodes.push_back(*leader);
       others.erase(leader);
     }
-    while (nodes.size() < kVoters) {
+    while (nodes.size() < count) {
       std::vector<NodeId>& choice = others.empty() ? away : others;
       const NodeId next = *ChooseByZone(choice, nodes, zones);
       std::erase(choice, next);

@@ -4,11 +4,14 @@
 //   two nodes     one voter and one learner: two voters would stop as soon as either is lost
 //   three nodes   three voters. They are learners first, and vote once they have the log
 //
+// A cluster that keeps five replicas goes on in the same way: four nodes have three voters and a learner, and five have five
+// voters. Two votes come or go in one change.
+//
 // The meta partition has a member on every node: up to five vote, the others learn. Its votes avoid drained nodes, and
 // are spread so that no zone has most of them.
 //
 // A replica on a node that is gone is replaced in one change with the vote of the new one. If no other
-// node is free it stays: two of three still decide. Only a node that leaves in peace makes a group
+// node is free it stays: the others still decide. Only the removal of a node, or a lower number of replicas, makes a group
 // smaller.
 //
 // A leader cannot remove itself, so it hands over before its replica is replaced. The number of voters then stays odd.
@@ -25,13 +28,12 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/common/replica_count.h"
 #include "cluster/liveness/node_capacity.h"
 #include "consensus/conf_state.h"
 #include "consensus/raw_node.h"
 
 namespace quorate::cluster {
-
-inline constexpr std::size_t kVoters = 3;  // Of a group, if there are as many nodes.
 
 using Zones = std::map<NodeId, std::string>;  // A node without a zone has the name "".
 
@@ -72,6 +74,8 @@ struct NodesForReplicas {
   std::vector<NodeId> in_leader_zones{};
   // They are in no other list until they are removed. Only PlanGroup() looks at them.
   std::vector<ReadReplica> read_replicas{};
+  std::vector<NodeId> may_return{};         // Those that are gone, but were not removed.
+  std::size_t replicas = kDefaultReplicas;  // Of each repository, if there are as many nodes.
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
 };
@@ -117,13 +121,14 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
                                           const std::vector<NodeId>& may_lead,
                                           ReplicaId asked = {});
 
-// The first members of a new group that `self` creates: itself and two others, or itself alone if the
+// The first members of a new group that `self` creates: `count` with itself, or itself alone if the
 // cluster has fewer nodes. A node that is `away` is chosen only if there is no other: the group then
-// begins with two of three, and neither of them alone can accept anything. Members are in different zones
-// if there are enough, and one is among `in_leader_zones` if possible.
-std::vector<ReplicaId> ChooseFirstMembers(NodeId self, std::vector<NodeId> others,
-                                          std::vector<NodeId> away, std::uint64_t salt,
-                                          const Zones& zones = {}, const Weights& weights = {},
+// begins without it, and needs the same majority. Members are spread evenly over the zones, and one is among
+// `in_leader_zones` if possible.
+std::vector<ReplicaId> ChooseFirstMembers(std::size_t count, NodeId self,
+                                          std::vector<NodeId> others, std::vector<NodeId> away,
+                                          std::uint64_t salt, const Zones& zones = {},
+                                          const Weights& weights = {},
                                           const std::vector<NodeId>& in_leader_zones = {});
 
 }  // namespace quorate::cluster

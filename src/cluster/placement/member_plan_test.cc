@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "cluster/common/replica_ids.h"
@@ -363,16 +365,16 @@ TEST_F(MemberPlanTest, AChangeUnderWayIsAwaited) {
 }
 
 TEST(ChooseFirstMembersTest, TwoNodesAreNoGroup) {
-  EXPECT_EQ(ChooseFirstMembers(NodeId{2}, {NodeId{1}}, {}, 5),
+  EXPECT_EQ(ChooseFirstMembers(3, NodeId{2}, {NodeId{1}}, {}, 5),
             std::vector{FirstReplicaId(NodeId{2})});
-  EXPECT_EQ(ChooseFirstMembers(NodeId{5}, Nodes(4).usable, {}, 5).size(), 3U);
+  EXPECT_EQ(ChooseFirstMembers(3, NodeId{5}, Nodes(4).usable, {}, 5).size(), 3U);
 }
 
 TEST(ChooseFirstMembersTest, ANodeThatIsAwayIsTheLastChoice) {
-  const auto members = ChooseFirstMembers(NodeId{1}, {NodeId{2}}, {NodeId{3}}, 5);
+  const auto members = ChooseFirstMembers(3, NodeId{1}, {NodeId{2}}, {NodeId{3}}, 5);
   EXPECT_EQ(members.size(), 3U);
   for (std::uint64_t salt = 0; salt < 20; ++salt) {
-    const auto chosen = ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{4}}, {NodeId{3}}, salt);
+    const auto chosen = ChooseFirstMembers(3, NodeId{1}, {NodeId{2}, NodeId{4}}, {NodeId{3}}, salt);
     EXPECT_EQ(std::ranges::count(chosen, FirstReplicaId(NodeId{3})), 0);
   }
 }
@@ -388,8 +390,8 @@ TEST_F(MemberPlanTest, ReplicasAreInDifferentZones) {
 TEST(ChooseFirstMembersTest, NodesWithMoreRoomAreChosenMoreOften) {
   int small = 0;
   for (std::uint64_t salt = 0; salt < 1000; ++salt) {
-    const auto members = ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {}, salt,
-                                            {}, {{NodeId{4}, 0.1}});
+    const auto members = ChooseFirstMembers(3, NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {},
+                                            salt, {}, {{NodeId{4}, 0.1}});
     small += std::ranges::count(members, NodeId{4}, NodeOf) > 0 ? 1 : 0;
   }
   EXPECT_GT(small, 50);
@@ -400,8 +402,8 @@ TEST(ChooseFirstMembersTest, TheyAreInDifferentZones) {
   const Zones zones = {{NodeId{1}, "a"}, {NodeId{2}, "a"}, {NodeId{3}, "b"}, {NodeId{4}, "b"}};
   for (std::uint64_t salt = 0; salt < 20; ++salt) {
     const auto members =
-        ChooseFirstMembers(NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {}, salt, zones);
-    EXPECT_EQ(members.size(), kVoters);
+        ChooseFirstMembers(3, NodeId{1}, {NodeId{2}, NodeId{3}, NodeId{4}}, {}, salt, zones);
+    EXPECT_EQ(members.size(), 3U);
     EXPECT_GT(std::ranges::count(members, FirstReplicaId(NodeId{3})) +
                   std::ranges::count(members, FirstReplicaId(NodeId{4})),
               0);
@@ -499,8 +501,119 @@ TEST_F(MemberPlanTest, TheCatalogGetsAVoteInALeaderZone) {
 
 TEST(LeaderZonesTest, ANewGroupHasAMemberThere) {
   for (std::uint64_t salt = 0; salt < 20; ++salt) {
-    EXPECT_EQ(ChooseFirstMembers(NodeId{9}, Nodes(8).usable, {}, salt, {}, {}, {NodeId{1}}).front(),
-              FirstReplicaId(NodeId{1}));
+    EXPECT_EQ(
+        ChooseFirstMembers(3, NodeId{9}, Nodes(8).usable, {}, salt, {}, {}, {NodeId{1}}).front(),
+        FirstReplicaId(NodeId{1}));
+  }
+}
+
+// One letter for the zone of each node.
+NodesForReplicas FiveReplicasIn(const std::string& zones) {
+  NodesForReplicas nodes = Nodes(zones.size());
+  for (const NodeId node : nodes.usable) {
+    nodes.zones[node] = zones.substr(node.value - 1, 1);
+  }
+  nodes.replicas = 5;
+  return nodes;
+}
+
+std::size_t CountLargestZone(const std::vector<NodeId>& members, const Zones& zones) {
+  std::map<std::string, std::size_t> votes;
+  std::size_t most = 0;
+  for (const NodeId member : members) {
+    most = std::max(most, ++votes[zones.at(member)]);
+  }
+  return most;
+}
+
+TEST_F(MemberPlanTest, AGroupGoesToFiveAndBackWithoutDependingOnAZone) {
+  NodesForReplicas nodes = FiveReplicasIn("aaaabbc");
+  std::set<NodeId> used;
+  for (std::uint64_t partition = 2; partition < 40; ++partition) {
+    group_ = OnNodeOne(PartitionId{partition});
+    steps_ = 0;
+    for (const std::size_t replicas : {3U, 5U, 3U}) {
+      nodes.replicas = replicas;
+      ASSERT_TRUE(Settle(nodes).complete);
+      ASSERT_EQ(Voters().size(), replicas);
+      EXPECT_EQ(CountLargestZone(Voters(), nodes.zones), replicas / 2);
+      EXPECT_TRUE(group_.members.learners.empty());
+    }
+    used.insert(Voters()[1]);
+  }
+  EXPECT_FALSE(had_even_voters_);
+  EXPECT_EQ(used, (std::set{NodeId{5}, NodeId{6}}));
+}
+
+TEST_F(MemberPlanTest, ANewGroupOfFiveDependsOnNoZone) {
+  const Zones zones = FiveReplicasIn("aaaabbc").zones;
+  for (std::uint64_t salt = 0; salt < 40; ++salt) {
+    const auto members =
+        NodesOf(ChooseFirstMembers(5, NodeId{7}, Nodes(6).usable, {}, salt, zones));
+    EXPECT_EQ(members.size(), 5U);
+    EXPECT_EQ(CountLargestZone(members, zones), 2U);
+  }
+}
+
+TEST_F(MemberPlanTest, AGroupShrinksOnlyToVotersThatHaveTheLog) {
+  Settle(FiveReplicasIn("aaaaa"));
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.matched = NodeOf(peer.id) == NodeId{2} ? group_.last : Lsn{};
+  }
+  EXPECT_FALSE(Settle(5).complete);
+  EXPECT_EQ(Voters().size(), 5U);
+
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.matched = NodeOf(peer.id) == NodeId{5} ? group_.last : peer.matched;
+  }
+  EXPECT_TRUE(Settle(5).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{5}}));
+}
+
+TEST_F(MemberPlanTest, TwoOfFiveThatAreGoneKeepTheirVotesUntilTheyAreReplacedOrRemoved) {
+  Settle(FiveReplicasIn("aaaaa"));
+  NodesForReplicas nodes = FiveReplicasIn("aaa");
+  nodes.gone = nodes.may_return = {NodeId{4}, NodeId{5}};
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), Nodes(5).usable);
+  const GroupState waiting = group_;
+
+  nodes.may_return.clear();
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), Nodes(3).usable);
+
+  group_ = waiting;
+  nodes.may_return = {NodeId{4}};
+  nodes.usable.push_back(NodeId{6});
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{6}}));
+}
+
+TEST_F(MemberPlanTest, FiveVotersStayWhileTheSuccessorsOfLeavingNodesAreAway) {
+  Settle(FiveReplicasIn("aaaaa"));
+  NodesForReplicas nodes = FiveReplicasIn("aaa");
+  nodes.leaving = {NodeId{4}, NodeId{5}};
+  nodes.others = nodes.silent = true;
+
+  EXPECT_FALSE(Settle(nodes).complete);
+  EXPECT_EQ(Voters().size(), 5U);
+}
+
+TEST_F(MemberPlanTest, OneOfFiveReplicasMoves) {
+  Settle(FiveReplicasIn("aaaaa"));
+  group_.move = MemberMove{.from = NodeId{1}, .to = NodeId{6}};
+
+  EXPECT_TRUE(Settle(FiveReplicasIn("aaaaaa")).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}, NodeId{6}}));
+}
+
+TEST_F(MemberPlanTest, TheCatalogHasAsManyVotersAsTheRepositoriesWhateverTheZones) {
+  group_ = OnNodeOne(kMetaPartition);
+  NodesForReplicas nodes = FiveReplicasIn("aaabc");
+  for (const std::size_t replicas : {3U, 5U, 3U}) {
+    nodes.replicas = replicas;
+    EXPECT_TRUE(Settle(nodes).complete);
+    EXPECT_EQ(Voters().size(), replicas);
   }
 }
 

@@ -11,8 +11,8 @@ bool Votes(const SurveyedGroup& group, NodeId node) {
 }
 
 // A new replica that had to take over from the old one votes beside it for a while.
-bool HasEnded(const SurveyedGroup& group, const MemberMove& move) {
-  return (Votes(group, move.to) && group.voters.size() <= kVoters) || !Votes(group, move.from);
+bool HasEnded(const SurveyedGroup& group, const MemberMove& move, std::size_t replicas) {
+  return (Votes(group, move.to) && group.voters.size() <= replicas) || !Votes(group, move.from);
 }
 
 // The node that gives its replica away may be lost.
@@ -21,15 +21,16 @@ bool CanMove(const SurveyedGroup& group, const MemberMove& move,
   const auto runs = [&nodes](NodeId node) {
     return std::ranges::find(nodes, node, &BalancedNode::node) != nodes.end();
   };
-  return !HasEnded(group, move) && runs(move.to) &&
-         std::ranges::all_of(group.voters,
-                             [&](NodeId node) { return node == move.from || runs(node); });
+  return runs(move.to) && std::ranges::all_of(group.voters, [&](NodeId node) {
+           return node == move.from || runs(node);
+         });
 }
 
 }  // namespace
 
 MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
-                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving) {
+                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving,
+                   std::size_t replicas) {
   MovePlan plan;
   bool begins = false;
   const auto add = [&](const ReplicaMove& move) {
@@ -47,16 +48,17 @@ MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
       continue;
     }
     SurveyedGroup& group = found->second;
-    if (move != kEndedMove && HasEnded(group, move)) {
+    const bool has_ended = HasEnded(group, move, replicas);
+    if (move != kEndedMove && has_ended) {
       plan.ended.push_back(partition);
     }
-    const bool moves = CanMove(group, move, nodes);
+    const bool moves = !has_ended && CanMove(group, move, nodes);
     group.stays = moves || group.learners.empty();  // Otherwise the balance ends what it has begun.
     if (moves) {
       add({.partition = partition, .move = move});
     }
   }
-  if (const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes)) {
+  if (const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes, replicas)) {
     add(*move);
   }
   return plan;

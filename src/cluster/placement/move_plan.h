@@ -25,6 +25,7 @@ struct MovePlan {
 // `nodes` as for PlanReplicaMove(). `moving` are the moves of the last round: their replicas may not be in the
 // group yet.
 MovePlan PlanMoves(Groups groups, const std::vector<BalancedNode>& nodes,
-                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving);
+                   const ManualMoves::Moves& orders, const ManualMoves::Moves& moving,
+                   std::size_t replicas);
 
 }  // namespace quorate::cluster

@@ -40,18 +40,18 @@ ManualMoves::Moves Moves(const MovePlan& plan) {
 
 TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
   Groups groups = {{kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
-  MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
+  MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}, kDefaultReplicas);
   EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
   EXPECT_TRUE(plan.ended.empty());
 
   // The old node may have a replica again since then.
   groups.at(kFirst).voters = {NodeId{1}, NodeId{2}, NodeId{4}};
-  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
+  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}, kDefaultReplicas);
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_EQ(plan.ended, std::vector{kFirst});
 
   groups.at(kFirst).voters = {NodeId{1}, NodeId{2}, NodeId{3}};
-  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kEndedMove}}, {});
+  plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kEndedMove}}, {}, kDefaultReplicas);
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.ended.empty()) << "once is enough";
 }
@@ -60,7 +60,8 @@ TEST(MovePlanTest, AnOrderEndsWhenTheNewReplicaVotes) {
 TEST(MovePlanTest, AnOrderGoesOnWhileBothReplicasVote) {
   const Groups groups = {
       {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}}}}};
-  const MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
+  const MovePlan plan =
+      PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}, kDefaultReplicas);
   EXPECT_EQ(Moves(plan), (ManualMoves::Moves{{kFirst, kOrder}}));
   EXPECT_TRUE(plan.ended.empty());
 }
@@ -69,7 +70,7 @@ TEST(MovePlanTest, AnOrderDoesNotInterruptTheBalance) {
   Groups groups = CrowdedGroups();
   groups.at(kSecond).learners = {NodeId{4}};
   const ManualMoves::Moves moves =
-      Moves(PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}));
+      Moves(PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}, kDefaultReplicas));
   EXPECT_TRUE(moves.contains(kFirst));
   EXPECT_TRUE(moves.contains(kSecond));
 }
@@ -79,7 +80,7 @@ TEST(MovePlanTest, OneMoveBeginsAtATimeAndNoneHoldsBackTheNext) {
   const ManualMoves::Moves orders = {{kFirst, kOrder}, {kSecond, kOrder}};
   ManualMoves::Moves moving;
   for (std::size_t round = 1; round <= 3; ++round) {  // Neither replica ever gets into its group.
-    moving = Moves(PlanMoves(groups, BalancedNodes(4), orders, moving));
+    moving = Moves(PlanMoves(groups, BalancedNodes(4), orders, moving, kDefaultReplicas));
     EXPECT_EQ(moving.size(), round);
   }
 }
@@ -87,7 +88,8 @@ TEST(MovePlanTest, OneMoveBeginsAtATimeAndNoneHoldsBackTheNext) {
 TEST(MovePlanTest, AnOrderWaitsWhileAnotherMemberIsAway) {
   const Groups groups = {
       {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{5}}}}};
-  const MovePlan plan = PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {});
+  const MovePlan plan =
+      PlanMoves(groups, BalancedNodes(4), {{kFirst, kOrder}}, {}, kDefaultReplicas);
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.ended.empty());
 }

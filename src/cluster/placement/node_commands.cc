@@ -58,9 +58,9 @@ Status NodeCommands::RemoveNode(NodeId node) {
   return Ok();
 }
 
-// Its replicas would have no place, and the removal of the absent node would then leave one copy.
+// Its replicas would have no place, and the removal of the absent node would then leave too few copies.
 Status NodeCommands::CheckNoOtherIsAway(NodeId leaving) const {
-  if (deps_.roles.CountFree(leaving) >= kVoters) {
+  if (deps_.roles.CountFree(leaving) >= deps_.nodes.replicas()) {
     return Ok();
   }
   const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
@@ -145,7 +145,7 @@ Status NodeCommands::Replace(NodeId node) {
                  fmt::format("node {} runs. `quorate cluster drain {}` moves its replicas",
                              node.value, node.value));
   }
-  if (const std::size_t free = deps_.roles.CountFree(node); free < kVoters) {
+  if (const std::size_t free = deps_.roles.CountFree(node); free < deps_.nodes.replicas()) {
     return Error(Code::kConflict,
                  fmt::format("no node is free to take the replicas of node {}: only {} others run, "
                              "and each has a replica of everything already. Add a node first",
@@ -155,6 +155,44 @@ Status NodeCommands::Replace(NodeId node) {
   QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kReplaced));
   deps_.env.logger.Info("node replaced", {{"node", node.value}});
   return Ok();
+}
+
+Status NodeCommands::SetReplicas(std::size_t replicas) {
+  if (replicas > kDefaultReplicas) {
+    QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kCurrentTimeout));
+    QUORATE_TRY(replicas == deps_.nodes.replicas() ? Ok() : CheckEnoughCanVote(replicas));
+    // Leaders of earlier releases would remove the further replicas.
+    QUORATE_TRY(deps_.version.Adopt(kVersionOfFiveReplicas));
+  }
+  QUORATE_TRY(deps_.nodes.SetReplicas(replicas));
+  deps_.env.logger.Info("number of replicas set", {{"replicas", std::uint64_t{replicas}}});
+  return Ok();
+}
+
+Status NodeCommands::CheckEnoughCanVote(std::size_t replicas) const {
+  std::size_t voters = 0;
+  std::string reasons;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state == NodeRecord::State::kRemoved) {
+      continue;
+    }
+    if (record.is_read_replica()) {
+      reasons += fmt::format("; node {} is a read replica", node.value);
+    } else if (record.state == NodeRecord::State::kLeaving) {
+      reasons += fmt::format("; node {} is being removed", node.value);
+    } else if (!deps_.roles.IsAlive(node)) {
+      reasons += fmt::format("; node {} cannot be reached", node.value);
+    } else {
+      ++voters;
+    }
+  }
+  if (voters >= replicas) {
+    return Ok();
+  }
+  // A node that has always been alone lists no node.
+  return Error(Code::kConflict, fmt::format("{0} replicas need {0} nodes that can vote, and the "
+                                            "cluster has {1}{2}. Add or start nodes first",
+                                            replicas, std::max<std::size_t>(voters, 1), reasons));
 }
 
 Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
@@ -195,12 +233,12 @@ Status NodeCommands::CheckMove(const SurveyedGroup& group, const MemberMove& mov
                              "replica moves meanwhile, so that the others keep a majority",
                              away->value, group.partition.value));
   }
-  return group.voters.size() >= kVoters
+  return group.voters.size() >= deps_.nodes.replicas()
              ? Ok()
              : Status(Error(Code::kConflict,
                             fmt::format("partition {} has fewer than {} replicas that vote. The "
                                         "cluster adds them by itself once there are enough nodes",
-                                        group.partition.value, kVoters)));
+                                        group.partition.value, deps_.nodes.replicas())));
 }
 
 Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
@@ -226,7 +264,7 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
 
 Result<NodeLoad> NodeCommands::DescribeLoad(NodeId node) const {
   QUORATE_TRY(FindNode(node));
-  NodeLoad load{.replicas_can_move = deps_.roles.CountFree(node) >= kVoters};
+  NodeLoad load{.replicas_can_move = deps_.roles.CountFree(node) >= deps_.nodes.replicas()};
   Groups groups = deps_.survey.Ask();
   deps_.survey.AddSizes(groups);
   for (const auto& [partition, group] : groups) {

@@ -9,6 +9,7 @@
 #include "cluster/common/descriptions.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/placement/manual_moves.h"
@@ -28,6 +29,7 @@ class NodeCommands {
     const GroupSurvey& survey;
     const NodeCapacity& capacity;
     ManualMoves& orders;
+    ClusterVersion& version;
   };
   explicit NodeCommands(const Deps& deps) : deps_(deps) {}
 
@@ -36,6 +38,7 @@ class NodeCommands {
   Status Drain(NodeId node);
   Status EndDrain(NodeId node);
   Status Replace(NodeId node);
+  Status SetReplicas(std::size_t replicas);
   Status OrderMove(PartitionId partition, const MemberMove& move);
   Result<NodeLoad> DescribeLoad(NodeId node) const;
 
@@ -43,6 +46,7 @@ class NodeCommands {
   Result<NodeRecord> FindNode(NodeId node) const;
   Result<NodeRecord> FindFullNode(NodeId node) const;
   Status CheckNoOtherIsAway(NodeId leaving) const;
+  Status CheckEnoughCanVote(std::size_t replicas) const;
   std::string AdviseMoreNodes() const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
   Status CheckTarget(const SurveyedGroup& group, NodeId to) const;

@@ -1,6 +1,7 @@
 #include "cluster/placement/node_roles.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 
 #include "cluster/common/replica_ids.h"
@@ -47,7 +48,7 @@ bool NodeRoles::HasEnoughOthers() const {
     return one.second.state == NodeRecord::State::kMember && IsAlive(one.first) &&
            !FullFor(one.first);
   };
-  return static_cast<std::size_t>(std::ranges::count_if(ListFullNodes(), has_space)) >= kVoters;
+  return static_cast<std::size_t>(std::ranges::count_if(ListFullNodes(), has_space)) >= replicas();
 }
 
 NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
@@ -56,8 +57,10 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
     silent.emplace(peer.node, peer.silent_for);
   }
   NodesForReplicas nodes;
+  nodes.replicas = replicas();
   nodes.read_replicas = ListReadReplicas();
-  for (const auto& [node, record] : ListFullNodes()) {
+  const NodeTable::Nodes known = ListFullNodes();
+  for (const auto& [node, record] : known) {
     const bool alive = IsAlive(node);
     nodes.zones.emplace(node, record.zone);
     if (record.state == NodeRecord::State::kRemoved ||
@@ -80,15 +83,15 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
       nodes.silent = nodes.silent || !alive;
     }
   }
-  // Only a removal makes the cluster smaller. A node that leaves must not leave one voter while a third is just away.
-  if (!nodes.leaving.empty() && nodes.usable.size() + nodes.drained.size() < kVoters) {
-    const auto is_member = [known = deps_.nodes.List()](NodeId node) {
-      return known.at(node).state != NodeRecord::State::kRemoved;
-    };
-    if (std::erase_if(nodes.gone, is_member) > 0) {
-      nodes.others = nodes.silent = true;
-    }
+  const auto is_member = [&known](NodeId node) {
+    return known.at(node).state != NodeRecord::State::kRemoved;
+  };
+  // Only a removal makes the cluster smaller. A node that leaves must not cost groups votes while another is just away.
+  if (!nodes.leaving.empty() && nodes.usable.size() + nodes.drained.size() < nodes.replicas &&
+      std::erase_if(nodes.gone, is_member) > 0) {
+    nodes.others = nodes.silent = true;
   }
+  std::ranges::copy_if(nodes.gone, std::back_inserter(nodes.may_return), is_member);
   const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
   if (voters.size() == 1 && std::ranges::count(ListMayLead(), voters.front()) > 0) {
     nodes.sole_voter = voters.front();

@@ -48,6 +48,7 @@ class NodeRoles {
   std::size_t CountFree(NodeId without) const;
 
   NodeId self() const { return deps_.self; }
+  std::size_t replicas() const { return deps_.nodes.replicas(); }
   bool IsAlive(NodeId node) const { return node == self() || deps_.links.IsAlive(node); }
   bool IsReadReplica(NodeId node) const { return deps_.nodes.IsReadReplica(node); }
 

@@ -13,12 +13,14 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/wait_until_current.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kMoveOrdered(60);  // Balancer repeats the order long before that.
 constexpr std::chrono::seconds kOrderTimeout(10);
+constexpr std::chrono::seconds kReplicaCountTimeout(1);
 // For a far or slow leader. The pace leaves out a single such node.
 constexpr std::chrono::seconds kHandOverTakes(3);
 // Groups that stay awake here for the copies of read replicas. The others wait asleep.
@@ -92,6 +94,7 @@ void Placement::PlaceMembers() {
     }
   }
   ForgetClosedFeeds();
+  is_catalog_current_.reset();
   if (nodes.usable.size() + nodes.leaving.size() + nodes.gone.size() + nodes.drained.size() +
           nodes.read_replicas.size() <
       2) {
@@ -329,6 +332,7 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
   }
   Status changed;
   if (plan.change && !PromotesUnknownNode(*plan.change, nodes) &&
+      IsReplicaCountCurrent(state, nodes) &&
       deps_.release.MayChange(partition.id(), *plan.change)) {
     changed = partition.ChangeMembers(*plan.change);
   } else if (plan.hand_over) {
@@ -339,6 +343,17 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                                                       {"reason", changed.error().ToString()}});
   }
   return plan.change || plan.hand_over;
+}
+
+// A node whose catalog is behind would take two of five replicas for surplus. One barrier serves a whole round.
+bool Placement::IsReplicaCountCurrent(const GroupState& group, const NodesForReplicas& nodes) {
+  if (group.partition == kMetaPartition || group.members.voters.size() <= nodes.replicas + 1) {
+    return true;
+  }
+  if (!is_catalog_current_) {
+    is_catalog_current_ = internal::WaitUntilCurrent(deps_.meta, kReplicaCountTimeout).has_value();
+  }
+  return *is_catalog_current_ && deps_.nodes.replicas() == nodes.replicas;
 }
 
 void Placement::ReplaceDeleted(PartitionId partition, ReplicaId replica) {

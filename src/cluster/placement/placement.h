@@ -106,6 +106,7 @@ class Placement {
   // Returns whether a change is under way.
   bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
+  bool IsReplicaCountCurrent(const GroupState& group, const NodesForReplicas& nodes);
   bool NeedsPlacing(PartitionId partition) const;
   MemberPlan NotePlan(PartitionId partition, const GroupPlan& plan);
   void ForgetClosedFeeds();
@@ -118,7 +119,8 @@ class Placement {
   // Until then a hand-over is under way. Used on the thread of PlaceMembers().
   std::map<PartitionId, std::chrono::nanoseconds> next_attempts_;
   std::map<PartitionId, LearnerRounds>
-      rounds_;  // Of groups that are not complete. The same thread.
+      rounds_;                              // Of groups that are not complete. The same thread.
+  std::optional<bool> is_catalog_current_;  // In this round. The same thread.
 
   mutable Mutex mutex_;                                     // Guards what follows.
   NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,

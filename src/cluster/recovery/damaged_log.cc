@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "cluster/common/replica_count.h"
 #include "cluster/disk/disk_probes.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/recovery/recovery_file.h"
@@ -17,13 +18,12 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::size_t kCopiedAtOnce = 1 << 20;
-constexpr std::size_t kVotersMin = 3;
 
 // Two other voters have each entry that this one acknowledged, or this one does not vote.
 bool IsSafeWithoutThisNode(const ReplicaSummary& replica) {
   const bool votes = std::ranges::find(replica.voters, replica.replica) != replica.voters.end();
   return replica.damage.empty() && !replica.voters.empty() &&
-         (!votes || replica.voters.size() >= kVotersMin);
+         (!votes || replica.voters.size() >= kDefaultReplicas);
 }
 
 Status Copy(const std::string& from, const std::string& to, env::FileSystem& files) {

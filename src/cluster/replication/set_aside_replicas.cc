@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "cluster/common/replica_count.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/replication/bare_repository.h"
@@ -22,7 +23,6 @@ constexpr std::chrono::seconds kKeptDataTimeout(10);
 // A replica is fenced soon after its history has begun to differ, so its newest changes show that.
 constexpr std::size_t kEventsCompared = 10'000;
 constexpr std::size_t kEventsLogged = 100;
-constexpr std::size_t kVotersMeant = 3;  // A group has more only while a replica moves.
 
 // The newest moves of references, and the newest uploads of LFS files in the same form.
 Result<std::vector<txn::RefEvent>> ListChangesToCompare(const txn::Snapshot& snapshot) {
@@ -162,7 +162,8 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
     return HasHandedOver(number, voters);
   }
   const auto before = consensus::ConfState::Decode(member->conf_state);
-  return voters.size() >= (before ? std::min(before->voters.size(), kVotersMeant) : 1) &&
+  // The group must survive a failure again, if it did before.
+  return voters.size() >= (before ? std::min(before->voters.size(), kDefaultReplicas) : 1) &&
          (discarded || HasNothingMore(number, voters.front())) && HasHandedOver(number, voters);
 }
 

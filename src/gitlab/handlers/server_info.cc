@@ -42,7 +42,6 @@ std::string KnownVersionOfGit(Backend& backend, service::Worker& worker) {
 }
 
 Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/) {
-  constexpr std::uint32_t kReplicas = 3;
   Backend& backend = context.request().backend;
   cluster::Node& node = context.node();
   gitaly::ServerInfoResponse response;
@@ -62,8 +61,7 @@ Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/
     item.set_fs_type("quorate");
     item.set_readable(node.CheckContact().has_value());
     item.set_writeable(item.readable() && node.CheckWritable());
-    item.set_replication_factor(
-        cluster::CountFullNodes(node.DescribeNodes()) < kReplicas ? 1 : kReplicas);
+    item.set_replication_factor(static_cast<std::uint32_t>(node.CountReplicasKept()));
   }
   return context.Send(response);
 }

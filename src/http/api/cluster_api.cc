@@ -111,6 +111,7 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
           {"fenced", partition.fenced},
           {"repositories", partition.repositories},
           {"available", partition.available},
+          {"majority", partition.majority},
           {"replicas_missing", partition.replicas_missing},
           {"replicas", std::move(replicas)},
           {"move", std::move(move)}};
@@ -172,6 +173,7 @@ Result<Json> DescribeCluster(const Frontend& frontend) {
   Json json = {{"nodes", std::move(nodes)},         {"partitions", std::move(partitions)},
                {"transfers", std::move(transfers)}, {"version", cluster.version},
                {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
+  json["replicas"] = cluster.replicas;
   json["version_rise"] =
       cluster.finalization ? DescribeFinalization(*cluster.finalization) : Json();
   if (cluster.archive) {
@@ -230,6 +232,13 @@ Result<Json> MoveReplica(Request& request) {
   const NodeId to{QUORATE_TRY(json.RequiredCount("to"))};
   QUORATE_TRY(request.node().admin().MoveReplica(partition, from, to));
   return Json{{"partition", partition.value}, {"from", from.value}, {"to", to.value}};
+}
+
+Result<Json> SetReplicas(Request& request) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"replicas"}));
+  const std::uint64_t replicas = QUORATE_TRY(json.RequiredCount("replicas"));
+  QUORATE_TRY(request.node().admin().SetReplicas(replicas));
+  return Json{{"replicas", replicas}};
 }
 
 Result<Json> Finalize(Request& request) {

@@ -10,6 +10,7 @@ Result<Json> ShowCluster(Request& request);
 Result<Json> ReportInitialized(Request& request);
 Result<Json> TransferLeadership(Request& request);
 Result<Json> MoveReplica(Request& request);
+Result<Json> SetReplicas(Request& request);
 Result<Json> Finalize(Request& request);
 Result<Json> ShowRecovery(Request& request);
 Result<Json> BeginRecovery(Request& request);

@@ -31,16 +31,13 @@ Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectF
 }
 
 Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
-  constexpr std::int64_t kReplicas = 3;
-  if (replicas == 1 ||
-      (replicas == kReplicas && cluster::CountFullNodes(node.DescribeNodes()) >= kReplicas)) {
+  if (replicas == 1 || (replicas > 1 && std::cmp_less_equal(replicas, node.CountReplicasKept()))) {
     return Ok();
   }
   return Error(
       Code::kInvalidArgument,
-      fmt::format(
-          "{} replicas: the cluster decides: three replicas, or one with fewer than three nodes",
-          replicas));
+      fmt::format("{} replicas: the cluster decides, and keeps {}. See `quorate cluster replicas`",
+                  replicas, node.CountReplicasKept()));
 }
 
 Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {

@@ -133,11 +133,14 @@ void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
 void ScrapeMetrics::UpdateGroups(const cluster::Node& node) {
   cluster::ClusterDescription cluster;
   cluster.nodes = node.DescribeNodes();
+  cluster.replicas = node.replicas();
   if (cluster.nodes.empty()) {
     cluster.nodes.push_back(
         {.id = node.id(), .http_address = {}, .peer_address = {}, .alive = true});
   }
   Set("quorate_nodes", "Members of the cluster.", static_cast<double>(cluster.nodes.size()));
+  Set("quorate_replicas_wanted", "Voters that each repository should have: 3 or 5.",
+      static_cast<double>(cluster.replicas));
   Set("quorate_read_replica", "1 if this node is a read replica.", node.is_read_replica() ? 1 : 0);
   Set("quorate_nodes_unreachable", "Members that this node does not reach.",
       static_cast<double>(

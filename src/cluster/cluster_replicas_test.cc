@@ -1,0 +1,102 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+
+#include "cluster/common/versions.h"
+#include "cluster/testing/cluster_fixture.h"
+
+namespace quorate::cluster {
+namespace {
+
+class FiveNodesTest : public ClusterTest {
+ protected:
+  void StartAll() {
+    Replicate("a");
+    Start(3);
+    Start(4);
+    ASSERT_TRUE(Eventually([&] { return CountAlive() == 5; }));
+  }
+  std::ptrdiff_t CountAlive() {
+    return std::ranges::count(nodes_[0]->node->DescribeNodes(), true, &NodeDescription::alive);
+  }
+  // So many nodes have a replica, and all of them sleep.
+  bool SleepsWith(std::size_t voters) {
+    std::size_t replicas = 0;
+    for (const auto& node : nodes_) {
+      const std::size_t known = VotersOf(*node, "a");
+      if ((known != 0 && known != voters) || node->metrics.Value("quorate_partitions_open") > 0) {
+        return false;
+      }
+      replicas += known == voters ? 1 : 0;
+    }
+    return replicas == voters;
+  }
+  ClusterAdmin admin() { return nodes_[0]->node->admin(); }
+};
+
+TEST_F(FiveNodesTest, ASleepingRepositoryFollowsTheNumberOfReplicas) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  StartAll();
+  ASSERT_TRUE(Eventually([&] { return SleepsWith(3); }));
+
+  ASSERT_TRUE(admin().SetReplicas(5));
+  ASSERT_TRUE(Eventually([&] { return SleepsWith(5); }));
+  EXPECT_EQ(Read(*nodes_[4], "a", "k"), "1");
+  ASSERT_TRUE(Eventually([&] { return SleepsWith(5); }));
+
+  ASSERT_TRUE(admin().SetReplicas(3));
+  EXPECT_TRUE(Eventually([&] { return SleepsWith(3); }));
+}
+
+TEST_F(FiveNodesTest, ANewRepositoryHasFiveVotersWhileTwoNodesAreDown) {
+  StartAll();
+  ASSERT_TRUE(admin().SetReplicas(5));
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[4], "a") == 5; }));
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->meta().members().voters.size() == 5; }));
+  Stop(0);
+  EXPECT_EQ(Start(0).node->replicas(), 5U);
+  ASSERT_EQ(Read(*nodes_[0], "a", "k"), "1");
+  Stop(1);
+  Stop(2);
+  ASSERT_TRUE(Eventually([&] { return CountAlive() == 3; }));
+
+  ASSERT_TRUE(nodes_[0]->Create("b"));
+  EXPECT_EQ(VotersOf(*nodes_[0], "b"), 5U);
+  EXPECT_TRUE(Write(*nodes_[3], "a", "k", "2"));
+  EXPECT_TRUE(admin().SetReplicas(5)) << "repeating the command needs only a majority";
+}
+
+TEST_F(FiveNodesTest, FiveReplicasNeedFiveNodesThatRun) {
+  StartAll();
+  Stop(4);
+  ASSERT_TRUE(Eventually([&] { return CountAlive() == 4; }));
+
+  EXPECT_EQ(admin().SetReplicas(4).error().code(), Code::kInvalidArgument);
+  EXPECT_THAT(admin().SetReplicas(5).error().message(),
+              ::testing::HasSubstr("the cluster has 4; node 5 cannot be reached"));
+  EXPECT_EQ(nodes_[0]->node->CountReplicasKept(), 3U);
+}
+
+TEST_F(FiveNodesTest, OnlyFiveReplicasNeedTheNewClusterVersion) {
+  configure_ = [](NodeOptions& options) {
+    if (options.join.empty()) {
+      options.version = kVersionOfFiveReplicas - 1;
+    }
+  };
+  StartAll();
+  Node& upgraded = *nodes_[1]->node;
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::count(upgraded.DescribeNodes(), true, &NodeDescription::alive) == 5;
+  }));
+
+  EXPECT_TRUE(upgraded.admin().SetReplicas(3));
+  EXPECT_THAT(upgraded.admin().SetReplicas(5).error().message(),
+              ::testing::HasSubstr("node 1 runs an earlier release"));
+  EXPECT_EQ(upgraded.replicas(), 3U);
+}
+
+}  // namespace
+}  // namespace quorate::cluster

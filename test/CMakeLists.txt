@@ -7,7 +7,7 @@ set(one_for_each_feature
   access oidc sign_in
   browse downloads json_writes page
   lfs lfs_locks hooks webhooks mirrors gitlab_traffic
-  four_nodes replace_node certificates balance read_replicas stale_reads
+  four_nodes five_replicas replace_node certificates balance read_replicas stale_reads
   backup damaged_replica recover upgrade earlier_releases)
 
 function(quorate_e2e name)
@@ -88,6 +88,7 @@ quorate_e2e(unapplied_push SCRIPT unapplied_push.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(stalled_commands SCRIPT stalled_commands.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(full_queue SCRIPT full_queue.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(two_histories SCRIPT two_histories.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(five_replicas SCRIPT five_replicas.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(leaving_node SCRIPT leaving_node.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(read_replicas SCRIPT read_replicas.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(old_copy SCRIPT old_copy.sh LABEL e2e TIMEOUT 600)

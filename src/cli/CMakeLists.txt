@@ -13,8 +13,11 @@ quorate_module(cli
     cluster/cluster_command_line.h
     cluster/cluster_commands.h
     cluster/cluster_health.h
+    cluster/cluster_replicas.h
     cluster/cluster_status.h
     cluster/cluster_top.h
+    cluster/status_json.h
+    cluster/tolerance.h
     common/answers.h
     common/api_client.h
     common/command_line.h
@@ -66,8 +69,11 @@ quorate_module(cli
     cluster/cluster_command_line.cc
     cluster/cluster_commands.cc
     cluster/cluster_health.cc
+    cluster/cluster_replicas.cc
     cluster/cluster_status.cc
     cluster/cluster_top.cc
+    cluster/status_json.cc
+    cluster/tolerance.cc
     common/answers.cc
     common/api_client.cc
     common/command_line.cc

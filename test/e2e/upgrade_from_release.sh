@@ -70,7 +70,7 @@ restores() {
 }
 
 # Before version 3, ordinary commands raise the version, and the archive has another format.
-newest_version=4
+newest_version=5
 founder=probe QUORATE=$former start_member probe && former_version=$(status probe 's["version"]') && end probe || exit 1
 is_before_version_3=$((former_version < 3))
 mkdir "$work/archive" && touch "$work/config"
@@ -111,7 +111,7 @@ if ((is_before_version_3)); then
   test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
     push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
     test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
-elif ((former_version == newest_version)); then
+elif ((former_version == 4)); then
   test_expect_success 'no push fails while the nodes are upgraded, and both releases prune' '
     replace 1 "$present" && for n in 3 1 2; do
       git init --quiet "gone$n" && test_commit "gone$n" "gone$n" && git -C "gone$n" push --quiet "${url_of[$n]}/other.git" +main &&
@@ -121,6 +121,10 @@ elif ((former_version == newest_version)); then
   test_expect_success 'no push fails while all nodes go back, and are upgraded again' '
     replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done &&
     at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy && replace_all "$present"'
+
+  test_expect_success 'a refused number of replicas leaves the way back open, and finalizing closes it' '
+    test_must_fail at 1 cluster replicas 5 && at 1 cluster replicas 3 && says 1 "s[\"version\"]" 4 && at 1 cluster finalize && push_through 1 &&
+    end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
 else
   test_expect_success 'no push fails while all nodes are upgraded, and quotas wait for the last one' '
     replace 1 "$present" && test_must_fail at 1 quota set tool --each 1g 2>said && grep "node 2 runs an earlier release" said &&
@@ -136,7 +140,7 @@ else
     at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy'
 
   test_expect_success 'no push fails while they are upgraded again, and the first quota shuts out the former release' '
-    replace_all "$present" && at 1 quota set tool --each 1g && says 2 "s[\"version\"]" "$newest_version" && push_through 1 &&
+    replace_all "$present" && at 1 quota set tool --each 1g && says 2 "s[\"version\"]" 4 && push_through 1 &&
     end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
 fi
 

@@ -7,6 +7,7 @@
 
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_health.h"
+#include "cli/cluster/cluster_replicas.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/cluster_top.h"
 
@@ -17,6 +18,7 @@ struct ClusterArguments {
   std::uint64_t partition = 0;
   std::uint64_t node = 0;
   std::uint64_t target = 0;  // Another node.
+  std::uint64_t replicas = 0;
   bool undo = false;
   bool json = false;
   bool all = false;
@@ -45,6 +47,17 @@ void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
       ->add_option("--stop", arguments.stop,
                    "Exit with 0 if this node may be stopped now, healthy or not.")
       ->check(CLI::PositiveNumber);
+}
+
+void AddClusterReplicas(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
+  line.AddClientCommand(
+          cluster, "replicas",
+          "Show or set the number of voters of every repository. 3 survive the failure of one "
+          "node, and 5 of two.",
+          [&arguments](ApiClient& c) { return ClusterReplicas(c, arguments.replicas); })
+      ->add_option("NUMBER", arguments.replicas,
+                   "5 needs five nodes that can vote, and finishes an upgrade.")
+      ->check(CLI::IsMember({"3", "5"}));
 }
 
 void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
@@ -89,6 +102,7 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   status->add_flag("--json", arguments.json, "Print JSON.");
   status->add_flag("--all", arguments.all, "List every partition, also beyond 200.");
   AddClusterHealth(line, *cluster);
+  AddClusterReplicas(line, *cluster, arguments);
   CLI::App* top = line.AddClientCommand(
       *cluster, "top", "Show which callers and repositories use the nodes now.",
       [&arguments](ApiClient& c) { return ClusterTop(c, arguments.json, arguments.rows); });

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/cluster/cluster_health.h"
+#include "cli/cluster/status_json.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "env/wait.h"
@@ -77,10 +78,14 @@ void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
     return one.value("id", std::uint64_t{0}) != leaving && !one.value("leaving", false) &&
            !one.value("read_replica", false);
   };
-  if (std::ranges::count_if(status.value("nodes", Json::array()), stays) < 3) {
+  const auto remaining = std::ranges::count_if(status.value("nodes", Json::array()), stays);
+  if (remaining < 3) {
     Print(
         "fewer than three nodes remain: one disk will acknowledge pushes, and its node must not "
         "fail\n");
+  } else if (std::cmp_less(remaining, ReplicasOf(status))) {
+    Print("fewer than {} nodes remain: repositories will survive the failure of only one\n",
+          ReplicasOf(status));
   }
 }
 
@@ -221,7 +226,6 @@ std::string WarnOfStop(const Json& status, std::uint64_t node) {
   std::set<std::uint64_t> missed;
   for (const Json& partition : status.value("partitions", Json::array())) {
     auto others = partition.value("voters", std::vector<std::uint64_t>());
-    const std::size_t voters = others.size();
     if (std::erase(others, node) == 0) {
       continue;
     }
@@ -229,7 +233,7 @@ std::string WarnOfStop(const Json& status, std::uint64_t node) {
       const Json* const listed = FindNode(status, other);
       return listed != nullptr && listed->value("alive", false);
     });
-    if (running <= voters / 2) {
+    if (running < MajorityOf(partition)) {
       needing += 1;
       missed.insert(others.begin(), others.end());
     }
@@ -276,7 +280,7 @@ Status ClusterDiscard(ApiClient& client, std::uint64_t node) {
 
 Status ClusterReplace(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/replace", ""));
-  // Replicas stay while fewer than three other nodes run, which may last only for a moment.
+  // Replicas stay while too few other nodes run, which may last only for a moment.
   for (int stopped = 0;; ++stopped) {
     const int left =
         QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kReplacement)).value("replicas", 0);
@@ -284,11 +288,10 @@ Status ClusterReplace(ApiClient& client, std::uint64_t node) {
       break;
     }
     if (stopped == kStoppedMax) {
-      return Error(
-          Code::kUnavailable,
-          fmt::format("node {} still has {} replicas, because fewer than three other nodes "
-                      "can take them. They move as soon as three can",
-                      node, left));
+      return Error(Code::kUnavailable,
+                   fmt::format("node {} still has {} replicas, because too few other nodes "
+                               "can take them. They move as soon as enough can",
+                               node, left));
     }
     env::Sleep(std::chrono::seconds(1));
   }

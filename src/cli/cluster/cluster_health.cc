@@ -9,90 +9,13 @@
 #include <set>
 #include <utility>
 
+#include "cli/cluster/status_json.h"
+#include "cli/cluster/tolerance.h"
 #include "cli/common/terminal.h"
 #include "env/wait.h"
 
 namespace quorate::cli {
 namespace {
-
-constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
-constexpr std::size_t kFullVoters = 3;
-constexpr std::uint64_t kWorkingSyncMicrosMax =
-    3'000'000;  // A sync that hangs counts with its age.
-
-// The member of an object, without a copy. Null counts as an empty list.
-const Json& MemberOf(const Json& object, const char* name) {
-  static const Json none;
-  const auto found = object.find(name);
-  return found == object.end() ? none : *found;
-}
-
-std::uint64_t NumberOf(const Json& object, const char* name) {
-  const Json& number = MemberOf(object, name);
-  return number.is_number_integer() ? number.get<std::uint64_t>() : 0;
-}
-
-bool Lags(const Json& replica) {
-  return replica.contains("copy") || NumberOf(replica, "behind") > kBehindNormally;
-}
-
-// A node that is connected may still be starting.
-bool Answers(const Json& node) {
-  return node.value("alive", false) && !MemberOf(node, "join").is_null();
-}
-
-std::string NameOf(const Json& partition) {
-  return NumberOf(partition, "id") == 1 ? "the catalog" : List(partition, "repositories");
-}
-
-// By node that answers: its partitions that are fenced or damaged.
-std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status) {
-  std::map<std::uint64_t, std::set<std::uint64_t>> broken;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (Answers(node)) {
-      std::set<std::uint64_t>& partitions = broken[NumberOf(node, "id")];
-      for (const char* list : {"fenced_partitions", "damaged_partitions"}) {
-        for (const Json& partition : MemberOf(node, list)) {
-          partitions.insert(partition.get<std::uint64_t>());
-        }
-      }
-    }
-  }
-  return broken;
-}
-
-// Why a node that answers cannot be counted on for the next push, or nothing.
-std::string HindranceOf(const Json& node) {
-  if (node.value("stopping", false)) {
-    return "is stopping";
-  }
-  if (!MemberOf(node, "unanswered").empty()) {
-    return "has not reported on: " + List(node, "unanswered");
-  }
-  return MemberOf(node, "spare_bytes") == 0 ? "has a full disk" : "";
-}
-
-// By node: those that it reaches and that reach it, itself included. Only nodes that take pushes.
-std::map<std::uint64_t, std::set<std::uint64_t>> FindLinks(const Json& status) {
-  std::set<std::uint64_t> usable;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (Answers(node) && HindranceOf(node).empty() &&
-        NumberOf(node, "sync_micros") <= kWorkingSyncMicrosMax) {
-      usable.insert(NumberOf(node, "id"));
-    }
-  }
-  std::map<std::uint64_t, std::set<std::uint64_t>> links;
-  for (const std::uint64_t node : usable) {
-    links.emplace(node, usable);
-  }
-  for (const Json& node : MemberOf(status, "nodes")) {
-    for (const Json& other : MemberOf(node, "unreachable")) {
-      links[NumberOf(node, "id")].erase(other.get<std::uint64_t>());
-      links[other.get<std::uint64_t>()].erase(NumberOf(node, "id"));
-    }
-  }
-  return links;
-}
 
 std::string DescribeStops(const Json& status) {
   std::vector<std::uint64_t> may_stop;
@@ -247,47 +170,6 @@ std::vector<std::string> FindTroubles(const Json& status) {
   return troubles;
 }
 
-Status CheckMayStop(const Json& status, std::uint64_t node) {
-  const Json& nodes = MemberOf(status, "nodes");
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [node](const Json& one) { return NumberOf(one, "id") == node; })) {
-    return Error(Code::kNotFound, fmt::format("there is no node {}", node));
-  }
-  const auto broken = FindBroken(status);
-  auto links = FindLinks(status);
-  for (const Json& partition : MemberOf(status, "partitions")) {
-    std::size_t voters = 0;
-    std::vector<std::uint64_t> remaining;
-    bool has_vote = false;
-    for (const Json& replica : MemberOf(partition, "replicas")) {
-      if (replica.value("votes", false)) {
-        const auto there = broken.find(NumberOf(replica, "node"));
-        const bool is_sound = there != broken.end() &&
-                              !there->second.contains(NumberOf(partition, "id")) && !Lags(replica);
-        const bool is_it = NumberOf(replica, "node") == node;
-        voters += 1;
-        if (is_sound && !is_it) {
-          remaining.push_back(NumberOf(replica, "node"));
-        }
-        has_vote = has_vote || is_it;
-      }
-    }
-    // The status leaves out a voter whose node was removed, but its group still counts it.
-    voters = NumberOf(partition, "replicas_missing") > 0 ? std::max(voters, kFullVoters) : voters;
-    const auto can_lead = [&](std::uint64_t leader) {
-      const auto reached = std::ranges::count_if(
-          remaining, [&](std::uint64_t voter) { return links[leader].contains(voter); });
-      return 2 * static_cast<std::size_t>(reached) > voters;
-    };
-    if (has_vote && std::ranges::none_of(remaining, can_lead)) {
-      return Error(Code::kUnavailable,
-                   fmt::format("node {} may not be stopped now: {} would have no majority", node,
-                               NameOf(partition)));
-    }
-  }
-  return Ok();
-}
-
 Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
   const auto deadline = std::chrono::steady_clock::now() + arguments.wait;
   std::string reported;
@@ -304,6 +186,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
     }
     if (status && arguments.stop == 0) {
       Print("{}{}\n", verdict ? "the cluster is healthy; " : "", DescribeStops(*status));
+      Print("{}\n", DescribeTolerance(*status));
       for (const Json& advice : MemberOf(*status, "advice")) {
         Print("{}\n", advice.get<std::string>());
       }

@@ -24,7 +24,5 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments);
 std::string TroubleOf(const Json& partition);
 // Why the cluster is not healthy, one phrase each.
 std::vector<std::string> FindTroubles(const Json& status);
-// Ok if every partition keeps a majority of intact, current replicas without this node.
-Status CheckMayStop(const Json& status, std::uint64_t node);
 
 }  // namespace quorate::cli

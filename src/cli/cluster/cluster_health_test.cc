@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cli/cluster/tolerance.h"
 #include "env/testing/scripted_http_server.h"
 
 namespace quorate::cli {
@@ -12,15 +13,25 @@ using ::testing::ElementsAre;
 
 class ClusterHealthTest : public ::testing::Test {
  protected:
-  ClusterHealthTest() {
+  ClusterHealthTest() { Replicate("aaa"); }
+
+  // One letter for the zone of each node.
+  void Replicate(const std::string& zones) {
+    status_ = Json();
     Json replicas;
-    for (const int id : {1, 2, 3}) {
-      status_["nodes"].push_back({{"id", id}, {"alive", true}, {"join", true}});
+    Json voters;
+    for (std::size_t id = 1; id <= zones.size(); ++id) {
+      status_["nodes"].push_back(
+          {{"id", id}, {"alive", true}, {"join", true}, {"zone", zones.substr(id - 1, 1)}});
       replicas.push_back({{"node", id}, {"votes", true}, {"behind", 0}});
+      voters.push_back(id);
     }
     for (const int id : {1, 2}) {
-      status_["partitions"].push_back(
-          {{"id", id}, {"leader", 1}, {"repositories", {"tool"}}, {"replicas", replicas}});
+      status_["partitions"].push_back({{"id", id},
+                                       {"leader", 1},
+                                       {"repositories", {"tool"}},
+                                       {"voters", voters},
+                                       {"replicas", replicas}});
     }
   }
   std::vector<std::uint64_t> MayStop() const {
@@ -36,6 +47,32 @@ TEST_F(ClusterHealthTest, AnyNodeOfAHealthyClusterMayStop) {
   EXPECT_THAT(FindTroubles(status_), ElementsAre());
   EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
   EXPECT_EQ(CheckMayStop(status_, 4).error().code(), Code::kNotFound);
+}
+
+TEST_F(ClusterHealthTest, TheToleranceIsThatOfTheWeakestPartition) {
+  Replicate("aaaaa");
+  EXPECT_EQ(DescribeTolerance(status_), "Every partition now survives the failure of any 2 nodes.");
+  status_["nodes"][4]["alive"] = false;
+  EXPECT_EQ(DescribeTolerance(status_),
+            "Every partition now survives the failure of any one node.");
+  EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
+  status_["nodes"][0]["damaged_partitions"] = {2};
+  EXPECT_EQ(DescribeTolerance(status_), "The failure of one node can now stop tool.");
+  EXPECT_THAT(MayStop(), ElementsAre(1));
+  status_["partitions"][1]["replicas"][1]["behind"] = 101;
+  EXPECT_EQ(DescribeTolerance(status_), "Too few voters of tool are usable now.");
+}
+
+TEST_F(ClusterHealthTest, TheToleranceNamesAZoneWithMostVoters) {
+  Replicate("aabbc");
+  EXPECT_THAT(DescribeTolerance(status_), ::testing::EndsWith("any 2 nodes, or of any one zone."));
+  Replicate("aaabc");
+  EXPECT_THAT(DescribeTolerance(status_), ::testing::EndsWith("any 2 nodes, but not of zone a."));
+}
+
+TEST_F(ClusterHealthTest, VotersOnRemovedNodesCountForTheMajority) {
+  status_["partitions"][1]["majority"] = 3;
+  EXPECT_THAT(MayStop(), ElementsAre());
 }
 
 TEST_F(ClusterHealthTest, ANodeThatIsConnectedButStillStartsDoesNotCount) {

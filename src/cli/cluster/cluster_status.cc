@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/cluster/cluster_health.h"
+#include "cli/cluster/cluster_replicas.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
 
@@ -240,6 +241,10 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   }
   PrintCopies(partitions);
   PrintShortage(partitions);
+  if (document.value("nodes", Json::array()).size() > 1) {
+    Print("\n");
+    PrintReplicas(document);
+  }
   PrintMeasurements(document.value("nodes", Json::array()));
   PrintEvents(document.value("nodes", Json::array()));
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));

@@ -65,8 +65,8 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
                      "The branch that HEAD points to (default main).");
   create
       ->add_option("--replicas", arguments.replicas,
-                   "With 3, fail unless the cluster has three nodes. The cluster always keeps "
-                   "three replicas if it can.")
+                   "Fail unless the cluster keeps at least so many. `quorate cluster replicas` "
+                   "sets the number.")
       ->check(CLI::Range(0, 7));
   create->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
 }

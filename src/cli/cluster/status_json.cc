@@ -1,0 +1,73 @@
+#include "cli/cluster/status_json.h"
+
+#include <algorithm>
+
+namespace quorate::cli {
+namespace {
+
+constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
+constexpr std::uint64_t kReplicasOfEarlierReleases = 3;
+
+}  // namespace
+
+const Json& MemberOf(const Json& object, const char* name) {
+  static const Json none;
+  const auto found = object.find(name);
+  return found == object.end() ? none : *found;
+}
+
+std::uint64_t NumberOf(const Json& object, const char* name) {
+  const Json& number = MemberOf(object, name);
+  return number.is_number_integer() ? number.get<std::uint64_t>() : 0;
+}
+
+bool Lags(const Json& replica) {
+  return replica.contains("copy") || NumberOf(replica, "behind") > kBehindNormally;
+}
+
+bool Answers(const Json& node) {
+  return node.value("alive", false) && !MemberOf(node, "join").is_null();
+}
+
+std::string NameOf(const Json& partition) {
+  return NumberOf(partition, "id") == 1 ? "the catalog" : List(partition, "repositories");
+}
+
+std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status) {
+  std::map<std::uint64_t, std::set<std::uint64_t>> broken;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (Answers(node)) {
+      std::set<std::uint64_t>& partitions = broken[NumberOf(node, "id")];
+      for (const char* list : {"fenced_partitions", "damaged_partitions"}) {
+        for (const Json& partition : MemberOf(node, list)) {
+          partitions.insert(partition.get<std::uint64_t>());
+        }
+      }
+    }
+  }
+  return broken;
+}
+
+std::string HindranceOf(const Json& node) {
+  if (node.value("stopping", false)) {
+    return "is stopping";
+  }
+  if (!MemberOf(node, "unanswered").empty()) {
+    return "has not reported on: " + List(node, "unanswered");
+  }
+  return MemberOf(node, "spare_bytes") == 0 ? "has a full disk" : "";
+}
+
+std::uint64_t ReplicasOf(const Json& status) {
+  return status.value("replicas", kReplicasOfEarlierReleases);
+}
+
+std::uint64_t MajorityOf(const Json& partition) {
+  // The status leaves out a voter whose node was removed, but its group still counts it.
+  const std::uint64_t at_least =
+      NumberOf(partition, "replicas_missing") > 0 ? kReplicasOfEarlierReleases : 0;
+  return partition.value(
+      "majority", std::max<std::uint64_t>(MemberOf(partition, "voters").size(), at_least) / 2 + 1);
+}
+
+}  // namespace quorate::cli

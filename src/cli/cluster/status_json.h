@@ -1,0 +1,32 @@
+// Reads facts from the answer to GET /api/v1/cluster. Earlier releases lack some of its members.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "cli/common/answers.h"
+
+namespace quorate::cli {
+
+// The member of an object, without a copy. Null counts as an empty list.
+const Json& MemberOf(const Json& object, const char* name);
+// 0 if it is missing.
+std::uint64_t NumberOf(const Json& object, const char* name);
+
+// The voters that each repository should have.
+std::uint64_t ReplicasOf(const Json& status);
+// The votes that a partition needs.
+std::uint64_t MajorityOf(const Json& partition);
+std::string NameOf(const Json& partition);
+bool Lags(const Json& replica);
+
+// A node that is connected may still be starting.
+bool Answers(const Json& node);
+// Why a node that answers cannot be counted on for the next push, or nothing.
+std::string HindranceOf(const Json& node);
+// By node that answers: its partitions that are fenced or damaged.
+std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status);
+
+}  // namespace quorate::cli

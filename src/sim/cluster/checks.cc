@@ -13,9 +13,6 @@
 namespace quorate::sim {
 namespace {
 
-constexpr std::size_t kWantedVoters = 3;
-constexpr std::size_t kMetaVoters = 5;
-
 // By every replica on these nodes, because some may have missed changes of the members.
 bool HasMajority(const RunLog& log, const RunState::Nodes& nodes, const SimulatedNode* harmed,
                  PartitionId partition) {
@@ -44,9 +41,14 @@ bool HasMajority(const RunLog& log, const RunState::Nodes& nodes, const Simulate
 
 }  // namespace
 
+std::size_t ReplicasOf(const RunState& place) {
+  return place.nodes().front()->life()->node().replicas();
+}
+
 std::string FindUnrest(const RunState& place, const RunLog& log) {
   const std::size_t size = place.nodes().size();
   const std::size_t odd = size - (size % 2 == 0 ? 1 : 0);
+  const std::size_t wanted = ReplicasOf(place);
   std::set<NodeId> ids;
   for (const auto& node : place.nodes()) {
     ids.insert(node->id());
@@ -60,6 +62,9 @@ std::string FindUnrest(const RunState& place, const RunLog& log) {
         size + place.read_replicas().size()) {
       return fmt::format("{} knows {} nodes", node->name(), life->node().DescribeNodes().size());
     }
+    if (life->node().replicas() != wanted) {
+      return node->name() + " knows another number of replicas";
+    }
     const auto partitions = life->node().DescribePartitions();
     if (!partitions) {
       return node->name() + ": " + partitions.error().ToString();
@@ -68,8 +73,8 @@ std::string FindUnrest(const RunState& place, const RunLog& log) {
       // A lost node keeps its vote if nobody can take it, and the others are an even number.
       const bool has_lost =
           std::erase_if(one.voters, [&ids](NodeId id) { return !ids.contains(id); }) > 0;
-      const std::size_t voters =
-          std::min(has_lost ? size : odd, one.id == kMetaPartition ? kMetaVoters : kWantedVoters);
+      const std::size_t voters = std::min(
+          has_lost ? size : odd, one.id == kMetaPartition ? cluster::kReplicasMax : wanted);
       if (std::ranges::count(one.voters, life->node().id()) == 0) {
         if (one.voters.empty() || std::ranges::count(one.learners, life->node().id()) > 0) {
           continue;
@@ -79,7 +84,7 @@ std::string FindUnrest(const RunState& place, const RunLog& log) {
       }
       // Five votes of the catalog may not fit the zones.
       const bool fits_zones = one.id == kMetaPartition && !life->world().options.zone.empty() &&
-                              one.voters.size() == kWantedVoters;
+                              one.voters.size() == wanted;
       if (one.fenced || (one.voters.size() != voters && !fits_zones) ||
           (has_lost && one.voters.size() % 2 == 1)) {
         return fmt::format("{} has a replica of partition {} with {} voters{}", node->name(),
@@ -140,7 +145,7 @@ std::string FindDifference(RunState& place, SimulatedRepository& repository) {
                        readers.rbegin()->second, repository.name, readers.begin()->first,
                        readers.rbegin()->first);
   }
-  return replicas < std::min(kWantedVoters, place.nodes().size())
+  return replicas < std::min(ReplicasOf(place), place.nodes().size())
              ? fmt::format("{} has {} replicas; {}", repository.name, replicas, trouble)
              : std::string();
 }

@@ -10,6 +10,9 @@
 
 namespace quorate::sim {
 
+// The number that the first node knows, which must run.
+std::size_t ReplicasOf(const RunState& place);
+
 // Each group has all its members, and each member knows that.
 std::string FindUnrest(const RunState& place, const RunLog& log);
 // All groups sleep, and their replicas have applied the same. Opens nothing.

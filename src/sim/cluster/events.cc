@@ -67,6 +67,8 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
       {"drained-create", 1, 3, &SimulationRun::CreateBesideDrained},
       {"rot", 1, 3, &SimulationRun::RotAndCopy},
       {"idle-leader", 1, 3, &SimulationRun::LoseIdleLeader},
+      {"replicas", 20, 5, &SimulationRun::ChangeReplicas},
+      {"two-disks", 3, 5, &SimulationRun::LoseTwoDisks},
       {"archive-away", 3, 1, &SimulationRun::LoseArchive},
   });
   return kEvents;

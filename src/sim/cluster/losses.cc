@@ -121,7 +121,8 @@ void SimulationRun::LoseMajority() {
     const auto survives = [nodes = place_.nodes()](NodeId id) {
       return std::ranges::count(nodes, id, &SimulatedNode::id) > 0;
     };
-    if (undisturbed && std::ranges::count_if(voters, survives) >= 2) {
+    if (undisturbed && voters.size() > 1 &&
+        2 * std::ranges::count_if(voters, survives) > std::ssize(voters)) {
       intact.emplace(partition, voters);
     }
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/cluster_admin.h"
+#include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
 
 namespace quorate::sim {
@@ -17,7 +18,8 @@ constexpr const char* kWrongAddress = "nowhere";
 }  // namespace
 
 void SimulationRun::Join() {
-  if (size() < kNodesMax) {
+  if (size() <
+      kNodesMax + (has_had_five_ ? 1 : 0)) {  // One of five replicas needs a place to move to.
     SimulatedNode& node = AddNode();
     Tell(node.name() + " joins");
     Repair();
@@ -112,6 +114,42 @@ void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
     return fmt::format("node {} has not left: {}", id.value,
                        removed ? "it leaves" : removed.error().ToString());
   });
+}
+
+void SimulationRun::ChangeReplicas() {
+  if (const std::shared_ptr<NodeLife> life = AnyNode().life()) {
+    const bool has_five = life->node().replicas() == cluster::kReplicasMax;
+    SetReplicas(life, has_five ? cluster::kDefaultReplicas : cluster::kReplicasMax);
+  }
+}
+
+// It may be refused, or have an unknown outcome.
+void SimulationRun::SetReplicas(std::shared_ptr<NodeLife> life, std::size_t replicas) {
+  has_had_five_ = true;
+  place_.disks_meant = std::min<int>(place_.disks_meant, 2);
+  errands_.emplace_back([this, life = std::move(life), replicas]() mutable {
+    const Status set = life->node().admin().SetReplicas(replicas);
+    Tell(fmt::format("{} replicas through {}: {}", replicas, life->name(),
+                     set ? "ok" : set.error().ToString()));
+    life.reset();
+  });
+}
+
+// Five replicas lose nothing, and serve.
+void SimulationRun::LoseTwoDisks() {
+  if (const SimulatedNode* const node = AnyNodeAtRest(cluster::kReplicasMax)) {
+    SetReplicas(node->life(), cluster::kReplicasMax);
+  }
+  SimulatedNode* const node = AnyNodeAtRest(cluster::kReplicasMax);
+  if (node == nullptr || ReplicasOf(place_) != cluster::kReplicasMax) {
+    return;
+  }
+  Work(milliseconds(prng_.Below(20)));
+  may_harm_ = false;
+  place_.disks_meant = 1;
+  Wipe(AnyOther(*node));
+  Wipe(*node);
+  ExpectReaders();
 }
 
 // The removal comes first, so the cluster is smaller for a while.

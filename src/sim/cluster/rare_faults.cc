@@ -149,7 +149,7 @@ void SimulationRun::DrainNode() {
 
 void SimulationRun::StayAway() {
   SimulatedNode* const node = AnyNodeAtRest(4);
-  if (node == nullptr) {
+  if (node == nullptr || size() <= ReplicasOf(place_)) {
     return;
   }
   const NodeId id = node->life()->node().id();

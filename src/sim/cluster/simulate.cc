@@ -189,6 +189,9 @@ void SimulationRun::Begin() {
       errands_.clear();  // Waits for it.
     }
   }
+  if (nodes >= cluster::kReplicasMax && options_.seed % 2 == 0) {
+    SetReplicas(place_.nodes().front()->life(), cluster::kReplicasMax);
+  }
   for (std::uint64_t left = options_.read_replicas ? 1 + prng_.Below(2) : 0; left > 0; --left) {
     AddReadReplica();
   }
@@ -363,11 +366,11 @@ void SimulationRun::Calm() {
   });
   ExpectReadReplicasServe();
   may_harm_ = size() >= 3;
-  place_.disks_meant = may_harm_ ? 2 : 1;
   harmed_ = rotten_ = nullptr;
   if (place_.failure()) {
     return;
   }
+  place_.disks_meant = static_cast<int>(cluster::VotersFor(size(), ReplicasOf(place_)) / 2 + 1);
   Tell("the cluster is at rest");
   CheckAgain();
 }

@@ -194,6 +194,9 @@ class SimulationRun {
   void FailToJoin();
   void Leave();
   void ReplaceNode();
+  void ChangeReplicas();
+  void SetReplicas(std::shared_ptr<NodeLife> life, std::size_t replicas);
+  void LoseTwoDisks();
   void FinishLeaving();
   void RemoveLost();
   void DeleteLostAsAdvised(const std::string& refusal, NodeLife& through);
@@ -234,6 +237,7 @@ class SimulationRun {
   bool slow_copies_ = false;
   std::atomic<milliseconds> rest_;  // Of a client.
   bool zones_ = false;
+  bool has_had_five_ = false;  // Replicas, perhaps.
   SimulatedNode::Store store_ = SimulatedNode::Store::kMemory;
   int last_repository_ = 0;
   int last_node_ = 0;

@@ -1,4 +1,4 @@
-"""Counts the round trips between four nodes that a client waits for.
+"""Counts the round trips between nodes that a client waits for, with three and five replicas and one node more.
 
 The count is the best time with delayed links, less the best time without a delay, divided by the delay.
 """
@@ -7,12 +7,13 @@ import json
 import os
 import pathlib
 import shutil
+import subprocess
 import time
 import urllib.request
 from collections.abc import Callable
 
 from measure import Bench
-from nodes import SIZE, Node, wait_until
+from nodes import Node, wait_until
 from servers import Server, git
 from slow_links import SlowLinks
 
@@ -68,20 +69,20 @@ class Client:
         return self.timed_git("push", f"{node.url}/{REPOSITORY}.git", "main")
 
 
-def find_roles(nodes: dict[int, Node]) -> dict[str, Node]:
+def find_roles(nodes: dict[int, Node], replicas: int) -> dict[str, Node]:
     """Waits until the repository has a leader and all its voters."""
     roles: dict[str, Node] = {}
 
     def settled() -> bool:
         for number, node in nodes.items():
             group = node.partition(REPOSITORY)
-            if group.get("leader") == number and len(group["voters"]) == SIZE and not group["learners"]:
+            if group.get("leader") == number and len(group["voters"]) == replicas and not group["learners"]:
                 voters = set(group["voters"])
                 roles.update(zip(ROLES, (node, nodes[min(voters - {number})], nodes[min(nodes.keys() - voters)]), strict=True))
                 return True
         return False
 
-    wait_until(settled, f"the repository has a leader and {SIZE} voters", interval=0.3)
+    wait_until(settled, f"the repository has a leader and {replicas} voters", interval=0.3)
     return roles
 
 
@@ -94,12 +95,13 @@ def count_trips(work: Work, node: Node, links: SlowLinks, rounds: int) -> float:
     return (far - near) / ROUND_TRIP_SECONDS
 
 
-def round_trip_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server]) -> None:
+def add_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], replicas: int) -> None:
     links, client = SlowLinks(), Client(folder / "client")
     nodes: dict[int, Node] = {}  # By id, which follows the order of joining.
-    for number in range(1, SIZE + 2):
+    for number in range(1, replicas + 2):
         nodes[number] = FarNode(binary, folder / f"node{number}", nodes[1].peer if nodes else "", links)
         servers.append(nodes[number])
+    subprocess.run([binary, "cluster", "replicas", str(replicas), "--server", nodes[1].url], check=True, stdout=subprocess.DEVNULL)
     nodes[1].create(REPOSITORY)
     client.push(nodes[1])
     works: dict[str, Work] = {
@@ -112,9 +114,14 @@ def round_trip_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, se
     }
     for name, work in works.items():
         roles: dict[str, Node] = {}
-        while (present := find_roles(nodes)) != roles:  # Measures again if the balancer has changed a role.
+        while (present := find_roles(nodes, replicas)) != roles:  # Measures again if the balancer has changed a role.
             roles = present
             counts = [count_trips(work, node, links, bench.rounds) for node in roles.values()]
-        bench.row(f"round trips: {name}", "/".join(f"{count:.1f}" for count in counts), "", " / ".join(ROLES))
+        bench.row(f"round trips, {replicas} replicas: {name}", "/".join(f"{count:.1f}" for count in counts), "", " / ".join(ROLES))
     for _ in nodes:
         servers.pop().stop()
+
+
+def round_trip_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server]) -> None:
+    for replicas in (3, 5):
+        add_rows(bench, binary, folder / f"replicas{replicas}", servers, replicas)

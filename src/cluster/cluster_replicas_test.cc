@@ -69,6 +69,21 @@ TEST_F(FiveNodesTest, ANewRepositoryHasFiveVotersWhileTwoNodesAreDown) {
   EXPECT_TRUE(admin().SetReplicas(5)) << "repeating the command needs only a majority";
 }
 
+TEST_F(FiveNodesTest, ASixthNodeReplacesOneOfTwoThatAreDown) {
+  StartAll();
+  ASSERT_TRUE(admin().SetReplicas(5));
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[4], "a") == 5; }));
+  Stop(3);
+  Stop(4);
+  ASSERT_TRUE(Eventually([&] { return CountAlive() == 3; }));
+  EXPECT_EQ(admin().ReplaceNode(NodeId{5}).error().code(), Code::kConflict);
+  Start(5);
+  ASSERT_TRUE(Eventually([&] { return CountAlive() == 4; }));
+
+  ASSERT_TRUE(admin().ReplaceNode(NodeId{5}));
+  EXPECT_TRUE(Eventually([&] { return VotersOfLast(*nodes_[0]).back() == NodeId{6}; }));
+}
+
 TEST_F(FiveNodesTest, FiveReplicasNeedFiveNodesThatRun) {
   StartAll();
   Stop(4);

@@ -156,6 +156,18 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
   return view;
 }
 
+// The nodes on which a repository can have members. Five voters can repair themselves while one of them is away.
+std::size_t CountPlaces(const GroupState& group, const NodesForReplicas& nodes) {
+  const auto is_away = [&nodes](ReplicaId voter) {
+    return !Has(nodes.usable, voter) && !Has(nodes.leaving, voter) && !Has(nodes.gone, voter);
+  };
+  const std::vector<ReplicaId>& voters = group.members.voters;
+  return nodes.usable.size() +
+         (voters.size() < kReplicasMax
+              ? 0
+              : static_cast<std::size_t>(std::ranges::count_if(voters, is_away)));
+}
+
 class Planner {
  public:
   Planner(const GroupState& group, const NodesForReplicas& nodes, const Weights& weights)
@@ -167,8 +179,10 @@ class Planner {
         nodes_(std::move(view.nodes)),
         waits_(view.waits),
         meta_(group.partition == kMetaPartition),
-        voters_(meta_ ? MetaVotersFor(nodes_) : VotersFor(nodes_.usable.size(), nodes_.replicas)),
-        members_(meta_ ? nodes_.usable.size() : std::min(nodes_.usable.size(), nodes_.replicas)) {
+        voters_(meta_ ? MetaVotersFor(nodes_)
+                      : VotersFor(CountPlaces(group, nodes_), nodes_.replicas)),
+        members_(meta_ ? nodes_.usable.size()
+                       : std::min(CountPlaces(group, nodes_), nodes_.replicas)) {
     for (const ReplicaId voter : group.members.voters) {
       (IsUnwanted(voter) ? unwanted_voters_ : good_voters_).push_back(voter);
     }
@@ -196,6 +210,11 @@ class Planner {
     if (const std::optional<ReplicaId> sole = FindSoleVoter()) {
       return LeaveVoteTo(*sole);
     }
+    const bool leaves = std::ranges::any_of(
+        unwanted_voters_, [this](ReplicaId voter) { return Has(nodes_.leaving, voter); });
+    if (!leaves && KeepsGoneVoters()) {
+      return ReplaceOneGoneVoter();
+    }
     if (good_voters_.size() < voters_) {
       return Promote();
     }
@@ -203,13 +222,13 @@ class Planner {
     if (vote && (vote->change || unwanted_voters_.empty())) {
       return *vote;
     }
-    const bool leaves = std::ranges::any_of(
-        unwanted_voters_, [this](ReplicaId voter) { return Has(nodes_.leaving, voter); });
     if (leaves) {
-      return nodes_.others && WouldLoseVotes() ? MemberPlan() : DropUnwanted(DemoteSurplus());
-    }
-    if (KeepsGoneVoters()) {
-      return ReplaceOneGoneVoter();
+      if (nodes_.others && WouldLoseVotes()) {
+        return {};
+      }
+      return !meta_ && voters_ > 1 && good_voters_.size() > voters_
+                 ? ShedVotes(voters_, consensus::ConfChangeKind::kAddLearner)
+                 : DropUnwanted(DemoteSurplus());
     }
     // With an even number left, as many may fail as with the one that is gone.
     if (!unwanted_voters_.empty() && good_voters_.size() % 2 == 1) {
@@ -219,7 +238,9 @@ class Planner {
         GoodMembers() > nodes_.replicas) {
       return DropSurplus();
     }
-    if (const std::optional<MemberPlan> safer = meta_ ? SpreadVotes() : std::nullopt) {
+    // The balancer spreads the groups that have no learner for good.
+    const bool keeps_learners = meta_ || IsShortOfFive();
+    if (const std::optional<MemberPlan> safer = keeps_learners ? SpreadVotes() : std::nullopt) {
       return *safer;
     }
     // Until the others are back. A group that sleeps would stay as it is.
@@ -235,6 +256,7 @@ class Planner {
   bool IsUnwanted(ReplicaId replica) const {
     return Has(nodes_.gone, replica) || Has(nodes_.leaving, replica);
   }
+  bool IsShortOfFive() const { return voters_ >= kDefaultReplicas && voters_ < nodes_.replicas; }
   std::size_t GoodMembers() const { return good_voters_.size() + good_learners_.size(); }
 
   static MemberPlan Change(Steps steps) {
@@ -267,7 +289,11 @@ class Planner {
 
   // All at once: with an even number of voters in between, one lost node could stop the group.
   MemberPlan Promote() const {
-    const std::size_t missing = voters_ - good_voters_.size();
+    // A group gets three voters first, which must not wait for the copies of two more.
+    const bool lacks_three = !meta_ && good_voters_.size() < kDefaultReplicas &&
+                             group_.members.voters.size() <= kDefaultReplicas;
+    const std::size_t missing =
+        (lacks_three ? std::min(voters_, kDefaultReplicas) : voters_) - good_voters_.size();
     Steps steps;
     for (const ReplicaId learner : good_learners_) {
       if (steps.size() < missing && MayVote(learner)) {
@@ -283,10 +309,7 @@ class Planner {
   }
 
   // Whether the group would have fewer votes without the nodes that leave, although others may be back soon.
-  bool WouldLoseVotes() const {
-    return good_voters_.size() > voters_ ||
-           (voters_ >= kDefaultReplicas && voters_ < nodes_.replicas);
-  }
+  bool WouldLoseVotes() const { return good_voters_.size() > voters_ || IsShortOfFive(); }
 
   // Three of five could drop the other two. But writes would then be on two disks, and a zone that returns would have to
   // copy everything.
@@ -297,7 +320,7 @@ class Planner {
            std::ranges::any_of(unwanted_voters_, may_return);
   }
 
-  // Too few nodes are free to replace them all. A removed one goes first.
+  // One at a time, because too few nodes may be free for all. A removed one goes first.
   MemberPlan ReplaceOneGoneVoter() const {
     if (good_learners_.empty() || !MayVote(good_learners_.front())) {
       return {.complete = good_learners_.empty() && GoodMembers() >= members_};
@@ -421,15 +444,20 @@ class Planner {
     return runs(voter) && away != voters.end() ? *away : voter;
   }
 
-  // What a move that was given up, or a lower number of replicas, has left. Voters go only when all that stay have the log.
+  // What a move that was given up, or a lower number of replicas, has left.
   MemberPlan DropSurplus() const {
     if (!good_learners_.empty()) {
       return Change({{consensus::ConfChangeKind::kRemove, good_learners_.front()}});
     }
+    return ShedVotes(nodes_.replicas, consensus::ConfChangeKind::kRemove);
+  }
+
+  // Removes or demotes all voters but `count`, once those have the log.
+  MemberPlan ShedVotes(std::size_t count, consensus::ConfChangeKind kind) const {
     Steps steps;
     std::vector<ReplicaId> staying = good_voters_;
-    while (staying.size() > nodes_.replicas) {
-      steps.push_back({consensus::ConfChangeKind::kRemove, ChooseSurplus(staying)});
+    while (staying.size() > count) {
+      steps.push_back({kind, ChooseSurplus(staying)});
       std::erase(staying, steps.back().replica);
     }
     const auto is_current = [this](ReplicaId voter) {

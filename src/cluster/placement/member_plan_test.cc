@@ -599,6 +599,54 @@ TEST_F(MemberPlanTest, FiveVotersStayWhileTheSuccessorsOfLeavingNodesAreAway) {
   EXPECT_EQ(Voters().size(), 5U);
 }
 
+TEST_F(MemberPlanTest, ThreeVotersAreInThreeZonesAfterOneOfFiveHasLeft) {
+  for (const std::size_t replicas : {3U, 5U}) {
+    for (std::uint64_t partition = 2; partition < 20; ++partition) {
+      group_ = OnNodeOne(PartitionId{partition});
+      steps_ = 0;
+      Settle(FiveReplicasIn("abcab"));
+      NodesForReplicas nodes = FiveReplicasIn("abca");
+      nodes.leaving = {NodeId{5}};
+      nodes.replicas = replicas;
+
+      EXPECT_TRUE(Settle(nodes).complete);
+      EXPECT_EQ(Voters(), Nodes(3).usable);
+    }
+  }
+}
+
+TEST_F(MemberPlanTest, TheFourthNodeTakesAVoteIfThatProtectsAZone) {
+  Settle(FiveReplicasIn("aab"));
+
+  EXPECT_TRUE(Settle(FiveReplicasIn("aabc")).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{3}, NodeId{4}}));
+}
+
+TEST_F(MemberPlanTest, OneOfFiveIsReplacedWhileAnotherIsAway) {
+  Settle(FiveReplicasIn("aaaaa"));
+  NodesForReplicas nodes = FiveReplicasIn("aaa");
+  nodes.usable.push_back(NodeId{6});
+  nodes.gone = nodes.may_return = {NodeId{5}};
+  nodes.others = nodes.silent = true;
+
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{6}}));
+}
+
+TEST_F(MemberPlanTest, TheRepairOfThreeVotersDoesNotWaitForFive) {
+  Settle(3);
+  NodesForReplicas nodes = FiveReplicasIn("aaaaaa");
+  std::erase(nodes.usable, NodeId{3});
+  nodes.gone = nodes.may_return = {NodeId{3}};
+  copied_ = false;
+  Settle(nodes);
+  group_.progress.back().matched = group_.last;
+  const NodeId copied = NodeOf(group_.progress.back().id);
+
+  EXPECT_FALSE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, copied}));
+}
+
 TEST_F(MemberPlanTest, OneOfFiveReplicasMoves) {
   Settle(FiveReplicasIn("aaaaa"));
   group_.move = MemberMove{.from = NodeId{1}, .to = NodeId{6}};

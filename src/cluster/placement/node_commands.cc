@@ -145,7 +145,8 @@ Status NodeCommands::Replace(NodeId node) {
                  fmt::format("node {} runs. `quorate cluster drain {}` moves its replicas",
                              node.value, node.value));
   }
-  if (const std::size_t free = deps_.roles.CountFree(node); free < deps_.nodes.replicas()) {
+  if (const std::size_t free = deps_.roles.CountFree(node);
+      free < deps_.nodes.replicas() && !CanReplaceSome(node)) {
     return Error(Code::kConflict,
                  fmt::format("no node is free to take the replicas of node {}: only {} others run, "
                              "and each has a replica of everything already. Add a node first",
@@ -155,6 +156,16 @@ Status NodeCommands::Replace(NodeId node) {
   QUORATE_TRY(deps_.nodes.SetState(node, NodeRecord::State::kReplaced));
   deps_.env.logger.Info("node replaced", {{"node", node.value}});
   return Ok();
+}
+
+// A group of five that has lost two voters can use a single free node.
+bool NodeCommands::CanReplaceSome(NodeId node) const {
+  const std::vector<NodeId> usable = deps_.roles.Sort(NodeRoles::Silent::kLeftOut).usable;
+  return std::ranges::any_of(deps_.survey.Ask(), [&](const auto& one) {
+    const SurveyedGroup& group = one.second;
+    return group.voters.size() >= kReplicasMax && group.HasMember(node) &&
+           !std::ranges::all_of(usable, [&group](NodeId other) { return group.HasMember(other); });
+  });
 }
 
 Status NodeCommands::SetReplicas(std::size_t replicas) {

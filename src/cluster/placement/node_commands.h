@@ -47,6 +47,7 @@ class NodeCommands {
   Result<NodeRecord> FindFullNode(NodeId node) const;
   Status CheckNoOtherIsAway(NodeId leaving) const;
   Status CheckEnoughCanVote(std::size_t replicas) const;
+  bool CanReplaceSome(NodeId node) const;
   std::string AdviseMoreNodes() const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
   Status CheckTarget(const SurveyedGroup& group, NodeId to) const;

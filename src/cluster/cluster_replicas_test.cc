@@ -51,6 +51,26 @@ TEST_F(FiveNodesTest, ASleepingRepositoryFollowsTheNumberOfReplicas) {
   EXPECT_TRUE(Eventually([&] { return SleepsWith(3); }));
 }
 
+TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
+  constexpr std::size_t kOpenMax = 32;
+  configure_ = [](NodeOptions& options) { options.open_partitions_max = kOpenMax; };
+  idle_close_after_ = std::chrono::milliseconds(500);
+  StartAll();
+  for (std::size_t i = 0; i < kOpenMax + 10; ++i) {
+    ASSERT_TRUE(nodes_[0]->Create("r" + std::to_string(i)));
+  }
+  ASSERT_TRUE(Eventually([&] { return SleepsWith(3); }));
+
+  ASSERT_TRUE(admin().SetReplicas(5));
+  double most = 0;
+  EXPECT_TRUE(Eventually([&] {
+    most = std::max(most, nodes_[0]->metrics.Value("quorate_partitions_open").value_or(0));
+    return std::ranges::all_of(*nodes_[0]->node->DescribePartitions(),
+                               [](const auto& one) { return one.voters.size() == 5; });
+  }));
+  EXPECT_LE(most, static_cast<double>(kOpenMax));
+}
+
 TEST_F(FiveNodesTest, ANewRepositoryHasFiveVotersWhileTwoNodesAreDown) {
   StartAll();
   ASSERT_TRUE(admin().SetReplicas(5));

@@ -10,9 +10,12 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr int kUnfinishedMax =
-    150;  // Copying takes its time, and groups that are not complete stay open.
 constexpr std::size_t kSeenAtOnce = 5000;
+
+// Copying takes its time, and groups that are not complete stay open. Most places remain for clients.
+int CountUnfinishedMax(std::size_t open_max) {
+  return static_cast<int>(std::clamp<std::size_t>(open_max / 8, 4, 150));
+}
 
 }  // namespace
 
@@ -40,7 +43,7 @@ void GroupWaker::Poll() {
   if (seen_all_ && closed_.empty()) {
     return;
   }
-  int space = kUnfinishedMax;
+  int space = CountUnfinishedMax(deps_.open_max);
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
     space -=
         partition->transactions().status().leading && !deps_.placement.IsComplete(partition->id())
@@ -93,7 +96,7 @@ void GroupWaker::FollowRenames() {
   if (nodes_.read_replicas.empty() || QUORATE_INJECTED(injected_bugs, overlook_renames)) {
     return;
   }
-  int space = kUnfinishedMax;
+  int space = CountUnfinishedMax(deps_.open_max);
   for (const PartitionId partition : renamed) {
     if (space > 0) {
       deps_.placement.Reconsider(partition);

@@ -24,6 +24,7 @@ class GroupWaker {
     Repositories& repositories;
     const NodeRoles& roles;
     Placement& placement;
+    std::size_t open_max;  // NodeOptions::open_partitions_max
   };
   explicit GroupWaker(const Deps& deps) : deps_(deps) {}
 

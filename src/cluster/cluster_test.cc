@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/digest.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/partition/partition_registry.h"
@@ -95,6 +96,23 @@ TEST_F(ClusterTest, ANodeIsLostAndComesBack) {
 }
 
 // The others drop the log that the third node would need, as soon as they notice that it is away.
+TEST_F(ClusterTest, AFollowerFetchesAPackBeforeItStoresTheEntry) {
+  ReplicateAndCloseLast("large");
+  std::string noise;
+  while (noise.size() < 300'000) {
+    noise += Sha256(std::to_string(noise.size())).view();
+  }
+  const Result<git::SmallPush> push = Push(*nodes_[0], "large", noise);
+  ASSERT_TRUE(push) << push.error().ToString();
+
+  World& late = Start(2);
+
+  ASSERT_TRUE(Eventually([&] { return Read(late, "large", "k") == "1"; }));
+  EXPECT_TRUE(Open(late, "large")->objects().Contains(push->blob).value());
+  EXPECT_EQ(late.logger.Count("replica fenced"), 0U);
+  EXPECT_EQ(late.logger.Count("partition copied"), 0U);
+}
+
 TEST_F(ClusterTest, AReplicaThatLagsGetsTheObjectsThatItLacks) {
   log_bytes_kept_ = 0;
   Start(0);

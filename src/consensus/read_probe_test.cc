@@ -138,6 +138,28 @@ TEST(ReadProbe, TheNextHeartbeatReplacesASilentFollower) {
   }
 }
 
+TEST(ReadProbe, TheShortcutFollowsTheVotersFromThreeToFiveAndBack) {
+  ProbeNet net({1, 2, 3, 4, 5}, kThreeVoters);
+  net.Elect(1);
+  const auto change = [&net](std::vector<ConfChange::Single> steps,
+                             ConfTransition transition = ConfTransition::kAuto) {
+    ASSERT_TRUE(net.Change(1, std::move(steps), transition));
+    net.Settle();
+    net.Ticks(6);
+  };
+  change({AddLearner(4), AddLearner(5)});
+  EXPECT_EQ(MessagesOfRead(net, 2, "three"), 2);
+  EXPECT_GT(MessagesOfRead(net, 4, "learner"), 2);
+  change({AddVoter(4)});
+  EXPECT_GT(MessagesOfRead(net, 2, "four"), 2);
+  change({AddVoter(5)});
+  EXPECT_GT(MessagesOfRead(net, 2, "five"), 2);
+  change({Remove(4), Remove(5)}, ConfTransition::kExplicit);
+  EXPECT_GT(MessagesOfRead(net, 2, "joint"), 2);
+  change({});
+  EXPECT_EQ(MessagesOfRead(net, 2, "three again"), 2);
+}
+
 // The old leader and one follower are cut off while their clocks stand still. The other three continue.
 TEST(ReadProbe, AmongFiveAQuestionProvesNoMajority) {
   for (const bool injected : {false, true}) {

@@ -251,6 +251,18 @@ TEST_F(GatheringTest, ManyBytesAreNotGathered) {
   EXPECT_EQ(Applied(kFollower), large);  // Few again.
 }
 
+// A later leader may have committed another entry at the same position.
+TEST_F(GatheringTest, AnOutcomeCommitsOnlyTheEntryOfItsTerm) {
+  const Lsn last = Append();
+  const Term term = cluster_.StatusOf(kFollower).term;
+  for (const Term answered : {term.Next(), term}) {
+    cluster_.Run(kFollower, [&] {
+      cluster_.replica(kFollower)->DeliverKnown({.lsn = last, .term = answered});
+    });
+    EXPECT_EQ(Applied(kFollower) == last, answered == term);
+  }
+}
+
 TEST_F(GatheringTest, AHeartbeatEndsTheWait) {
   const Lsn last = Append();
   EXPECT_LT(Applied(kFollower), last);

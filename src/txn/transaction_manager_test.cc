@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
 #include "txn/testing/scripted_log.h"
 #include "txn/testing/test_ids.h"
@@ -437,6 +438,20 @@ TEST_F(TransactionManagerTest, SyncedObjectsLetTheLogGo) {
   EXPECT_EQ(log().applied(), applied);
   EXPECT_EQ(manager().status().objects_durable, applied);
   EXPECT_EQ(log().compacted(), applied);
+}
+
+// The repack removes packs that a start would otherwise install again.
+TEST_F(TransactionManagerTest, TheRecordThatARepackReliesOnSurvivesAPowerCut) {
+  Start({.log_bytes_kept = 0});
+  Create("refs/heads/main");
+  CommitLog();
+  ASSERT_TRUE(manager().SyncObjects());
+  const Lsn applied = manager().status().applied;
+  ASSERT_EQ(manager().SyncObjectsDurable().value(), applied);
+
+  world_->Crash(/*keep_unsynced=*/0);
+
+  EXPECT_EQ(internal::ReadObjectsDurable(kTestPartition, world_->disk).value(), applied);
 }
 
 TEST_F(TransactionManagerTest, ASyncCallsNoPartOfAPackDurable) {

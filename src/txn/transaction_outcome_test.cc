@@ -136,6 +136,26 @@ TEST_F(TransactionOutcomeTest, TheOnlyReferenceOfAnEntryMayHaveLostItsRace) {
   EXPECT_TRUE((*answer)->refs.at(0).has_value());
 }
 
+// Its successor may have deleted the reference long ago.
+TEST_F(TransactionOutcomeTest, ADeposedLeaderConfirmsNoVerdictWithoutAnEntry) {
+  Start();
+  TransactionOptions options;
+  options.all_or_nothing = false;
+  Transaction loser = world_->manager().Begin(std::move(options)).value();
+  ASSERT_TRUE(loser.StageRef({.repository = kTestRepo,
+                              .name = "refs/heads/main",
+                              .expected = RefUpdate::Expectation{},
+                              .value = ValueOf('B')}));
+  HandIn(Creation("refs/heads/main", kId));
+  CommitLog();
+  world_->RunOnStrand([this] { log().HoldReads(); });
+
+  HandIn(std::move(loser));
+  world_->RunOnStrand([this] { log().Depose(); });
+
+  EXPECT_EQ(told_, (std::vector<std::string>{"committed", "unavailable"}));
+}
+
 TEST_F(TransactionOutcomeTest, WhatIsCommittedAndNotYetAppliedIsNotCalledAborted) {
   Start();
   Transaction again = Creation("refs/heads/main", kId);

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/fault_point.h"
 #include "cluster/housekeeping/upkeep_due.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
@@ -300,6 +301,39 @@ TEST_F(PruneTest, APushPreparedOnObjectsThatWentIsRefused) {
 
   EXPECT_EQ(Commit(*repository, std::move(back)), Code::kConflict);
   EXPECT_EQ(Commit(*repository, std::move(on_it)), Code::kConflict);
+}
+
+TEST_F(PruneTest, AReferenceThatMovesDuringThePlanKeepsItsObjects) {
+  ASSERT_TRUE(world_.Open());
+  const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
+  bool moved = false;
+  const auto move_back = [&](std::string_view step) {
+    if (step.starts_with("looking for what reaches") && !std::exchange(moved, true)) {
+      EXPECT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit)), kCommitted);
+    }
+  };
+
+  EXPECT_TRUE(world_.node->Prune(*repository, {.on_step = move_back}));
+
+  EXPECT_TRUE(repository->objects().Contains(left_.blob).value());
+}
+
+// The removal is staged, and waits at the fault point.
+TEST_F(PruneTest, AReferenceThatMovesJustBeforeTheRemovalKeepsItsObjects) {
+  ASSERT_TRUE(world_.Open());
+  const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
+  ASSERT_TRUE(ArmFaultPoints("txn.before_commit=delay:3000@1"));
+  auto purge = std::async(std::launch::async,
+                          [&] { return world_.node->Prune(*repository, {.named = {left_.blob}}); });
+  while (FaultPointPassages("txn.before_commit") == 0 &&
+         purge.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready) {
+  }
+
+  EXPECT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit)), kCommitted);
+
+  purge.wait();
+  EXPECT_TRUE(repository->objects().Contains(left_.blob).value());
+  EXPECT_TRUE(ArmFaultPoints(""));
 }
 
 TEST_F(PruneTest, RunsAtTheSameTimeComeOneAfterTheOther) {

@@ -39,6 +39,15 @@ class OvertakenPushTest : public ServiceTest, private PushGate {
            repository_->objects().Contains(large_.commit).value();
   }
 
+  // Makes the large commit the child of one that no reference reaches, and returns that one.
+  git::SmallPush BuildOnLeftover() {
+    git::SmallPush left = Commit("left");
+    EXPECT_EQ(Verdict(Push(ann_, "refs/heads/x", left)), "ok");
+    EXPECT_EQ(Verdict(Push(ann_, "refs/heads/x", Commit("other"), &left)), "ok");
+    large_ = git::MakeSmallPush(git::ObjectFormat::kSha1, Noise(), {left.commit});
+    return left;
+  }
+
   int confirmations_ = 0;
   int stagings_ = 0;
 
@@ -66,7 +75,7 @@ class OvertakenPushTest : public ServiceTest, private PushGate {
     return Ok();
   }
 
-  const git::SmallPush large_ = Commit(Noise());
+  git::SmallPush large_ = Commit(Noise());
   std::function<void()> overtake_;
 };
 
@@ -87,6 +96,15 @@ TEST_F(OvertakenPushTest, ThePruningOfAForkRefusesNothing) {
   EXPECT_GE(stagings_, 2);
   EXPECT_EQ(confirmations_, 1);
   EXPECT_TRUE(HasLargeCommit());
+}
+
+TEST_F(OvertakenPushTest, ARemovalOfItsParentRefusesIt) {
+  BuildOnLeftover();
+  EXPECT_NE(
+      PushAround("refs/heads/large", [this] { EXPECT_TRUE(world_.node->Prune(*repository_, {})); }),
+      "ok");
+  EXPECT_EQ(stagings_, 1);
+  EXPECT_FALSE(HasLargeCommit());
 }
 
 TEST_F(OvertakenPushTest, NewLimitsThatItKeepsRefuseNothing) {

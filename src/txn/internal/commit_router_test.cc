@@ -171,6 +171,15 @@ TEST_F(CommitRouterTest, ALostLeaderMayHaveCommittedIt) {
   EXPECT_EQ(answers_, Answers{"committed 42"});
 }
 
+TEST_F(CommitRouterTest, ALostAttemptMayBeOlderThanTheWindow) {
+  router_->Following(ReplicaId{2});
+  Add();
+  Reply(Error(Code::kOutcomeUnknown, "lost"));
+  router_->Following(ReplicaId{3});
+  AnswerOldest(SnapshotTooOldError(Lsn{9}, Lsn{50}));
+  EXPECT_EQ(answers_, Answers{"committed 42"});
+}
+
 // Without a lost attempt the client has used the id before.
 TEST_F(CommitRouterTest, AnIdThatWasUsedBeforeIsReported) {
   router_->Following(ReplicaId{2});

@@ -132,6 +132,20 @@ TEST_P(DropPlanTest, ALargePackMayNotBuildOnWhatIsGoneEither) {
             std::string::npos);
 }
 
+TEST_P(DropPlanTest, AThinPackMayNotBuildOnWhatWentSinceItsCheck) {
+  const git::ObjectId kept = Push("kept");
+  Push("the base of a delta");
+  git::PackBuilder thin(GetParam());
+  thin.ReferenceDelta(git::ObjectType::kBlob, "the base of a delta",
+                      "the base of a delta, changed");
+  ASSERT_TRUE(Receive(thin.Finish()));
+  EXPECT_TRUE(receiver_->CheckAgain());
+
+  DropAllBut({kept});
+
+  EXPECT_FALSE(receiver_->CheckAgain());
+}
+
 TEST_P(DropPlanTest, APushThatNeedsAnObjectOfThePlanEndsIt) {
   const git::ObjectId kept = Push("kept");
   const git::ObjectId gone = Push("gone");

@@ -254,6 +254,12 @@ Status Receiver::CheckAgain() {
     for (const git::UnpackedObject& object : small_->objects) {
       git::ForEachLink(context_.format, object.type, object.content, look);
     }
+    // The log gets the pack as it arrived, so each replica needs the bases to unpack it.
+    for (const git::ObjectId& base : small_->bases) {
+      if (!QUORATE_TRY(context_.reader.FindHead(base))) {
+        missing = base;
+      }
+    }
   }
   QUORATE_TRY(read);
   return missing ? Status(Error(Code::kInvalidArgument,

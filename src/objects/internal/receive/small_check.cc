@@ -32,6 +32,7 @@ class SmallCheck {
   const PackReceiver::FindPending& pending_;
   // Objects in the pack, and objects known to be in the store.
   absl::flat_hash_map<git::ObjectId, git::ObjectType> known_;
+  std::vector<git::ObjectId> bases_;
 };
 
 Result<SmallPackObjects> SmallCheck::Run() {
@@ -52,11 +53,15 @@ Result<SmallPackObjects> SmallCheck::Run() {
                                checked.special_files.end());
     small.warnings.insert(small.warnings.end(), checked.warnings.begin(), checked.warnings.end());
   }
+  small.bases = std::move(bases_);
   return small;
 }
 
 Result<git::Object> SmallCheck::FindBase(const git::ObjectId& id, std::size_t size_max) {
   Result<git::Object> base = StoreBases(context_.reader)(id, size_max);
+  if (base) {
+    bases_.push_back(id);
+  }
   if (base && base->type == git::ObjectType::kTree) {
     TrustEntries(*base);
   }

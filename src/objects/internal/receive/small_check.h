@@ -18,6 +18,7 @@ struct SmallPackObjects {
   std::vector<git::UnpackedObject> objects;
   std::vector<git::SpecialFile> special_files;  // Git must check their content; see CheckedObject.
   std::vector<std::string> warnings;            // See CheckedObject.
+  std::vector<git::ObjectId> bases;             // Of its deltas, in the store.
 };
 
 // Returns the limits up to which a pack is unpacked in memory.

@@ -102,6 +102,25 @@ TEST_P(DropPlanTest, WhatNoTipReachesIsFoundHiddenAndRemoved) {
   ExpectSound({kept});
 }
 
+// A follower applies the removals of its leader at any time.
+TEST_P(DropPlanTest, ARepackErasesNothingThatIsDroppedWhileItRuns) {
+  const git::ObjectId kept = Push("kept");
+  const git::ObjectId later = Push("later");
+  Push("gone");
+  DropAllBut({kept, later});
+  const auto drop = [&](std::string_view step) {
+    if (step.starts_with("joining")) {
+      EXPECT_TRUE(store_->Drop(newest_.Next(), later.raw()));
+    }
+  };
+
+  EXPECT_FALSE(store_->Repack({.durable = newest_, .on_step = drop}));
+
+  EXPECT_TRUE(GitHas(later));
+  Repack({kept}, newest_.Next());
+  EXPECT_FALSE(GitHas(later));
+}
+
 TEST_P(DropPlanTest, ARepackDoesNotReadAllNamesOfASharedPackWithDroppedObjects) {
   const git::SmallPush gone = DropFromOnePack();
   ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), directory_.path() + "/shared"));

@@ -322,6 +322,10 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
   const std::string input =
       without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
+  if (without_dropped && !IsDropDurable(request)) {
+    // The list may lack objects that a start needs for its redo.
+    return Error(Code::kUnavailable, "more objects were removed during the repack; try again");
+  }
   std::string written =
       QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(),
                             without_dropped ? kListsObjects : kListsPacks, input, request));

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <functional>
@@ -42,7 +43,7 @@ class PlanStager {
   Status Stage(const RefPlan& plan, txn::Transaction& transaction) {
     QUORATE_TRY(transaction.DeclareObjectsRead());
     QUORATE_TRY(pack_ != nullptr ? objects::ReopenPack(*pack_) : Ok());
-    QUORATE_TRY(NoticeRemovals());
+    QUORATE_TRY(NoticeRemovals(transaction.snapshot().lsn()));
     bool needs_pack = !plan.held.empty();
     for (const RefMove& move : plan.moves) {
       needs_pack = QUORATE_TRY(StageMove(move, transaction)) || needs_pack;
@@ -67,9 +68,10 @@ class PlanStager {
             fmt::format("'{}' is not a name for a reference", Printable(name))};
   }
 
-  Status NoticeRemovals() {
+  // After a crash the store may know of a removal that has yet to be applied again.
+  Status NoticeRemovals(Lsn applied) {
     const Lsn drop = repository_.objects().newest_drop();
-    if (std::exchange(checked_drop_, drop) == drop || receiver_ == nullptr) {
+    if (std::exchange(checked_drop_, std::min(drop, applied)) == drop || receiver_ == nullptr) {
       return Ok();
     }
     return receiver_->CheckAgain();

@@ -92,7 +92,8 @@ Status Push::BeginPack() {
   const git::SharedSettings settings =
       QUORATE_TRY(ReadSettings(snapshot, repository_->id(), OverlayOf(*repository_)));
   input_bytes_max_ = settings->max_input_bytes;
-  newest_drop_ = repository_->objects().newest_drop();
+  // After a crash the store may know of a removal that has yet to be applied again.
+  newest_drop_ = std::min(repository_->objects().newest_drop(), snapshot.lsn());
   fsck_rules_ = FsckRulesFor(*settings, request_);
   receiver_ = repository_->objects().NewReceiver(cancel_.get_token(), fsck_rules_);
   receiver_->BuildOn(pending_);

@@ -107,6 +107,23 @@ TEST_F(OvertakenPushTest, ARemovalOfItsParentRefusesIt) {
   EXPECT_FALSE(HasLargeCommit());
 }
 
+// The store has the LSN of the removal from before the crash, and the redo has brought the parent back.
+TEST_F(OvertakenPushTest, SoDoesARemovalThatIsAppliedAgainAfterACrash) {
+  const git::SmallPush parent = BuildOnLeftover();
+  const Lsn removal = Run(TakeSnapshot(*repository_)).value().lsn().Next();
+  ASSERT_TRUE(repository_->objects().Drop(removal, ""));
+  const auto apply_again = [&] {
+    EXPECT_TRUE(repository_->objects().Drop(removal, parent.commit.raw()));
+    Set("pushrule.maxfilesize",
+        "1m");  // Like the entry of the removal, it conflicts with the push.
+  };
+
+  EXPECT_NE(PushAround("refs/heads/large", apply_again), "ok");
+
+  EXPECT_EQ(stagings_, 1);
+  EXPECT_FALSE(HasLargeCommit());
+}
+
 TEST_F(OvertakenPushTest, NewLimitsThatItKeepsRefuseNothing) {
   EXPECT_EQ(PushAround("refs/heads/main",
                        [this] {

@@ -1,13 +1,32 @@
 // Packs beside the log that another node copies before the entry that names them.
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
+#include "env/testing/file_system_wrapper.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::objects {
 namespace {
+
+class StagedSyncWatch final : public env::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  Status Sync(const std::string& path) override {
+    if (path.ends_with("/staged")) {
+      std::exchange(before_next, [] {})();
+      ++syncs;
+    }
+    return below().Sync(path);
+  }
+
+  std::function<void()> before_next = [] {};
+  int syncs = 0;
+};
 
 class SidePacksTest : public ObjectStoreFixture {
  protected:
@@ -17,7 +36,7 @@ class SidePacksTest : public ObjectStoreFixture {
     const std::string pack = Large(3, 100'000);
     Install(pack);
     digest_ = Sha256(pack);
-    other_ = ObjectStore::Open(directory_.path() + "/2", GetParam(), files_, children_, random_,
+    other_ = ObjectStore::Open(directory_.path() + "/2", GetParam(), watched_, children_, random_,
                                options_)
                  .value();
   }
@@ -28,6 +47,7 @@ class SidePacksTest : public ObjectStoreFixture {
   }
   bool HasCopy() { return other_->ReadSidePack(digest_, PackPart::kIndex, 0, 1).has_value(); }
 
+  StagedSyncWatch watched_{files_};
   Sha256Digest digest_;
   std::unique_ptr<ObjectStore> other_;
 };
@@ -37,6 +57,17 @@ TEST_P(SidePacksTest, ACopyStaysForItsEntry) {
   const Status copied = Copy();
   ASSERT_TRUE(copied) << copied.error().ToString();
   EXPECT_TRUE(other_->KeepSidePack({digest_, Lsn{1}}));
+}
+
+// The entry arrives between the rename and the sync.
+TEST_P(SidePacksTest, ACopyCountsOnlyOnceItsNameIsDurable) {
+  watched_.before_next = [this] {
+    EXPECT_TRUE(other_->KeepSidePack({digest_, Lsn{1}}));
+    EXPECT_EQ(watched_.syncs, 1);
+  };
+  ASSERT_TRUE(Copy());
+  EXPECT_TRUE(other_->KeepSidePack({digest_, Lsn{1}}));
+  EXPECT_EQ(watched_.syncs, 2) << "a finished copy needs no further sync";
 }
 
 // A client pushed the same again, and the second entry waits for a majority.

@@ -135,6 +135,7 @@ struct StoreContext {
   UnsyncedPacks unsynced;
   Repacker repack;
   StagedPacks staged_packs;
+  std::atomic<int> unsynced_names{0};  // See PlaceStaged().
   ApprovedFiles approved;
   LfsStore lfs{root, files, random, options.inline_bytes_max};
 

@@ -1,10 +1,10 @@
 #include "objects/internal/receive/quarantined.h"
 
-#include <filesystem>
 #include <string>
 
 #include "base/fault_point.h"
 #include "env/posix/hard_link.h"
+#include "objects/internal/receive/side_packs.h"
 
 namespace quorate::objects::internal {
 
@@ -38,13 +38,7 @@ Status IndexedPack::MoveToStaged() {
   QUORATE_TRY(QUORATE_FAULT_STATUS("git.persist"));
   QUORATE_TRY(files.Sync(quarantine_->pack_path()));
   QUORATE_TRY(files.Sync(quarantine_->index_path()));
-  QUORATE_TRY(files.Rename(quarantine_->pack_path(), context_.StagedPath(record_.digest, ".pack")));
-  QUORATE_FAULT("git.persist_between_files");
-  QUORATE_TRY(files.Rename(quarantine_->index_path(), context_.StagedPath(record_.digest, ".idx")));
-  // Syncs the name and the folders that lead to it, because the store may be new.
-  QUORATE_TRY(files.Sync(context_.staged()));
-  QUORATE_TRY(files.Sync(context_.root));
-  return files.Sync(std::filesystem::path(context_.root).parent_path().string());
+  return PlaceStaged(context_, record_.digest, quarantine_->pack_path(), quarantine_->index_path());
 }
 
 Status IndexedPack::LinkBack() const {

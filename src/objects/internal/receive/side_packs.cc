@@ -51,7 +51,26 @@ bool HasSidePack(StoreContext& context, const NamedPack& pack) {
   return has(PackPart::kPack) && has(PackPart::kIndex);
 }
 
+// Also syncs the folders that lead there, because the store may be new.
+Status SyncStagedNames(StoreContext& context) {
+  QUORATE_TRY(context.files.Sync(context.staged()));
+  QUORATE_TRY(context.files.Sync(context.root));
+  return context.files.Sync(std::filesystem::path(context.root).parent_path().string());
+}
+
 }  // namespace
+
+// Other threads see the names before they are durable. After a failure that stays so, and so does the count.
+Status PlaceStaged(StoreContext& context, const Sha256Digest& digest, const std::string& pack,
+                   const std::string& index) {
+  ++context.unsynced_names;
+  QUORATE_TRY(context.files.Rename(pack, context.StagedPath(digest, ".pack")));
+  QUORATE_FAULT("git.persist_between_files");
+  QUORATE_TRY(context.files.Rename(index, context.StagedPath(digest, ".idx")));
+  QUORATE_TRY(SyncStagedNames(context));
+  --context.unsynced_names;
+  return Ok();
+}
 
 bool KeepSidePack(StoreContext& context, const NamedPack& pack) {
   if (!HasSidePack(context, pack)) {
@@ -59,7 +78,7 @@ bool KeepSidePack(StoreContext& context, const NamedPack& pack) {
   }
   context.staged_packs.Keep(pack.digest);
   if (HasSidePack(context, pack)) {
-    return true;
+    return context.unsynced_names == 0 || SyncStagedNames(context).has_value();
   }
   context.staged_packs.Forget(pack.digest);  // A refused push has removed it just now.
   return false;
@@ -93,11 +112,7 @@ Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiec
     }
     QUORATE_FAULT("git.copy_before_place");
     context.staged_packs.Keep(digest);  // Before anything could remove it.
-    QUORATE_TRY(context.files.Rename(scratch + ".pack", context.StagedPath(digest, ".pack")));
-    QUORATE_TRY(context.files.Rename(scratch + ".idx", context.StagedPath(digest, ".idx")));
-    QUORATE_TRY(context.files.Sync(context.staged()));
-    QUORATE_TRY(context.files.Sync(context.root));
-    return context.files.Sync(std::filesystem::path(context.root).parent_path().string());
+    return PlaceStaged(context, digest, scratch + ".pack", scratch + ".idx");
   };
   Status copied = copy();
   if (!copied) {

@@ -13,6 +13,10 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
+// Moves the synced files of a pack to staged/, and makes their names durable.
+Status PlaceStaged(StoreContext& context, const Sha256Digest& digest, const std::string& pack,
+                   const std::string& index);
+
 // As the calls of ObjectStore, for packs of objects. CopySidePack() does not look whether the pack is here.
 bool KeepSidePack(StoreContext& context, const NamedPack& pack);
 Result<std::string> ReadSidePack(const StoreContext& context, const Sha256Digest& digest,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -220,8 +221,18 @@ void ObjectStore::KeepFor(const NamedPack& pack) {
   if (pack.kind == PackKind::kLfsFile) {
     impl_->lfs.KeepFor(pack);
   } else {
+    impl_->staged_packs.Keep(pack);
     impl_->repack.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
   }
+}
+
+std::shared_ptr<const void> ObjectStore::HoldSidePack(const NamedPack& pack) {
+  if (pack.kind == PackKind::kLfsFile) {
+    return impl_->lfs.HoldOne(pack.digest);
+  }
+  impl_->staged_packs.Hold(pack.digest);
+  return {&impl_->staged_packs,
+          [digest = pack.digest](internal::StagedPacks* packs) { packs->Release(digest); }};
 }
 
 bool ObjectStore::KeepSidePack(const NamedPack& pack) {
@@ -236,8 +247,8 @@ Result<std::string> ObjectStore::ReadSidePack(const Sha256Digest& digest, PackPa
              : internal::ReadSidePack(*impl_, digest, part, offset, size_max);
 }
 
-Status ObjectStore::DropRefusedPacks() {
-  return impl_->staged_packs.ForgetOld([this](const Sha256Digest& digest) -> Status {
+Status ObjectStore::DropRefusedPacks(Lsn applied) {
+  return impl_->staged_packs.ForgetOld(applied, [this](const Sha256Digest& digest) -> Status {
     QUORATE_TRY(impl_->files.RemoveAll(impl_->StagedPath(digest, ".idx")));
     return impl_->files.RemoveAll(impl_->StagedPath(digest, ".pack"));
   });
@@ -368,13 +379,14 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   QUORATE_TRY(impl_->unsynced.Remove());
   QUORATE_TRY(impl_->repack.RemoveLeftovers());
   QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->repack.AdoptPacks());
-  std::set<std::string> keep;
+  std::map<std::string, Lsn> keep;
   for (const NamedPack& pack : named) {
     if (pack.kind == PackKind::kLfsFile) {
       impl_->lfs.KeepFor(pack);
       continue;
     }
-    keep.insert(pack.digest.ToHex());
+    Lsn& newest = keep[pack.digest.ToHex()];
+    newest = std::max(newest, pack.entry);
     // The redo may have installed it for an earlier entry that names it, too.
     impl_->repack.KeepFor(internal::InstalledName(pack.digest), pack.entry);
   }
@@ -389,7 +401,7 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
     if (raw && raw->size() == digest.bytes.size()) {
       std::ranges::copy(*raw, digest.bytes.begin());
       if (keep.contains(hex)) {
-        impl_->staged_packs.Keep(digest);
+        impl_->staged_packs.Keep({.digest = digest, .entry = keep.at(hex)});
       } else {
         impl_->staged_packs.Forget(digest);
       }

@@ -225,6 +225,9 @@ class ObjectStore final : public PackInstaller {
   // Whether this one is here. If so, neither a refused push nor housekeeping removes it before its entry is applied.
   bool KeepSidePack(const NamedPack& pack);
   void KeepFor(const NamedPack& pack) override;
+  // For a transaction that has no entry yet: what KeepSidePack() finds or CopySidePack() brings from now on stays while the
+  // result lives. The store outlives it.
+  std::shared_ptr<const void> HoldSidePack(const NamedPack& pack);
   // kNotFound: it is not here.
   Result<std::string> ReadSidePack(const Sha256Digest& digest, PackPart part, std::uint64_t offset,
                                    std::size_t size_max) const;
@@ -234,9 +237,9 @@ class ObjectStore final : public PackInstaller {
   Status CopySidePack(const NamedPack& pack, const ReadPiece& read);
 
   // Removes packs that were here at the last call already, and that no entry has installed: those of
-  // pushes that were refused after their packs had been copied. REQUIRES: every entry of the log is
-  // applied, and no push takes as long as from one call to the next.
-  Status DropRefusedPacks();
+  // pushes that were refused after their packs had been copied. Held packs stay, and so do those of
+  // entries after `applied`.
+  Status DropRefusedPacks(Lsn applied);
 
   // Writes a pack with all that `tips` reach and `known` do not. Deltas may build on what is known, as
   // in a push. Blocks, for minutes with a large store. Also fails like `sink`.

@@ -45,6 +45,10 @@ class SidePacksTest : public ObjectStoreFixture {
       return store_->ReadSidePack(digest_, part, offset, 1 << 20);
     });
   }
+  void SweepTwice(Lsn applied) {
+    ASSERT_TRUE(other_->DropRefusedPacks(applied));
+    ASSERT_TRUE(other_->DropRefusedPacks(applied));
+  }
   bool HasCopy() { return other_->ReadSidePack(digest_, PackPart::kIndex, 0, 1).has_value(); }
 
   StagedSyncWatch watched_{files_};
@@ -96,14 +100,40 @@ TEST_P(SidePacksTest, AnInstalledPackStaysForALaterEntryThatNamesIt) {
 
 TEST_P(SidePacksTest, ThePackOfARefusedPushGoes) {
   ASSERT_TRUE(Copy());
-  ASSERT_TRUE(other_->DropRefusedPacks());
+  ASSERT_TRUE(other_->DropRefusedPacks(Lsn{}));
   ASSERT_TRUE(Copy());  // The client tries again.
-  ASSERT_TRUE(other_->DropRefusedPacks());
+  ASSERT_TRUE(other_->DropRefusedPacks(Lsn{}));
   EXPECT_TRUE(HasCopy());
-  ASSERT_TRUE(other_->DropRefusedPacks());
+  ASSERT_TRUE(other_->DropRefusedPacks(Lsn{}));
   EXPECT_FALSE(HasCopy());
   ASSERT_TRUE(Copy());  // And again, much later.
   EXPECT_TRUE(other_->KeepSidePack({digest_, Lsn{1}}));
+}
+
+// Each purge sweeps, so two sweeps may follow each other at once.
+TEST_P(SidePacksTest, ThePackOfAnUnappliedEntryIsNotTakenForRefused) {
+  ASSERT_TRUE(Copy());
+  ASSERT_TRUE(other_->KeepSidePack({digest_, Lsn{7}}));  // As a follower.
+  SweepTwice(Lsn{6});
+  other_->KeepFor({digest_, Lsn{8}});  // As the leader.
+  SweepTwice(Lsn{7});
+  ASSERT_TRUE(other_->DropStagedExcept({{digest_, Lsn{9}}}));  // At a start.
+  SweepTwice(Lsn{8});
+  EXPECT_TRUE(HasCopy());
+
+  SweepTwice(Lsn{9});  // Other entries have taken those places.
+  EXPECT_FALSE(HasCopy());
+}
+
+TEST_P(SidePacksTest, AHeldCopyIsNotTakenForRefused) {
+  std::shared_ptr<const void> hold = other_->HoldSidePack({digest_});
+  ASSERT_TRUE(Copy());
+  SweepTwice(Lsn{6});
+  EXPECT_TRUE(HasCopy());
+
+  hold.reset();
+  SweepTwice(Lsn{6});
+  EXPECT_FALSE(HasCopy());
 }
 
 TEST_P(SidePacksTest, OtherBytesAreNotTaken) {

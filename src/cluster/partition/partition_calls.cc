@@ -13,7 +13,6 @@
 #include "cluster/rpc/transfer_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/transfer/pack_parts.h"
-#include "objects/lfs_store.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
@@ -125,17 +124,17 @@ void AnswerCommit(const PartitionRegistry& registry, TaskGroup& tasks, env::Stra
     std::move(answer)(call ? NotOpen() : MalformedCall(internal::kCommit));
     return;
   }
-  // The holds keep LFS files until the entry does. They end before the partition.
+  // The holds keep packs and LFS files until the entry does. They end before the partition.
   struct Held {
     std::shared_ptr<Partition> partition;
-    std::vector<objects::LfsStore::Hold> files{};
+    std::vector<std::shared_ptr<const void>> files{};
   };
   const auto held = std::make_shared<Held>(Held{.partition = partition});
   auto fetch = [ticket = tasks.Enter(), &tasks, &remote, from = forwarded.from, held](
                    std::vector<objects::NamedPack> packs, Callback<Status> done) {
     for (const objects::NamedPack& pack : packs) {
-      if (pack.kind == objects::PackKind::kLfsFile && held->partition->has_objects()) {
-        held->files.push_back(held->partition->objects().lfs().HoldOne(pack.digest));
+      if (held->partition->has_objects()) {
+        held->files.push_back(held->partition->objects().HoldSidePack(pack));
       }
     }
     tasks.Post(remote, [from, held, packs = std::move(packs), done = std::move(done)]() mutable {

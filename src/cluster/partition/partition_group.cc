@@ -372,7 +372,7 @@ void Partition::DropRefusedPacks() {
     return;
   }
   packs_dropped_ = now;
-  if (const Status dropped = objects_->DropRefusedPacks(); !dropped) {
+  if (const Status dropped = objects_->DropRefusedPacks(group.applied); !dropped) {
     env_.logger.Warn("the pack of a refused push is left over",
                      {{"partition", options_.id.value}, {"error", dropped.error().message()}});
   }

@@ -348,7 +348,7 @@ Status Partition::EraseRemoved(Lsn entry) {
     }
     QUORATE_TRY(wait());
   }
-  QUORATE_TRY(objects_->DropRefusedPacks());
+  QUORATE_TRY(objects_->DropRefusedPacks(transactions_->status().applied));
   objects_->lfs().DiscardUnfinished();
   return stores_->store->EraseDeleted(kv::Family::kLog, wait);
 }

@@ -31,7 +31,7 @@ void StagedPacks::RemoveHolder(const Sha256Digest& digest) {
 void StagedPacks::Leave(const Sha256Digest& digest) {
   const MutexLock lock(mutex_);
   RemoveHolder(digest);
-  named_.insert(digest);
+  named_.try_emplace(digest);
   old_.erase(digest);
 }
 
@@ -46,21 +46,25 @@ void StagedPacks::Release(const Sha256Digest& digest) {
   RemoveHolder(digest);
 }
 
-void StagedPacks::Keep(const Sha256Digest& digest) {
+void StagedPacks::Keep(const NamedPack& pack) {
   const MutexLock lock(mutex_);
-  named_.insert(digest);
-  old_.erase(digest);
+  Lsn& newest = named_[pack.digest];
+  newest = std::max(newest, pack.entry);
+  old_.erase(pack.digest);
 }
 
-Status StagedPacks::ForgetOld(const std::function<Status(const Sha256Digest&)>& remove) {
+Status StagedPacks::ForgetOld(Lsn applied,
+                              const std::function<Status(const Sha256Digest&)>& remove) {
   const MutexLock lock(mutex_);
   for (const Sha256Digest& digest : std::exchange(old_, {})) {
-    if (named_.contains(digest) && !holders_.contains(digest)) {
+    if (named_.contains(digest) && named_.at(digest) <= applied && !holders_.contains(digest)) {
       QUORATE_TRY(remove(digest));
       named_.erase(digest);
     }
   }
-  old_ = named_;
+  for (const auto& [digest, entry] : named_) {
+    old_.insert(digest);
+  }
   return Ok();
 }
 

@@ -52,24 +52,25 @@ class StagedPacks {
   // That push ends, and no log entry can name its pack. Calls `remove` if the pack has no other
   // user.
   Status Discard(const Sha256Digest& digest, const std::function<Status()>& remove);
-  // That push ends, and its pack is installed.
+  // That push ends, and its pack is installed or was kept.
   void Release(const Sha256Digest& digest);
 
-  // A log entry names the pack.
-  void Keep(const Sha256Digest& digest);
+  // A log entry names the pack, or is about to.
+  void Keep(const NamedPack& pack);
   // The pack is installed.
   void Forget(const Sha256Digest& digest);
   bool IsNeeded(const Sha256Digest& digest) const;
   // Forgets packs that nobody has kept since the last call, after `remove` has removed them.
-  Status ForgetOld(const std::function<Status(const Sha256Digest&)>& remove);
+  // Spares those of entries after `applied`.
+  Status ForgetOld(Lsn applied, const std::function<Status(const Sha256Digest&)>& remove);
 
  private:
   void RemoveHolder(const Sha256Digest& digest);  // REQUIRES: mutex_ is held.
 
   mutable Mutex mutex_;  // Also held while `remove` runs, which takes no other lock.
   std::map<Sha256Digest, int> holders_;
-  std::set<Sha256Digest> named_;
-  std::set<Sha256Digest> old_;  // Those of named_ that the last ForgetOld() met.
+  std::map<Sha256Digest, Lsn> named_;  // With the newest entry that is known to name it.
+  std::set<Sha256Digest> old_;         // Those of named_ that the last ForgetOld() met.
 };
 
 // Remembers files that git accepted as .gitmodules or .gitattributes, so that it need not check

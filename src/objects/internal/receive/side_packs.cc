@@ -76,7 +76,7 @@ bool KeepSidePack(StoreContext& context, const NamedPack& pack) {
   if (!HasSidePack(context, pack)) {
     return false;
   }
-  context.staged_packs.Keep(pack.digest);
+  context.staged_packs.Keep(pack);
   if (HasSidePack(context, pack)) {
     return context.unsynced_names == 0 || SyncStagedNames(context).has_value();
   }
@@ -111,7 +111,7 @@ Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiec
       return Error(Code::kCorruption, "the index of pack " + digest.ToHex() + " is damaged");
     }
     QUORATE_FAULT("git.copy_before_place");
-    context.staged_packs.Keep(digest);  // Before anything could remove it.
+    context.staged_packs.Keep(pack);  // Before anything could remove it.
     return PlaceStaged(context, digest, scratch + ".pack", scratch + ".idx");
   };
   Status copied = copy();

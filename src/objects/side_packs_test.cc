@@ -98,6 +98,17 @@ TEST_P(SidePacksTest, AnInstalledPackStaysForALaterEntryThatNamesIt) {
   EXPECT_FALSE(store_->KeepSidePack({digest_, Lsn{103}}));
 }
 
+// Two pushes share one staged file, which the entry of the faster one moves into place.
+TEST_P(SidePacksTest, AnInstalledPackStaysForAPushThatHasNoEntryYet) {
+  std::unique_ptr<QuarantinedPack> slower = Receive(Large(4, 100'000)).value();
+  ASSERT_TRUE(slower->Persist());
+  const PackRecord record = Install(Large(4, 100'000));
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+
+  EXPECT_TRUE(Install(record, std::move(slower)));
+}
+
 TEST_P(SidePacksTest, ThePackOfARefusedPushGoes) {
   ASSERT_TRUE(Copy());
   ASSERT_TRUE(other_->DropRefusedPacks(Lsn{}));

@@ -78,6 +78,13 @@ bool StagedPacks::IsNeeded(const Sha256Digest& digest) const {
   return holders_.contains(digest) || named_.contains(digest);
 }
 
+bool StagedPacks::IsHeld(const std::string& installed_name) const {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(holders_, [&installed_name](const auto& held) {
+    return InstalledName(held.first) == installed_name;
+  });
+}
+
 bool ApprovedFiles::Contains(const std::vector<git::SpecialFile>& files,
                              const git::FsckLevels& levels) const {
   if (files.empty()) {

@@ -60,6 +60,8 @@ class StagedPacks {
   // The pack is installed.
   void Forget(const Sha256Digest& digest);
   bool IsNeeded(const Sha256Digest& digest) const;
+  // Whether a push holds the pack that has this name once it is installed.
+  bool IsHeld(const std::string& installed_name) const;
   // Forgets packs that nobody has kept since the last call, after `remove` has removed them.
   // Spares those of entries after `applied`.
   Status ForgetOld(Lsn applied, const std::function<Status(const Sha256Digest&)>& remove);

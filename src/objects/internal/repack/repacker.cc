@@ -502,7 +502,8 @@ Status Repacker::Retire(const std::vector<PackFile>& packs) {
   std::vector<std::string> names;
   MutexLock lock(mutex_);
   for (const PackFile& pack : packs) {
-    if (!installed_.contains(pack.name)) {  // The log has brought the pack again meanwhile.
+    // The log may have brought the pack again meanwhile, or a push may be about to.
+    if (!installed_.contains(pack.name) && !context_.staged_packs.IsHeld(pack.name)) {
       names.push_back(pack.name);
       retired_.insert(pack.name);
       context_.inventory.ForgetPack(pack.name);

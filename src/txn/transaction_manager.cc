@@ -317,7 +317,7 @@ void TransactionManager::OnFollowing(Term term, ReplicaId leader) {
   PublishMembers();
   sequencer_->Following(leader);
   if (router_ != nullptr) {
-    router_->Following(leader);  // It takes what the sequencer has just given back.
+    router_->Following(leader, term);  // It takes what the sequencer has just given back.
   }
   StopLogWhenDrained();
 }

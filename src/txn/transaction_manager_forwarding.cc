@@ -104,7 +104,13 @@ void TransactionManager::FetchAndSubmit(std::unique_ptr<Transaction::State> tran
     }
   }
   auto submit = [self = shared_from_this(), transaction = std::move(transaction),
-                 done = std::move(done)](const Status& fetched) mutable {
+                 done = std::move(done)](Status fetched) mutable {
+    self->deps_.strand.AssertCurrent();
+    // The sender may have given this attempt up, and have passed on the refusal of another leader.
+    if (transaction->only_in != Term{} && self->leading_ &&
+        self->leading_->term != transaction->only_in) {
+      fetched = Error(Code::kNotLeader, "the transaction was sent to the leader of another term");
+    }
     if (fetched) {
       self->SubmitHere(std::move(transaction), std::make_shared<internal::CommitInterest>(),
                        std::move(done));

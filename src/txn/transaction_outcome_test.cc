@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "txn/internal/formats/transaction_codec.h"
+#include "txn/internal/transaction_state.h"
 #include "txn/testing/scripted_log.h"
 #include "txn/testing/test_ids.h"
 #include "txn/testing/world.h"
@@ -109,6 +111,34 @@ TEST_F(TransactionOutcomeTest, AnEntryThatAnotherLeaderMayKeepIsNotCalledAborted
   CommitLog();
   world_->RunOnStrand([this] { log().Lead(); });
   EXPECT_EQ(OutcomeOf(kId), "committed");
+}
+
+// It waits for its pack while another replica leads, which may refuse its repeat.
+TEST_F(TransactionOutcomeTest, AnAttemptThatOutlastsItsTermIsNotCommitted) {
+  Start(TransactionManagerOptions());
+  Transaction::State state({}, TransactionId{.bytes = kId},
+                           world_->manager().LocalSnapshot().value(), {});
+  state.packs.push_back(
+      {.repository = kTestRepo, .pack = internal::UnloggedPack(internal::NewRemotePack({}))});
+  for (const bool outlasts : {true, false}) {
+    Callback<Status> fetched;
+    world_->manager().CommitForwarded(
+        internal::BindToTerm(internal::EncodeTransaction(state), world_->log_status().term),
+        [&fetched](const std::vector<objects::NamedPack>&, Callback<Status> done) {
+          fetched = std::move(done);
+        },
+        [](const std::string&) {});
+    world_->Run();
+    if (outlasts) {
+      world_->RunOnStrand([this] { log().Depose(); });
+      world_->RunOnStrand([this] { log().Lead(); });
+    }
+
+    std::move(fetched)(Ok());
+    world_->Run();
+
+    EXPECT_EQ(log().uncommitted(), outlasts ? 0U : 1U);
+  }
 }
 
 // Its key makes an entry, and the answer of the first leader is lost.

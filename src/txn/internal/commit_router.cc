@@ -185,6 +185,8 @@ void CommitRouter::StartHere(std::uint64_t number, Commit& commit) {
   }
   commit.under_way = commit.here = true;
   commit.leader = {};
+  commit.term = {};
+  commit.names_term = false;
   ways_.submit_here(
       std::move(commit.first), commit.interest,
       [this, number](Result<CommitOutcome> result) { Ended(number, std::move(result)); });
@@ -195,8 +197,10 @@ void CommitRouter::StartThere(std::uint64_t number, Commit& commit) {
   commit.under_way = true;
   commit.here = false;
   commit.leader = leader_;
+  commit.term = term_;
+  commit.names_term = term_ != plain_term_;
   env_.peers.Commit(
-      leader_, *commit.bytes,
+      leader_, commit.names_term ? BindToTerm(*commit.bytes, term_) : *commit.bytes,
       [this, number, sent = commit.bytes->size(), mailbox = mailbox_](Result<std::string> answer) {
         mailbox->Post([this, number, sent, answer = std::move(answer)]() mutable {
           Received(number, sent, std::move(answer));
@@ -227,6 +231,12 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
   commit.under_way = commit.here = false;
   waiting_ = true;
   const Code code = result ? Code::kInternal : result.error().code();
+  if (code == Code::kInvalidArgument && commit.names_term && !closed_ &&
+      result.error().message() == kUnreadableTransaction) {
+    plain_term_ = commit.term;
+    Start(number);
+    return;
+  }
   const bool too_old = !result && SnapshotTooOldOf(result.error()) != nullptr;
   if (commit.unknown && (code == Code::kAlreadyExists || too_old)) {
     FindOutcome(number, commit);
@@ -262,7 +272,8 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
 }
 
 bool CommitRouter::LeaderChangedSince(const Commit& commit) const {
-  return leading_ ? commit.leader.value != 0 : leader_.value != 0 && leader_ != commit.leader;
+  return leading_ ? commit.leader.value != 0
+                  : leader_.value != 0 && (leader_ != commit.leader || term_ != commit.term);
 }
 
 bool CommitRouter::Has(const std::string& id) const {
@@ -324,7 +335,8 @@ void CommitRouter::Leading() {
   StartWaiting();
 }
 
-void CommitRouter::Following(ReplicaId leader) {
+void CommitRouter::Following(ReplicaId leader, Term term) {
+  term_ = term;
   leading_ = false;
   leader_ = leader;
   StartWaiting();

@@ -8,7 +8,8 @@
 //
 // A repeat has the id of the first attempt, so that the next leader finds it if it was committed. A
 // leader accepts transactions only when it has applied the entries of all leaders before it, and so
-// knows their ids.
+// knows their ids. An attempt is valid only in the term for which it was sent, so none can take effect
+// after a later leader has refused its repeat.
 //
 // Used only while the group has other members. Runs on the partition's strand.
 #pragma once
@@ -75,7 +76,7 @@ class CommitRouter {
   void Withdraw(const CommitInterest& interest, bool give_up);
 
   void Leading();
-  void Following(ReplicaId leader);
+  void Following(ReplicaId leader, Term term);
   // Whether an attempt of this transaction is under way, or will be.
   bool Has(const std::string& id) const;
   // Now and then: tries again what waits, and gives up what has waited for too long.
@@ -110,6 +111,8 @@ class CommitRouter {
     bool preparing = false;
     bool here = false;        // And at this replica's sequencer.
     ReplicaId leader{};       // That has the last attempt, or had it; 0 if it was here.
+    Term term{};              // Of that leader.
+    bool names_term = false;  // The last attempt is bound to it.
     bool unknown = false;     // An earlier attempt may have been committed.
     bool unanswered = false;  // So may the last one.
     std::chrono::nanoseconds again_at{0};  // For the same leader.
@@ -156,6 +159,8 @@ class CommitRouter {
   std::uint64_t next_ = 0;
   bool leading_ = false;
   ReplicaId leader_;  // While following; 0 if unknown.
+  Term term_;         // Of leader_.
+  Term plain_term_;   // The leader of this term runs a release that takes no attempt with a term.
   Position newest_{};
   std::optional<Error> closed_;
 };

@@ -90,6 +90,14 @@ class CommitRouterTest : public ::testing::Test {
     });
     return interest;
   }
+  // In the next term.
+  void Follow(ReplicaId leader) {
+    term_ = term_.Next();
+    router_->Following(leader, term_);
+  }
+  Term TermOfOldest() const {
+    return DecodeTransaction(kRoutedPartition, peers_.sent.at(0).transaction).value()->only_in;
+  }
   void AnswerOldest(const Result<CommitOutcome>& outcome) { Reply(EncodeAnswer(outcome)); }
   void Reply(Result<std::string> bytes) {
     HeldPeers::Sent sent = std::move(peers_.sent.front());
@@ -104,6 +112,7 @@ class CommitRouterTest : public ::testing::Test {
   LargeWork large_{*strand_, *worker_, 1000, []() -> env::Task { return [] {}; }};
   HeldPeers peers_;
   Pace pace_;
+  Term term_;
   std::unique_ptr<CommitRouter> router_;
   std::deque<std::pair<std::string, CommitRouter::CommitDone>> here_;
   std::vector<std::string> answers_;
@@ -118,7 +127,7 @@ using Answers = std::vector<std::string>;
 TEST_F(CommitRouterTest, WaitsForALeaderAndGoesThere) {
   Add();
   EXPECT_TRUE(peers_.sent.empty());
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   ASSERT_EQ(peers_.sent.size(), 1U);
   EXPECT_EQ(peers_.sent.front().leader, ReplicaId{2});
   AnswerOldest(CommitOutcome{.lsn = Lsn{10}, .refs = {}});
@@ -126,8 +135,26 @@ TEST_F(CommitRouterTest, WaitsForALeaderAndGoesThere) {
   EXPECT_TRUE(router_->idle());
 }
 
+TEST_F(CommitRouterTest, AnAttemptNamesItsTermUnlessTheLeaderCannotReadThat) {
+  const Error unreadable(Code::kInvalidArgument,
+                         "another node sent a transaction that cannot be read");
+  Follow(ReplicaId{2});
+  Add();
+  EXPECT_EQ(TermOfOldest(), term_);
+  AnswerOldest(unreadable);
+  EXPECT_EQ(TermOfOldest(), Term{});
+  AnswerOldest(unreadable);
+  EXPECT_EQ(answers_, Answers{"invalid_argument"});
+
+  Add();
+  EXPECT_EQ(TermOfOldest(), Term{});
+  Follow(ReplicaId{2});  // It was upgraded.
+  AnswerOldest(Error(Code::kNotLeader, "no"));
+  EXPECT_EQ(TermOfOldest(), term_);
+}
+
 TEST_F(CommitRouterTest, TriesAgainWhereItDidNotLead) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   AnswerOldest(Error(Code::kNotLeader, "no"));
   EXPECT_TRUE(answers_.empty());
@@ -138,7 +165,7 @@ TEST_F(CommitRouterTest, TriesAgainWhereItDidNotLead) {
 }
 
 TEST_F(CommitRouterTest, ARefusalPromisesNothingWhileALostAttemptMayStillArrive) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   for (const std::uint64_t detours : {0U, 1U}) {
     Add();
     Reply(Error(Code::kOutcomeUnknown, "the link is cut"));
@@ -151,9 +178,9 @@ TEST_F(CommitRouterTest, ARefusalPromisesNothingWhileALostAttemptMayStillArrive)
 
 // The refusal of the old leader may come after the news of the next one.
 TEST_F(CommitRouterTest, TriesAtOnceWhereSomebodyLeadsByNow) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   EXPECT_EQ(peers_.sent.size(), 1U);
   AnswerOldest(Error(Code::kUnavailable, "leadership is being handed over"));
   ASSERT_EQ(peers_.sent.size(), 1U);
@@ -161,10 +188,10 @@ TEST_F(CommitRouterTest, TriesAtOnceWhereSomebodyLeadsByNow) {
 }
 
 TEST_F(CommitRouterTest, ALostLeaderMayHaveCommittedIt) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   Reply(Error(Code::kOutcomeUnknown, "lost"));
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   ASSERT_EQ(peers_.sent.size(), 1U);
   AnswerOldest(Error(Code::kAlreadyExists, "is entry 42 already"));
   EXPECT_EQ(lookups_, 1);
@@ -172,17 +199,17 @@ TEST_F(CommitRouterTest, ALostLeaderMayHaveCommittedIt) {
 }
 
 TEST_F(CommitRouterTest, ALostAttemptMayBeOlderThanTheWindow) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   Reply(Error(Code::kOutcomeUnknown, "lost"));
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   AnswerOldest(SnapshotTooOldError(Lsn{9}, Lsn{50}));
   EXPECT_EQ(answers_, Answers{"committed 42"});
 }
 
 // Without a lost attempt the client has used the id before.
 TEST_F(CommitRouterTest, AnIdThatWasUsedBeforeIsReported) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   AnswerOldest(Error(Code::kAlreadyExists, "is entry 42 already"));
   EXPECT_EQ(answers_, Answers{"already_exists"});
@@ -194,14 +221,14 @@ TEST_F(CommitRouterTest, ALeaderThatStepsDownSendsItOn) {
   Add();
   ASSERT_EQ(here_.size(), 1U);
   std::move(here_.front().second)(Error(Code::kOutcomeUnknown, "leadership was lost"));
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   ASSERT_EQ(peers_.sent.size(), 1U);
   AnswerOldest(CommitOutcome{.lsn = Lsn{12}, .refs = {}});
   EXPECT_EQ(answers_, Answers{"committed 12"});
 }
 
 TEST_F(CommitRouterTest, AConflictIsFinal) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   AnswerOldest(SnapshotTooOldError(Lsn{1}, Lsn{2}));
   EXPECT_EQ(answers_, Answers{"conflict"});
@@ -215,7 +242,7 @@ TEST_F(CommitRouterTest, WhatWaitsCanBeCancelled) {
 }
 
 TEST_F(CommitRouterTest, WhatIsUnderWayCanOnlyBeGivenUp) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   const auto interest = Add();
   router_->Withdraw(*interest, false);
   EXPECT_TRUE(answers_.empty());
@@ -226,7 +253,7 @@ TEST_F(CommitRouterTest, WhatIsUnderWayCanOnlyBeGivenUp) {
 }
 
 TEST_F(CommitRouterTest, WhatWasGivenUpGoesOnAndIsKnown) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   router_->Withdraw(*Add(), true);
   const std::string id(kTransactionIdBytes, 'x');
   EXPECT_TRUE(router_->Has(id));
@@ -236,10 +263,10 @@ TEST_F(CommitRouterTest, WhatWasGivenUpGoesOnAndIsKnown) {
 
 // The next leader refuses it before it looks for the first attempt.
 TEST_F(CommitRouterTest, ARefusalAfterALostLeaderIsNoRefusal) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   Reply(Error(Code::kOutcomeUnknown, "lost"));
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   AnswerOldest(Error(Code::kResourceExhausted, "too many wait"));
   EXPECT_TRUE(answers_.empty());
   router_->Tick();
@@ -249,7 +276,7 @@ TEST_F(CommitRouterTest, ARefusalAfterALostLeaderIsNoRefusal) {
 
 TEST_F(CommitRouterTest, AClientMayLeaveWhileItsPackIsCopied) {
   peers_.holds_packs = true;
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   const auto interest = Add(/*with_pack=*/true);
   EXPECT_EQ(peers_.shared, 1U);
   router_->Withdraw(*interest, true);
@@ -262,7 +289,7 @@ TEST_F(CommitRouterTest, AClientMayLeaveWhileItsPackIsCopied) {
 
 TEST_F(CommitRouterTest, PacksAreOfferedAgain) {
   peers_.holds_packs = true;
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add(/*with_pack=*/true);
   std::move(peers_.held)(Error(Code::kOutcomeUnknown, "lost"));
   env_.RunUntilIdle();
@@ -274,7 +301,7 @@ TEST_F(CommitRouterTest, PacksAreOfferedAgain) {
 }
 
 TEST_F(CommitRouterTest, AnAnswerAfterTheEndReachesNobody) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   router_->Disconnect();
   router_.reset();
@@ -293,10 +320,10 @@ TEST_F(CommitRouterTest, AStopAnswersWhatWaits) {
 // The search waits for a read, and reads are refused when the partition has stopped.
 TEST_F(CommitRouterTest, AStopWaitsForNoOutcome) {
   holds_lookups_ = true;
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   Reply(Error(Code::kOutcomeUnknown, "lost"));
-  router_->Following(ReplicaId{3});
+  Follow(ReplicaId{3});
   AnswerOldest(Error(Code::kAlreadyExists, "committed before"));
   ASSERT_EQ(lookups_, 1);
   router_->Close(Error(Code::kUnavailable, "closed"));
@@ -318,17 +345,17 @@ TEST_F(CommitRouterTest, WaitsLongerWhileASlowMajorityAnswers) {
 }
 
 TEST_F(CommitRouterTest, ALargeTransactionHasMoreTimeAndIsRepeated) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add(/*with_pack=*/false, 8 << 20);
   EXPECT_TRUE(peers_.sent.empty()) << "it was encoded on the strand";
   env_.Advance(std::chrono::seconds(40));
   ASSERT_EQ(peers_.sent.size(), 1U);
-  router_->Following(ReplicaId{});
+  Follow(ReplicaId{});
   Reply(Error(Code::kOutcomeUnknown, "lost"));
   router_->Tick();
 
   router_->Leading();
-  router_->Following(ReplicaId{3});  // While it is decoded.
+  Follow(ReplicaId{3});  // While it is decoded.
   env_.RunUntilIdle();
 
   EXPECT_TRUE(here_.empty());
@@ -338,7 +365,7 @@ TEST_F(CommitRouterTest, ALargeTransactionHasMoreTimeAndIsRepeated) {
 }
 
 TEST_F(CommitRouterTest, ALargeTransactionPausesBetweenAttempts) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add(/*with_pack=*/false, 8 << 20);
   env_.RunUntilIdle();
   Reply(Error(Code::kUnavailable, "not sent"));
@@ -350,7 +377,7 @@ TEST_F(CommitRouterTest, ALargeTransactionPausesBetweenAttempts) {
 }
 
 TEST_F(CommitRouterTest, ALargeTransactionIsCancelledWhileItIsEncoded) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   router_->Withdraw(*Add(/*with_pack=*/true, 2000), /*give_up=*/false);
   env_.RunUntilIdle();
   EXPECT_EQ(answers_, Answers{"cancelled"});
@@ -359,7 +386,7 @@ TEST_F(CommitRouterTest, ALargeTransactionIsCancelledWhileItIsEncoded) {
 }
 
 TEST_F(CommitRouterTest, WaitsLongerForALeaderThatStays) {
-  router_->Following(ReplicaId{2});
+  Follow(ReplicaId{2});
   Add();
   for (int attempt = 0; attempt < 2; ++attempt) {
     env_.Advance(std::chrono::seconds(90));

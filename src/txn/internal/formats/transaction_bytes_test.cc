@@ -231,5 +231,10 @@ TEST(TransactionBytesTest, NumbersOfEnumerations) {
       "06  00 01 02 03 04 05");
 }
 
+TEST(TransactionBytesTest, TheTermOfAnAttempt) {
+  const std::string bytes = BindToTerm("txn", Term{7});
+  EXPECT_EQ(HexEncode(bytes), HexEncode(PinnedBytes("ff*10 07 'txn'")));
+}
+
 }  // namespace
 }  // namespace quorate::txn::internal

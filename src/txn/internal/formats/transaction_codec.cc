@@ -218,6 +218,9 @@ class RemotePack final : public objects::QuarantinedPack {
   const objects::PackRecord record_;
 };
 
+// Precedes the term of an attempt. It is too long for a number, so no transaction begins with it.
+constexpr std::string_view kTermMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
+
 struct Answer {
   bool committed = false;
   Lsn lsn{};
@@ -280,14 +283,26 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   return std::move(writer).Take();
 }
 
+std::string BindToTerm(std::string_view transaction, Term term) {
+  std::string bytes = std::string(kTermMark) + EncodeFields(term);
+  bytes += transaction;
+  return bytes;
+}
+
 Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partition,
                                                               std::string_view bytes) {
-  FieldReader reader(bytes);
+  const bool has_term = bytes.starts_with(kTermMark);
+  FieldReader reader(bytes.substr(has_term ? kTermMark.size() : 0));
+  Term term;
+  if (has_term) {
+    reader(term);
+  }
   Head head;
   reader(head);
   auto state = std::make_unique<Transaction::State>(std::move(head.options), std::move(head.id),
                                                     Snapshot::WithoutView(partition, head.snapshot),
                                                     SharedStatus::Pin());
+  state->only_in = term;
   VisitStaged(reader, *state);
   std::vector<std::string> reads;
   std::vector<PackOfTransaction> packs;
@@ -316,7 +331,7 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   });
   if (!reader.Finish() || !valid_id || !complete || !known(state->heads) ||
       !known(state->assertions) || !known(state->configs) || !known(state->consumers)) {
-    return Error(Code::kInvalidArgument, "another node sent a transaction that cannot be read");
+    return Error(Code::kInvalidArgument, std::string(kUnreadableTransaction));
   }
   for (const std::string& key : reads) {
     state->reads.Add(key);

@@ -44,6 +44,12 @@ LocalPacks TakeSidePacks(Transaction::State& transaction) {
   return side;
 }
 
+bool RefusesWithoutEntry(const CommitOutcome& outcome) {
+  return outcome.lsn == Lsn{} && std::ranges::any_of(outcome.refs, [](const auto& conflict) {
+           return conflict.has_value();
+         });
+}
+
 }  // namespace
 
 CommitRouter::CommitRouter(const Environment& environment, Ways ways)
@@ -242,9 +248,11 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     FindOutcome(number, commit);
     return;
   }
-  // The leader verifies a transaction only if no earlier attempt has an entry. But one that took another
-  // way may still arrive.
-  const bool is_last = !commit.unknown || commit.detours == env_.peers.CountDetours();
+  // The leader verifies a transaction only if no earlier attempt has an entry. But one may still arrive.
+  const bool is_last = !MayBeOvertaking(commit);
+  if (result && !is_last && RefusesWithoutEntry(*result)) {
+    result = Error(Code::kConflict, "a reference has another value");
+  }
   if (result || (is_last && (code == Code::kConflict || IsQuotaRefusal(result.error())))) {
     Answer(number, std::move(result));
     return;
@@ -255,6 +263,7 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
   const bool ends = closed_ || LifeCycleErrorOf(result.error()) != nullptr;
   if (may_help && !ends) {
     commit.unknown = commit.unknown || lost;
+    commit.lost_in = lost ? commit.term : commit.lost_in;
     commit.unanswered = lost;
     // Each attempt copies the transaction on the strand, which may have an election to run.
     commit.again_at =
@@ -269,6 +278,13 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     result = Error(Code::kOutcomeUnknown, "the leader was lost; then: " + result.error().message());
   }
   Answer(number, std::move(result));
+}
+
+// Whether a lost attempt may reach the sequencer after the last one: on another way, or after a longer wait for its packs.
+bool CommitRouter::MayBeOvertaking(const Commit& commit) const {
+  const bool fetches =
+      !commit.packs.empty() && commit.term != Term{} && commit.term == commit.lost_in;
+  return commit.unknown && (fetches || commit.detours != env_.peers.CountDetours());
 }
 
 bool CommitRouter::LeaderChangedSince(const Commit& commit) const {

@@ -114,7 +114,8 @@ class CommitRouter {
     Term term{};              // Of that leader.
     bool names_term = false;  // The last attempt is bound to it.
     bool unknown = false;     // An earlier attempt may have been committed.
-    bool unanswered = false;  // So may the last one.
+    Term lost_in{};           // The term of the last such attempt at another replica.
+    bool unanswered = false;  // The last attempt may have been committed.
     std::chrono::nanoseconds again_at{0};  // For the same leader.
   };
   using Commits = std::map<std::uint64_t, Commit>;
@@ -128,6 +129,7 @@ class CommitRouter {
   void SharePacks(std::uint64_t number, Commit& commit);
   void Shared(std::uint64_t number, const Status& shared);
   void StartWaiting();
+  bool MayBeOvertaking(const Commit& commit) const;
   bool LeaderChangedSince(const Commit& commit) const;
   void Ended(std::uint64_t number, Result<CommitOutcome> result);
   void FindOutcome(std::uint64_t number, Commit& commit);

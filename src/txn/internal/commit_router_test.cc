@@ -176,6 +176,30 @@ TEST_F(CommitRouterTest, ARefusalPromisesNothingWhileALostAttemptMayStillArrive)
   EXPECT_EQ(answers_, (Answers{"conflict", "outcome_unknown"}));
 }
 
+TEST_F(CommitRouterTest, NorDoesTheRefusalOfEachReference) {
+  Follow(ReplicaId{2});
+  for (const std::uint64_t detours : {0U, 1U}) {
+    Add();
+    Reply(Error(Code::kOutcomeUnknown, "the link is cut"));
+    peers_.detours = detours;
+    router_->Tick();
+    AnswerOldest(CommitOutcome{.lsn = Lsn{}, .refs = {Conflict()}});
+  }
+  EXPECT_EQ(answers_, (Answers{"committed 0", "outcome_unknown"}));
+}
+
+TEST_F(CommitRouterTest, ALostAttemptMayStillWaitForItsPack) {
+  Follow(ReplicaId{2});
+  for (const bool same_term : {true, false}) {
+    Add(/*with_pack=*/true);
+    env_.RunUntilIdle();
+    Reply(Error(Code::kOutcomeUnknown, "no answer in time"));
+    same_term ? router_->Tick() : Follow(ReplicaId{3});
+    AnswerOldest(Error(Code::kConflict, "no"));
+  }
+  EXPECT_EQ(answers_, (Answers{"outcome_unknown", "conflict"}));
+}
+
 // The refusal of the old leader may come after the news of the next one.
 TEST_F(CommitRouterTest, TriesAtOnceWhereSomebodyLeadsByNow) {
   Follow(ReplicaId{2});

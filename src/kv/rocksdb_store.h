@@ -48,6 +48,8 @@ struct RocksDbOptions {
   // Opens a damaged write-ahead log and loses everything after the damage. For a node that others can
   // replace, and for an operator who has no other copy.
   bool accept_damaged_wal = false;
+  // With `read_only`: opens a store whose tables are missing or damaged. Only the reads that need them fail.
+  bool accept_damaged_tables = false;
   // Called once, on the thread that met the first failed write or sync; every later Write() fails.
   // Unset: one line in the log, one on stderr, and exit status 1 without destructors. Tests set it.
   std::function<void(const Error&)> on_fatal{};

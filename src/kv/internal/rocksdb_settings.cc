@@ -64,7 +64,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksDbOptions& options, env::Logger& log
   rocksdb::DBOptions db;
   db.create_if_missing = !options.read_only;
   db.create_missing_column_families = !options.read_only;
-  db.paranoid_checks = true;
+  db.paranoid_checks = !options.read_only || !options.accept_damaged_tables;
   // RocksDB gets a log that is whole (kv/internal/wal_check.h), or one that an operator accepts.
   db.wal_recovery_mode = options.accept_damaged_wal
                              ? rocksdb::WALRecoveryMode::kPointInTimeRecovery

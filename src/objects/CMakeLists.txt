@@ -85,6 +85,8 @@ quorate_module(objects
     query_source.h
     store_copy.h
     store_folders.h
+    reached_objects.h
+    shadow_store.h
     stored_packs.h
     store_source.h
     stored_object.h
@@ -158,6 +160,8 @@ quorate_module(objects
     quarantine_reader.cc
     store_copy.cc
     store_folders.cc
+    reached_objects.cc
+    shadow_store.cc
     stored_packs.cc
     store_source.cc
   TESTS

@@ -23,7 +23,7 @@ class ConnectivityCheck {
   ConnectivityCheck(StoreContext& context, const ConnectivityRequest& request)
       : context_(context), request_(request), removed_(context.format, request.removal.objects) {}
 
-  Status Run();
+  Status Run(const OnReached& on_reached = {});
 
  private:
   static Error Missing(const git::ObjectId& id) {
@@ -47,7 +47,7 @@ class ConnectivityCheck {
   std::vector<git::ObjectId> next_;
 };
 
-Status ConnectivityCheck::Run() {
+Status ConnectivityCheck::Run(const OnReached& on_reached) {
   for (const git::ObjectId& tip : request_.tips) {
     if (QUORATE_TRY(context_.reader.FindHead(tip))) {
       Reach(tip);
@@ -61,7 +61,7 @@ Status ConnectivityCheck::Run() {
     const git::ObjectId id = next_.back();
     next_.pop_back();
     const auto waiting = std::ssize(next_);
-    QUORATE_TRY(Visit(id));
+    QUORATE_TRY(on_reached ? on_reached(id, Visit(id)) : Visit(id));
     // A commit's tree comes before its parents, as in a pack, so the bases of deltas are still cached.
     std::reverse(next_.begin() + waiting, next_.end());
   }
@@ -154,6 +154,11 @@ Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& reque
     return Error(Code::kUnavailable, "objects were removed during the check of connectivity");
   }
   return context.damage.Reported(std::move(connected));
+}
+
+Status WalkConnected(StoreContext& context, const ConnectivityRequest& request,
+                     const OnReached& on_reached) {
+  return ConnectivityCheck(context, request).Run(on_reached);
 }
 
 }  // namespace quorate::objects::internal

@@ -1,6 +1,8 @@
 // ObjectStore::CheckConnectivity(). Needs about 70 bytes of memory for each object that it reaches.
 #pragma once
 
+#include <functional>
+
 #include "base/result.h"
 #include "objects/connectivity.h"
 
@@ -9,5 +11,11 @@ namespace quorate::objects::internal {
 struct StoreContext;
 
 Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request);
+
+// The same walk, but it goes on after an object that is missing, damaged or part of `request.removal`, unless `on_reached`
+// returns an error. Verifies no pack.
+using OnReached = std::function<Status(const git::ObjectId& id, Status read)>;
+Status WalkConnected(StoreContext& context, const ConnectivityRequest& request,
+                     const OnReached& on_reached);
 
 }  // namespace quorate::objects::internal

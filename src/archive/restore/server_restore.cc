@@ -69,8 +69,8 @@ Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
 class ServerRestorer {
  public:
   ServerRestorer(const ArchiveFiles& files, const RestoreOptions& options, cluster::Node& node,
-                 const OnRestored& on_restored)
-      : files_(files), options_(options), node_(node), on_restored_(on_restored) {}
+                 const OnRestored& on_restored, const UseRestored& use)
+      : files_(files), options_(options), node_(node), on_restored_(on_restored), use_(use) {}
 
   // Each generation of forks after its origins.
   Status Run(const std::vector<ArchivedRepository>& repositories) {
@@ -132,9 +132,10 @@ class ServerRestorer {
             "it may still have objects that were purged, or that only its origin should have");
       }
     }
-    const MutexLock lock(mutex_);
+    MutexLock lock(mutex_);
     on_restored_(archived, restored);
-    return Ok();
+    lock.Unlock();
+    return use_ ? use_(archived, restored) : Ok();
   }
 
   Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
@@ -154,6 +155,7 @@ class ServerRestorer {
   const RestoreOptions& options_;
   cluster::Node& node_;
   const OnRestored& on_restored_;
+  const UseRestored& use_;
   std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
   Mutex mutex_;
   Status failure_ QUORATE_GUARDED_BY(mutex_);
@@ -221,8 +223,8 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
 
 Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
                            const RestoreOptions& options, cluster::Node& node,
-                           const OnRestored& on_restored) {
-  return ServerRestorer(files, options, node, on_restored).Run(contents.repositories);
+                           const OnRestored& on_restored, const UseRestored& use) {
+  return ServerRestorer(files, options, node, on_restored, use).Run(contents.repositories);
 }
 
 Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros) {

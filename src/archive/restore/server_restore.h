@@ -18,11 +18,15 @@ namespace quorate::archive {
 using OnRestored =
     std::function<void(const ArchivedRepository& archived, const Restored& restored)>;
 
+// Follows OnRestored on the same thread, so several calls run at once. Its error ends the restore.
+using UseRestored =
+    std::function<Status(const ArchivedRepository& archived, const Restored& restored)>;
+
 // Restores several at once. A fork shares the files of its origin. A repository that cannot be restored fails alone,
 // and `on_restored` gets the reason. An error that may pass is returned, so that the caller can repeat the call.
 Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
                            const RestoreOptions& options, cluster::Node& node,
-                           const OnRestored& on_restored);
+                           const OnRestored& on_restored, const UseRestored& use = {});
 
 // Gives the node the users of the archive, with their tokens, grants, webhooks and hooks. A damaged file may have taken any
 // right away, so with damage the node gets only users and groups, and admits nobody.

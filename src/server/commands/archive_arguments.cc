@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <vector>
 
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
@@ -12,6 +14,20 @@
 #include "env/posix/clock.h"
 
 namespace quorate::server {
+namespace {
+
+Result<archive::Contents> ReadNeededContents(const archive::ArchiveFiles& files,
+                                             const archive::Until& until,
+                                             const ArchiveArguments& arguments) {
+  if (arguments.skip_failing) {
+    return archive::ReadContents(files, until, archive::Unlisted::kFindOrPresume);
+  }
+  return arguments.repository.empty()
+             ? archive::ReadContents(files, until)
+             : archive::ReadContentsWith(files, until, arguments.repository);
+}
+
+}  // namespace
 
 Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
   archive::Until until{.now_unix_micros = NowInMicroseconds(),
@@ -40,6 +56,33 @@ Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
     return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));
   }
   return archived;
+}
+
+Result<archive::Contents> ChooseContents(const archive::ArchiveFiles& files,
+                                         const archive::Until& until,
+                                         const ArchiveArguments& arguments) {
+  const std::string& only = arguments.repository;
+  archive::Contents contents = QUORATE_TRY(ReadNeededContents(files, until, arguments));
+  if (!only.empty()) {
+    const archive::ArchivedRepository* const found =
+        QUORATE_TRY(archive::FindByName(files, contents, only));
+    if (found == nullptr) {
+      return Error(Code::kNotFound, fmt::format("the archive has no repository {} at that time; "
+                                                "`quorate backup list` shows what it has",
+                                                only));
+    }
+    contents.repositories = std::vector{archive::ForRestoreAlone(contents, *found)};
+    QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
+  }
+  const auto has_push = [&](const archive::ArchivedRepository& one) {
+    const Status checked = archive::CheckUntil(files, one, until);
+    return checked || checked.error().code() != Code::kInvalidArgument;
+  };
+  if (until.unix_micros < contents.server.time.earliest &&
+      std::ranges::none_of(contents.repositories, has_push)) {
+    return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
+  }
+  return contents;
 }
 
 Result<std::string> MakeScratch(const ArchiveArguments& arguments) {

@@ -29,6 +29,11 @@ Result<archive::Until> UntilOf(const ArchiveArguments& arguments);
 Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
                                           env::FileSystem& files);
 
+// What is to be restored or exported. Fails before anything is written, if that is nothing.
+Result<archive::Contents> ChooseContents(const archive::ArchiveFiles& files,
+                                         const archive::Until& until,
+                                         const ArchiveArguments& arguments);
+
 // Makes a new private directory below --scratch, or below the temporary directory. The caller removes it.
 Result<std::string> MakeScratch(const ArchiveArguments& arguments);
 

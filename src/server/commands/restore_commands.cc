@@ -29,44 +29,6 @@ struct Totals {
   std::set<std::string> packs_read;
 };
 
-Result<archive::Contents> ReadNeededContents(const archive::ArchiveFiles& files,
-                                             const archive::Until& until,
-                                             const ArchiveArguments& arguments) {
-  if (arguments.skip_failing) {
-    return archive::ReadContents(files, until, archive::Unlisted::kFindOrPresume);
-  }
-  return arguments.repository.empty()
-             ? archive::ReadContents(files, until)
-             : archive::ReadContentsWith(files, until, arguments.repository);
-}
-
-// What is to be restored. Fails before anything is written, if that is nothing.
-Result<archive::Contents> Choose(const archive::ArchiveFiles& files, const archive::Until& until,
-                                 const ArchiveArguments& arguments) {
-  const std::string& only = arguments.repository;
-  archive::Contents contents = QUORATE_TRY(ReadNeededContents(files, until, arguments));
-  if (!only.empty()) {
-    const archive::ArchivedRepository* const found =
-        QUORATE_TRY(archive::FindByName(files, contents, only));
-    if (found == nullptr) {
-      return Error(Code::kNotFound, fmt::format("the archive has no repository {} at that time; "
-                                                "`quorate backup list` shows what it has",
-                                                only));
-    }
-    contents.repositories = std::vector{archive::ForRestoreAlone(contents, *found)};
-    QUORATE_TRY(archive::CheckUntil(files, contents.repositories.front(), until));
-  }
-  const auto has_push = [&](const archive::ArchivedRepository& one) {
-    const Status checked = archive::CheckUntil(files, one, until);
-    return checked || checked.error().code() != Code::kInvalidArgument;
-  };
-  if (until.unix_micros < contents.server.time.earliest &&
-      std::ranges::none_of(contents.repositories, has_push)) {
-    return Error(Code::kInvalidArgument, "the archive has no push of that time or before");
-  }
-  return contents;
-}
-
 void PrintServerDamage(const archive::ServerState& server) {
   for (const Error& damage : server.damage) {
     cli::Print("users and names: DAMAGED: {}\n", damage.message());
@@ -221,7 +183,7 @@ Status Restore(const ArchiveArguments& arguments) {
   until = begun.value_or(until);
   until.now_unix_micros = NowInMicroseconds();
   until.is_approximate = arguments.approximate;
-  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
+  const archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,
                contents.newest_unix_micros != until.manifest_unix_micros
@@ -252,7 +214,7 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
-  const archive::Contents contents = QUORATE_TRY(Choose(archived, until, arguments));
+  const archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
   const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
   const Result<Totals> totals =
       RestoreInto(scratch, archived, contents, {.until = until, .is_trial = true});

@@ -231,6 +231,20 @@ TEST_F(RocksDbStoreTest, DamageInTheMiddleOfTheLogRefusesToOpenUntilTheOperatorA
   EXPECT_FALSE(store->Get(Family::kLog, "c").value().has_value());
 }
 
+TEST_F(RocksDbStoreTest, AReaderMayAcceptDamageWhileTheManifestTracksAnOlderLog) {
+  auto store = TryOpen({.log_write_buffer_bytes = 64 << 10}).value();
+  WriteBatch batch;
+  batch.Put(Family::kRaft, "keeps the first log", "");
+  ASSERT_TRUE(store->Write(std::move(batch), {.sync = true}));
+  for (const char* key : {"a", "b", "c", "d"}) {
+    Put(*store, key, 100 << 10);
+  }
+  store = nullptr;
+
+  store = TryOpen({.read_only = true, .accept_damaged_wal = true}).value();
+  EXPECT_TRUE(store->Get(Family::kLog, "d").value().has_value());
+}
+
 // RocksDB alone would take the wrong size for the end of the log and drop the rest.
 TEST_F(RocksDbStoreTest, WrongSizeOfARecordNearTheEndRefusesToOpen) {
   auto store = Open();

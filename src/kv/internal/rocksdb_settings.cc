@@ -69,8 +69,9 @@ rocksdb::DBOptions MakeDbOptions(const RocksDbOptions& options, env::Logger& log
   db.wal_recovery_mode = options.accept_damaged_wal
                              ? rocksdb::WALRecoveryMode::kPointInTimeRecovery
                              : rocksdb::WALRecoveryMode::kAbsoluteConsistency;
-  // Detects log files that disappeared or lost their end after they were synced and closed.
-  db.track_and_verify_wals_in_manifest = !options.accept_damaged_wal;
+  // Detects log files that disappeared or lost their end after they were synced and closed. Without it
+  // RocksDB removes them from the manifest, and aborts if it may only read.
+  db.track_and_verify_wals_in_manifest = !options.accept_damaged_wal || options.read_only;
   db.manual_wal_flush = false;
   db.max_total_wal_size = options.wal_bytes_max;
   db.max_bgerror_resume_count = 0;  // A failed write is final until the process starts again.

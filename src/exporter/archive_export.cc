@@ -1,0 +1,213 @@
+#include "exporter/archive_export.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "archive/format/words.h"
+#include "archive/restore/server_restore.h"
+#include "archive/write/positions.h"
+#include "env/thread.h"
+#include "env/wait.h"
+#include "exporter/bare_writer.h"
+#include "exporter/in_parallel.h"
+#include "objects/lfs_store.h"
+#include "txn/blocking.h"
+
+namespace quorate::exporter {
+namespace {
+
+using archive::ArchivedRepository;
+
+// A larger repository leaves its scratch node at once.
+constexpr std::uint64_t kScratchBytesMax = 4 << 20;
+
+class ArchiveExport {
+ public:
+  ArchiveExport(const archive::ArchiveFiles& files, const archive::Contents& contents,
+                const ArchiveExportOptions& options, Destination& destination, const ExportEnv& env)
+      : files_(files),
+        contents_(contents),
+        options_(options),
+        destination_(destination),
+        env_(env) {
+    for (const ArchivedRepository& archived : contents.repositories) {
+      by_partition_[archived.partition] = &archived;
+    }
+  }
+
+  Status Run() {
+    id_ = QUORATE_TRY(files_.ReadId());
+    for (const Error& damage : contents_.server.damage) {
+      env_.reporter.OnDamage(damage.message() +
+                             ". Names may be old, and a deleted repository may be back");
+    }
+    env_.reporter.OnCount(by_partition_.size());
+    // Forks stay with their origins, whose packs are then read once.
+    std::vector<std::pair<PartitionId, PartitionId>> order;
+    order.reserve(by_partition_.size());
+    for (const auto& [partition, archived] : by_partition_) {
+      order.emplace_back(WithOrigins(partition).back(), partition);
+    }
+    std::ranges::sort(order);
+    for (std::size_t first = 0; first < order.size(); first += options_.repositories_per_node) {
+      std::vector<Edition> editions(std::min(options_.repositories_per_node, order.size() - first));
+      QUORATE_TRY(InParallel(editions.size(), [&](std::size_t i) {
+        editions[i] = FindEdition(*by_partition_.at(order[first + i].second));
+        return Ok();
+      }));
+      for (std::size_t i = 0; i < editions.size(); ++i) {
+        const PartitionId partition = order[first + i].second;
+        if (destination_.Wants(by_partition_.at(partition)->name, editions[i])) {
+          batch_[partition] = editions[i];
+        }
+      }
+      QUORATE_TRY(batch_.empty() ? Ok() : RunBatch());
+    }
+    return Ok();
+  }
+
+ private:
+  // The repository, its origin, and so on.
+  std::vector<PartitionId> WithOrigins(PartitionId partition) const {
+    std::vector<PartitionId> line;
+    while (by_partition_.contains(partition) && std::ranges::count(line, partition) == 0) {
+      line.push_back(partition);
+      partition = by_partition_.at(partition)->identity.forked_from;
+    }
+    return line;
+  }
+
+  // Before the restore, so that a receipt never claims too much of an archive that grows meanwhile.
+  Edition FindEdition(const ArchivedRepository& archived) const {
+    Edition edition{.lineage = fmt::format("archive/{}/{}/{:x}/{:x}/{:x}", id_,
+                                           archived.partition.value, archived.identity.random,
+                                           options_.until.unix_micros, options_.until.lsn.value)};
+    auto listed = archive::FindTimeline(files_, archived, options_.until);
+    edition.is_known = listed.has_value();  // The restore reports the error.
+    auto names = listed ? *std::move(listed) : std::vector<archive::SegmentName>();
+    if (archived.position) {
+      names.push_back(archived.position->segment);  // It may be lost.
+    }
+    for (const archive::SegmentName& name : names) {
+      edition.position = std::max(edition.position, {name.timeline, name.range.last.value});
+    }
+    edition.position.back() = std::set(archived.purged.begin(), archived.purged.end()).size() +
+                              archived.purged_lfs_files.size();
+    return edition;
+  }
+
+  Status RunBatch() {
+    origins_.clear();
+    for (const auto& [partition, edition] : batch_) {
+      const std::vector<PartitionId> line = WithOrigins(partition);
+      origins_.insert(line.begin() + 1, line.end());
+    }
+    archive::Contents some{.server = {}, .repositories = {}};
+    for (const auto& [partition, archived] : by_partition_) {
+      if (batch_.contains(partition) || origins_.contains(partition)) {
+        // Select() leaves purged objects out, so the scratch node need not erase them.
+        some.repositories.emplace_back(*archived).purged.clear();
+      }
+    }
+    const archive::RestoreOptions restoring{
+        .until = options_.until,
+        .on_step =
+            [this](std::string_view step) {
+              env_.reporter.OnStep(step.substr(0, step.find('\r')));
+            },
+        .gives_up = options_.gives_up};
+    const std::string data = destination_.NewScratchPath();
+    std::shared_ptr<cluster::Node> node = QUORATE_TRY(options_.open_node(data));
+    QUORATE_TRY(archive::RestoreRepositories(
+        files_, some, restoring, *node, [](const auto&, const auto&) {},
+        [&](const ArchivedRepository& archived, const archive::Restored& restored) {
+          return batch_.contains(archived.partition)
+                     ? ExportOne(*node, *by_partition_.at(archived.partition), restored)
+                     : Ok();
+        }));
+    node.reset();
+    batch_.clear();
+    removal_ = {};  // At most one runs.
+    removal_ = env::Thread("export", [this, data] { static_cast<void>(RemoveNode(data)); });
+    return Ok();
+  }
+
+  // Some disks discard each freed block at once, so removing small repositories one by one takes as long as restoring them.
+  // Destination::Close() reports what cannot be removed.
+  Status RemoveNode(const std::string& data) const {
+    const std::string folder = data + "/partitions/";
+    const std::vector<std::string> names = QUORATE_TRY(env_.files.List(folder));
+    QUORATE_TRY(InParallel(names.size(),
+                           [&](std::size_t i) { return env_.files.RemoveAll(folder + names[i]); }));
+    return env_.files.RemoveAll(data);
+  }
+
+  Status ExportOne(cluster::Node& node, const ArchivedRepository& archived,
+                   const archive::Restored& restored) {
+    Report begun{.name = archived.name, .warnings = restored.warnings};
+    if (!restored.end) {
+      begun.errors.push_back(
+          fmt::format("after {} pushes: {}", restored.changes, restored.end.error().message()));
+    }
+    bool is_large = false;
+    const auto write = [&](const std::string& path, Image& image, Report& report) -> Status {
+      using Found = Result<std::shared_ptr<cluster::Repository>>;
+      const auto repository = QUORATE_TRY(env::Await<Found>(
+          [&](auto done) { node.FindRepository(archived.name, std::move(done)); }));
+      const objects::LfsStore::Hold hold = repository->objects().lfs().HoldAll();
+      const txn::Snapshot state = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
+      if (const std::vector<std::string> errors = image.Read(state, {}); !errors.empty()) {
+        return Error(Code::kInternal, errors.front());
+      }
+      for (const git::ObjectId& id : archived.purged) {
+        image.purged[id] = TimeOfPurge(archived, id);
+      }
+      QUORATE_TRY(WriteBare(image, {.store = repository->objects()}, path, env_, report));
+      is_large = report.bytes > kScratchBytesMax;
+      return Ok();
+    };
+    QUORATE_TRY(destination_.Add(std::move(begun), batch_.at(archived.partition), write));
+    if (is_large && !origins_.contains(archived.partition)) {
+      // After a failure the repository goes with its node.
+      static_cast<void>(env::Await<Status>(
+          [&](auto done) { node.DeleteRepository(archived.name, std::move(done)); }));
+    }
+    return Ok();
+  }
+
+  // The manifest of an earlier moment does not show whether the object was purged again later.
+  std::int64_t TimeOfPurge(const ArchivedRepository& archived, const git::ObjectId& id) const {
+    const archive::ServerRecords& records = contents_.server.records;
+    const auto found = records.find(archive::PurgeKeysOf(archived.partition) + id.ToHex());
+    return found == records.end() || !contents_.later.empty()
+               ? archive::kLatest
+               : archive::ParseNumber<std::int64_t>(found->second).value_or(archive::kLatest);
+  }
+
+  const archive::ArchiveFiles& files_;
+  const archive::Contents& contents_;
+  const ArchiveExportOptions& options_;
+  Destination& destination_;
+  const ExportEnv& env_;
+  std::string id_;
+  std::map<PartitionId, const ArchivedRepository*> by_partition_;
+  // Neither changes while the threads of a restore run.
+  std::map<PartitionId, Edition> batch_;
+  std::set<PartitionId> origins_;
+  env::Thread removal_;  // Of the previous scratch node.
+};
+
+}  // namespace
+
+Status ExportArchive(const archive::ArchiveFiles& files, const archive::Contents& contents,
+                     const ArchiveExportOptions& options, Destination& destination,
+                     const ExportEnv& env) {
+  return ArchiveExport(files, contents, options, destination, env).Run();
+}
+
+}  // namespace quorate::exporter

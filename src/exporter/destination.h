@@ -1,0 +1,87 @@
+// Destination is the folder that an export fills. No name of a repository has a "%", so these cannot collide:
+//
+//   NAME.git              a whole repository
+//   NAME.git%incomplete   what is left of a damaged one
+//   NAME.git%former-N     the result of an earlier run, which may have something that its replacement lacks
+//   .quorate%export/      the lock and unfinished work
+//
+// A repository gets its name after it was checked and synced, so a crash leaves no partial one. The destination deletes only
+// its own unchanged results. Safe from any thread; calls block.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "base/result.h"
+#include "env/file_system.h"
+#include "env/posix/clock.h"
+#include "exporter/export_env.h"
+#include "exporter/image.h"
+#include "exporter/receipt.h"
+#include "exporter/report.h"
+
+namespace quorate::exporter {
+
+class Destination {
+ public:
+  // Creates the folder for its owner only, unless it exists. Never writes within the folders in `sources`.
+  // kAlreadyExists: another export writes there.
+  static Result<std::unique_ptr<Destination>> Open(const std::string& path,
+                                                   const std::vector<std::string>& sources,
+                                                   const ExportEnv& env);
+
+  // `until` may be relative, such as "12h". Returns what it meant for an interrupted run, or else `unix_micros`.
+  Result<std::int64_t> PinMoment(const std::string& until, std::int64_t unix_micros);
+  // An unused absolute path on the same file system. Close() or the next run removes it.
+  std::string NewScratchPath();
+
+  // False, after a report, if this edition or a newer one is here already, or if something else has its place.
+  bool Wants(const std::string& name, const Edition& edition);
+  // `write` makes the repository at a scratch path, and fills the image and the report. It fails alone, unless the disk is
+  // full. The repository appears and is reported with a later call, so that one sync serves many.
+  using Write = std::function<Status(const std::string& path, Image& image, Report& report)>;
+  Status Add(Report report, const Edition& edition, const Write& write);
+
+  // The last call, also after an error. Returns `end` or its own error.
+  Status Close(const Status& end);
+
+ private:
+  struct Ready {
+    std::string scratch{};
+    Receipt receipt{};
+    // Results of earlier runs.
+    std::vector<std::string> obsolete{};
+    std::vector<std::string> to_keep{};
+  };
+
+  explicit Destination(const ExportEnv& env) : env_(env) {}
+
+  std::string work() const { return path_ + "/.quorate%export"; }
+  std::string PathOf(const std::string& name, const std::string& suffix = "") const;
+  Status CheckIsOutsideSources(const std::string& path) const;
+  Result<Receipt> ReadOwn(const std::string& path, const Edition& edition) const;
+  Status Prepare(Ready& ready, const Write& write);
+  Status PlanReplacement(Ready& ready, const Image& image) const;
+  Status Publish(std::vector<Ready> batch);
+  Status MoveIntoPlace(Ready& ready);
+  Status Fail(const Report& report, const Error& error);
+
+  const ExportEnv env_;
+  const env::PosixClock clock_{};
+  std::string path_;
+  std::vector<std::string> sources_;
+  std::unique_ptr<env::FileLock> lock_;
+  std::atomic<std::uint64_t> scratches_{0};
+
+  Mutex mutex_;
+  std::vector<Ready> ready_ QUORATE_GUARDED_BY(mutex_);  // The work of a few seconds.
+  std::chrono::nanoseconds published_ QUORATE_GUARDED_BY(mutex_) = clock_.Monotonic();
+};
+
+}  // namespace quorate::exporter

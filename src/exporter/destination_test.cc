@@ -1,0 +1,130 @@
+#include "exporter/destination.h"
+
+#include <filesystem>
+#include <string>
+
+#include "exporter/testing/export_fixture.h"
+
+namespace quorate::exporter {
+namespace {
+
+using DestinationTest = ExportFixture;
+
+TEST_F(DestinationTest, TheNewestSourceWins) {
+  Push(*repository_, "first");
+  const std::string older = CopyData();
+  const git::ObjectId second = Push(*repository_, "second");
+  EXPECT_EQ(FromNode(older), (Outcomes{{"a", Outcome::kExported}}));
+  EXPECT_EQ(FromNode(CopyData()), (Outcomes{{"a", Outcome::kExported}}));
+  EXPECT_EQ(FromNode(older), (Outcomes{{"a", Outcome::kUnchanged}}));
+  ExpectRefs("a.git", {{kMain, second}});
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git"));
+}
+
+TEST_F(DestinationTest, AnExportStaysIfItsSourceHasLostAPush) {
+  const std::string snapshot = CopyData();
+  const git::ObjectId lost = Push(*repository_, "lost");
+  FromNode(CopyData());
+  repository_.reset();
+  world_.Close();
+  world_.options.data_directory = snapshot;
+  CopyData();
+  CopyData();  // A later term.
+  const git::ObjectId other = Push(*repository_, "other");
+  FromNode(CopyData());
+  ExpectRefs("a.git", {{kMain, other}});
+  ExpectRefs("a.git%former-1", {{kMain, lost}});
+}
+
+TEST_F(DestinationTest, ForeignAndChangedFoldersStay) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const git::ObjectId old = Push(*world_.Create("reused").value(), "old");
+  FromNode(CopyData());
+  ASSERT_TRUE(Git("a.git", {"branch", "mine"}));
+  Push(*repository_, "second");
+  ASSERT_TRUE(world_.Delete("reused") && world_.Create("reused") && world_.Create("foreign") &&
+              world_.Create("file/below") && world_.Create("free"));
+  ASSERT_TRUE(disk_.CreateDirectories(to_ + "/foreign.git/kept") &&
+              disk_.WriteFile(to_ + "/file", ""));
+  EXPECT_EQ(FromNode(CopyData()), (Outcomes{{"a", Outcome::kFailed},
+                                            {"reused", Outcome::kFailed},
+                                            {"foreign", Outcome::kFailed},
+                                            {"file/below", Outcome::kFailed},
+                                            {"free", Outcome::kExported}}));
+  ExpectRefs("a.git", {{kMain, first}, {"refs/heads/mine", first}});
+  ExpectRefs("reused.git", {{kMain, old}});
+  EXPECT_TRUE(disk_.Exists(to_ + "/foreign.git/kept"));
+}
+
+TEST_F(DestinationTest, NothingIsWrittenIntoTheSource) {
+  ASSERT_TRUE(world_.Create("copy-1/db/b"));
+  const std::string data = CopyData();
+  std::filesystem::create_directory_symlink(data, folder_.path() + "/link");
+  for (const std::string& inside : {data, data + "/out/", folder_.path() + "/link/out"}) {
+    to_ = inside;
+    EXPECT_EQ(TryNode(data).error().code(), Code::kInvalidArgument);
+  }
+  to_ = folder_.path();
+  EXPECT_EQ(FromNode(data),
+            (Outcomes{{"a", Outcome::kExported}, {"copy-1/db/b", Outcome::kFailed}}));
+  EXPECT_FALSE(disk_.Exists(data + "/out") || disk_.Exists(data + "/db/b.git"));
+}
+
+TEST_F(DestinationTest, AFullDiskEndsTheRunAndLeavesNoPart) {
+  Push(*repository_, "first");
+  Upload("file");
+  const std::string data = CopyData();
+  for (const char* file : {"packed-refs", ".idx", "lfs/objects", "/quorate-export"}) {
+    disk_.Fill(file);
+    EXPECT_EQ(TryNode(data).error().code(), Code::kResourceExhausted);
+    EXPECT_THAT(Listing(), testing::IsEmpty());
+  }
+  disk_.Free();
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kExported}}));
+}
+
+TEST_F(DestinationTest, AFileThatIsWrittenWronglyIsNoticed) {
+  struct LosingDisk final : env::FileSystemWrapper {
+    using FileSystemWrapper::FileSystemWrapper;
+    Result<std::unique_ptr<env::WritableFile>> NewFile(const std::string& path) override {
+      QUORATE_TRY(below().WriteFile(path, ""));
+      return below().NewFile(path.find(part) == std::string::npos ? path : path + ".elsewhere");
+    }
+    std::string part;
+  } disk(world_.files);
+  Push(*repository_, "first");
+  Upload("file");
+  StoppedData data;
+  ASSERT_TRUE(data.Open(CopyData(), *this));
+  const ExportEnv env{disk, scratch_files_, launcher_, world_.random, *this};
+  for (const char* part : {"packed-refs", ".pack", ".idx", "lfs/objects"}) {
+    disk.part = part;
+    reports_.clear();
+    const auto destination = Destination::Open(to_, {}, env).value();
+    ASSERT_TRUE(destination->Close(ExportNode(data, "", *destination, env)));
+    EXPECT_FALSE(reports_["a"].errors.empty() || disk.Exists(to_ + "/a.git")) << part;
+  }
+}
+
+TEST_F(DestinationTest, LongNamesAreShortenedApart) {
+  const std::string name(300, 'n');
+  ASSERT_TRUE(world_.Create(name + "1") && world_.Create(name + "2"));
+  EXPECT_THAT(FromNode(CopyData()), testing::Each(testing::Pair(testing::_, Outcome::kExported)));
+  EXPECT_EQ(Listing().size(), 3);
+}
+
+TEST_F(DestinationTest, OneRunAtATimeAndTheNextKeepsItsMoment) {
+  auto destination = Destination::Open(to_, {}, env_).value();
+  EXPECT_EQ(Destination::Open(to_, {}, env_).error().code(), Code::kAlreadyExists);
+  EXPECT_EQ(destination->PinMoment("12h", 5).value(), 5);
+  const std::string leftover = destination->NewScratchPath();
+  ASSERT_TRUE(disk_.WriteFile(leftover, ""));
+  destination.reset();
+  destination = Destination::Open(to_, {}, env_).value();
+  EXPECT_FALSE(disk_.Exists(leftover));
+  EXPECT_EQ(destination->PinMoment("12h", 6).value(), 5);
+  EXPECT_EQ(destination->PinMoment("1h", 7).value(), 7);
+}
+
+}  // namespace
+}  // namespace quorate::exporter

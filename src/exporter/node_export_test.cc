@@ -1,0 +1,275 @@
+#include "exporter/node_export.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <string>
+
+#include "exporter/testing/export_fixture.h"
+
+namespace quorate::exporter {
+namespace {
+
+class NodeExportTest : public ExportFixture {
+ protected:
+  void WriteStore(const std::string& data, kv::WriteBatch batch) {
+    ASSERT_TRUE(kv::RocksDbStore::Open(data + "/db", {}, world_.logger)
+                    .value()
+                    ->Write(std::move(batch), {.sync = true}));
+  }
+  // The copy stores the entries that the node has written since, and applies none. It gets no pack beside the log.
+  void AddTails(const std::string& data, std::uint64_t first = 1, std::uint64_t end = 1000) {
+    const auto store =
+        kv::RocksDbStore::Open(world_.options.data_directory + "/db",
+                               {.read_only = true, .accept_damaged_wal = true}, world_.logger)
+            .value();
+    kv::WriteBatch batch;
+    for (const kv::Family family : {kv::Family::kLog, kv::Family::kRaft}) {
+      for (auto at = store->NewIterator(family, Key(first), Key(end)); at->Valid(); at->Next()) {
+        batch.Put(family, std::string(at->key()), std::string(at->value()));
+      }
+    }
+    WriteStore(data, std::move(batch));
+  }
+  void Overwrite(const std::string& data, kv::Family family, const std::string& key) {
+    kv::WriteBatch batch;
+    batch.Put(family, key, "\1damaged");
+    WriteStore(data, std::move(batch));
+  }
+  static std::string Key(std::uint64_t number) {
+    std::string key;
+    AppendBigEndian64(key, number);
+    return key;
+  }
+  std::uint64_t LastEntry() { return repository_->transactions().LocalSnapshot()->lsn().value; }
+  std::string Before(const std::string& ref) {
+    return fmt::format("refs/export/before-{}/{}", LastEntry(), ref);
+  }
+  void SetRef(const std::string& name, const std::optional<txn::RefValue>& value) {
+    Commit(*repository_, [&](txn::Transaction& transaction) {
+      return transaction.StageRef({.repository = repository_->id(),
+                                   .name = name,
+                                   .expected = std::nullopt,
+                                   .value = value});
+    });
+  }
+  std::string Noise() {
+    std::string bytes;
+    while (bytes.size() < 200'000) {
+      bytes += Key(world_.random.Next());
+    }
+    return bytes;
+  }
+  static std::string Largest(const std::string& folder, const std::string& extension) {
+    std::map<std::uintmax_t, std::string> found;
+    for (const auto& file : std::filesystem::recursive_directory_iterator(folder)) {
+      if (file.path().extension() == extension) {
+        found[file.file_size()] = file.path();
+      }
+    }
+    return found.empty() ? "" : found.rbegin()->second;
+  }
+  void Flip(const std::string& path) {
+    std::string bytes = world_.files.ReadFile(path).value();
+    bytes[bytes.size() / 2] ^= 1;
+    ASSERT_TRUE(world_.files.WriteFile(path, bytes));
+  }
+};
+
+TEST_F(NodeExportTest, TheTailKeepsBothValuesUnlessItFastForwards) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const git::ObjectId topic = Push(*repository_, "topic", {}, "refs/heads/topic");
+  const std::string data = CopyData();
+  const git::ObjectId second = Push(*repository_, "second", {first});
+  Refs refs = {{kMain, Push(*repository_, "rewritten", {first})}};
+  refs[Before(kMain)] = second;
+  SetRef("refs/heads/topic", std::nullopt);
+  refs[Before("refs/heads/topic")] = topic;
+  refs["refs/heads/topic/below"] = Push(*repository_, "below", {}, "refs/heads/topic/below");
+  Upload("only in the log");
+  AddTails(data);
+  for (const Outcome outcome : {Outcome::kExported, Outcome::kUnchanged}) {
+    EXPECT_EQ(FromNode(data), (Outcomes{{"a", outcome}}));
+    ExpectRefs("a.git", refs);
+    ASSERT_EQ(reports_["a"].tail.size(), 4);
+    EXPECT_EQ(reports_["a"].tail[0].kept_as, "");
+    EXPECT_EQ(refs.at(reports_["a"].tail[1].kept_as), second);
+    EXPECT_EQ(reports_["a"].lfs_files, 1);
+  }
+}
+
+TEST_F(NodeExportTest, SpecialReferences) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const std::string long_name = "refs/heads/" + std::string(300, 'x');
+  Refs refs = {{"refs/export", Push(*repository_, "taken", {}, "refs/export")},
+               {long_name, Push(*repository_, "long", {}, long_name)}};
+  Push(*repository_, "held", {}, "refs/quorate/held/1");
+  SetRef("refs/heads/alias", txn::RefValue{.id = {}, .peeled = {}, .symref = kMain});
+  const std::string data = CopyData();
+  refs["refs/heads/alias"] = refs[kMain] = Push(*repository_, "other");
+  refs[fmt::format("refs/export-2/before-{}/{}", LastEntry(), kMain)] = first;
+  Commit(*repository_, [&](txn::Transaction& transaction) {
+    return transaction.StageHead(repository_->id(), {.id = first, .peeled = {}, .symref = {}});
+  });
+  AddTails(data);
+  FromNode(data);
+  ExpectRefs("a.git", refs);
+  EXPECT_EQ(Git("a.git", {"symbolic-ref", "refs/heads/alias"}), "refs/heads/main\n");
+  EXPECT_EQ(Git("a.git", {"rev-parse", "HEAD"}), first.ToHex() + "\n");
+}
+
+TEST_F(NodeExportTest, APurgeInTheTailRemovesTheOldValue) {
+  Push(*repository_, "secret");
+  const std::string data = CopyData();
+  const git::ObjectId clean = Push(*repository_, "clean");
+  ASSERT_TRUE(world_.node->Prune(*repository_, {.named = {BlobOf("secret")}}));
+  AddTails(data);
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kExported}}));
+  ExpectRefs("a.git", {{kMain, clean}});
+  EXPECT_THAT(reports_["a"].warnings, Mentions("purged"));
+}
+
+TEST_F(NodeExportTest, AReplicaThatMissedAPurgeObeysTheCatalog) {
+  Push(*repository_, "secret");
+  const auto file =
+      git::ObjectId::FromRaw(git::ObjectFormat::kSha256, Upload("secret file").view());
+  const std::string data = CopyData();
+  const git::ObjectId clean = Push(*repository_, "clean");
+  ASSERT_TRUE(archive::RecordPurge(world_.node->meta(), repository_->partition(),
+                                   {BlobOf("secret"), file.value()}, world_.wall.Now(), {}));
+  AddTails(data, 1, 2);
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kIncomplete}}));
+  EXPECT_FALSE(Has("a.git%incomplete", BlobOf("secret")));
+  EXPECT_EQ(reports_["a"].lfs_files, 0);
+  AddTails(data);
+  FromNode(data);
+  ExpectRefs("a.git", {{kMain, clean}});
+}
+
+TEST_F(NodeExportTest, AnAbsentPackOfTheTailCostsOnlyItsOwnPush) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const std::string data = CopyData();
+  Push(*repository_, Noise(), {first});
+  const std::string kept = Before(kMain);
+  const git::ObjectId later = Push(*repository_, "later", {first}, "refs/heads/later");
+  AddTails(data);
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kIncomplete}}));
+  ExpectRefs("a.git%incomplete", {{kMain, first}, {kept, first}, {"refs/heads/later", later}});
+}
+
+TEST_F(NodeExportTest, ADamagedEntryEndsTheTail) {
+  const std::string data = CopyData();
+  const git::ObjectId first = Push(*repository_, "first");
+  Push(*repository_, "second", {first});
+  AddTails(data);
+  Overwrite(data, kv::Family::kLog, Key(repository_->partition().value) + Key(LastEntry()));
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kIncomplete}}));
+  ExpectRefs("a.git%incomplete", {{kMain, first}});
+}
+
+TEST_F(NodeExportTest, TheTailOfTheCatalogCreatesRenamesAndDeletes) {
+  const git::ObjectId old = Push(*world_.Create("reused").value(), "old");
+  const std::string spare =
+      fmt::format("unnamed-{}", world_.Find("reused").value()->partition().value);
+  ASSERT_TRUE(world_.Create("doomed") && world_.Create("gone") && world_.Delete("gone"));
+  const std::string data = CopyData();
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "b") && world_.Delete("reused") &&
+              world_.Delete("doomed"));
+  const git::ObjectId fresh = Push(*world_.Create("reused").value(), "fresh");
+  AddTails(data, 1, 2);
+  EXPECT_EQ(FromNode(data, "a"), (Outcomes{{"b", Outcome::kExported}}));
+  EXPECT_THAT(reports_["b"].warnings, Mentions("rename from a"));
+  EXPECT_EQ(FromNode(data), (Outcomes{{"b", Outcome::kUnchanged},
+                                      {"doomed", Outcome::kExported},
+                                      {"reused", Outcome::kLacking},
+                                      {spare, Outcome::kExported}}));
+  EXPECT_THAT(reports_["doomed"].warnings, Mentions("deletion"));
+  ExpectRefs(spare + ".git", {{kMain, old}});
+  AddTails(data);
+  FromNode(data);
+  ExpectRefs("reused.git", {{kMain, fresh}});
+  EXPECT_EQ(TryNode(data, "gone").error().code(), Code::kNotFound);
+}
+
+TEST_F(NodeExportTest, AForkHasOnlyItsOwnObjects) {
+  const git::ObjectId first = Push(*repository_, "first");
+  Push(*repository_, "hidden", {first});
+  Fork("a", "a/fork", first);
+  const std::string data = CopyData();
+  FromNode(data);
+  std::filesystem::remove_all(data);
+  std::filesystem::remove_all(to_ + "/a.git");
+  ExpectRefs("a/fork.git", {{kMain, first}});
+}
+
+TEST_F(NodeExportTest, ADamagedRepositoryKeepsTheRestAndFailsAlone) {
+  const std::string noise = Noise();
+  Push(*repository_, "second", {Push(*repository_, noise)});
+  Upload("intact");
+  const Sha256Digest changed = Upload("changed");
+  const Sha256Digest lost = Upload("lost");
+  Push(*world_.Create("b").value(), "other");
+  const std::string data = CopyData();
+  const std::string folder = fmt::format("{}/partitions/{}/", data, repository_->partition().value);
+  Flip(Largest(folder, ".pack"));
+  Flip(folder + objects::NameOfLfsFile(changed));
+  ASSERT_TRUE(std::filesystem::remove(folder + objects::NameOfLfsFile(lost)));
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kIncomplete}, {"b", Outcome::kExported}}));
+  EXPECT_THAT(reports_["a"].errors, AllOf(Mentions(changed.ToHex()), Mentions(lost.ToHex()),
+                                          Mentions(BlobOf(noise).ToHex())));
+  EXPECT_EQ(reports_["a"].lfs_files, 1);
+  EXPECT_TRUE(Has("a.git%incomplete", BlobOf("second")));
+  FromNode(data);
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git%incomplete", "b.git"));
+  FromNode(CopyData());
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "b.git"));
+}
+
+TEST_F(NodeExportTest, ADamagedIndexAndALostVersionCostNothing) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const std::string data = CopyData();
+  Flip(Largest(data, ".idx"));
+  ASSERT_TRUE(std::filesystem::remove(data + "/VERSION"));
+  FromNode(data);
+  ExpectRefs("a.git", {{kMain, first}});
+  ASSERT_TRUE(world_.files.WriteFile(data + "/VERSION", "quorate data 99\n"));
+  EXPECT_THAT(TryNode(data).error().message(), testing::HasSubstr("another release"));
+}
+
+TEST_F(NodeExportTest, ADamagedRecordOfTheCatalogCostsOneName) {
+  const git::ObjectId first = Push(*repository_, "first");
+  ASSERT_TRUE(world_.Create("b"));
+  const std::string data = CopyData();
+  Overwrite(data, kv::Family::kState, Key(1) + "Krepository/a");
+  EXPECT_EQ(FromNode(data),
+            (Outcomes{{"b", Outcome::kExported}, {"unnamed-2", Outcome::kExported}}));
+  EXPECT_THAT(damage_, Mentions("catalog"));
+  ExpectRefs("unnamed-2.git", {{kMain, first}});
+}
+
+TEST_F(NodeExportTest, WithoutAStoreTheTipsAreFoundInThePacks) {
+  const git::ObjectId tip = Push(*repository_, "second", {Push(*repository_, "first")});
+  Upload("file");
+  const std::string data = CopyData();
+  std::filesystem::remove_all(data + "/db");
+  EXPECT_EQ(FromNode(data), (Outcomes{{"unnamed-2", Outcome::kIncomplete}}));
+  ExpectRefs("unnamed-2.git%incomplete", {{"refs/export/found/" + tip.ToHex(), tip}});
+  EXPECT_EQ(reports_["unnamed-2"].lfs_files, 1);
+}
+
+TEST_F(NodeExportTest, ALostTableOfTheLogCostsNoNameOrReference) {
+  const git::ObjectId first = Push(*repository_, "first");
+  const std::string data = CopyData();
+  kv::WriteBatch batch;
+  batch.Put(kv::Family::kLog, Key(999), Noise());
+  WriteStore(data, std::move(batch));
+  WriteStore(data, {});  // An opening writes tables.
+  ASSERT_TRUE(std::filesystem::remove(Largest(data, ".sst")));
+  FromNode(data);
+  EXPECT_THAT(damage_, Mentions("the store is damaged"));
+  // It is incomplete if a compaction has moved its log into that table.
+  ExpectRefs(std::filesystem::path(reports_["a"].path).filename(), {{kMain, first}});
+}
+
+}  // namespace
+}  // namespace quorate::exporter

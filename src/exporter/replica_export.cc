@@ -1,0 +1,248 @@
+#include "exporter/replica_export.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/partition/partition.h"
+#include "exporter/bare_writer.h"
+#include "git/object/lfs_pointer.h"
+#include "objects/shadow_store.h"
+#include "txn/lfs_records.h"
+#include "txn/stored_replica.h"
+#include "txn/stored_tail.h"
+
+namespace quorate::exporter {
+namespace {
+
+// Goes on after a pack that cannot be installed. The walk of the references shows later whether any needs it.
+class TolerantInstaller final : public objects::PackInstaller {
+ public:
+  TolerantInstaller(objects::ObjectStore& store, Report& report) : store_(store), report_(report) {}
+
+  // The shadow has no torn pack, and its other ones may make up for a damaged log.
+  Status BeginRedo(Lsn /*durable*/) override { return Ok(); }
+  Status Install(Lsn lsn, const objects::PackRecord& record,
+                 std::unique_ptr<objects::QuarantinedPack> local) override {
+    return Tolerate(fmt::format("the objects of entry {}", lsn.value),
+                    store_.Install(lsn, record, std::move(local)));
+  }
+  Status Drop(Lsn lsn, std::string_view names) override { return store_.Drop(lsn, names); }
+  Status CheckOrigin(PartitionId /*partition*/, Lsn /*lsn*/) override { return Ok(); }
+  Result<Lsn> Flush() override { return store_.Flush(); }
+
+  Status Tolerate(const std::string& what, const Status& status) {
+    if (status || status.error().code() == Code::kResourceExhausted) {
+      return status;
+    }
+    report_.warnings.push_back(what + " cannot be read: " + status.error().message());
+    return Ok();
+  }
+
+ private:
+  objects::ObjectStore& store_;
+  Report& report_;
+};
+
+bool HasKey(const Result<txn::Snapshot>& state, std::string_view key) {
+  const Result<std::optional<std::string>> value = state ? state->FindKey(key) : state.error();
+  return value && value->has_value();
+}
+
+class ReplicaExport {
+ public:
+  ReplicaExport(const NamedPartition& named, const StoppedData::Replica& replica,
+                const StoppedData& data, const StoredNames& names, const ExportEnv& env)
+      : named_(named),
+        replica_(replica),
+        data_(data),
+        env_(env),
+        folder_(data.FolderOf(replica.number)),
+        state_(data.ReadState(replica.number)),
+        tail_(state_ ? txn::ReadStoredTail(*state_, data.logs()) : txn::StoredTail()),
+        purges_(names.FindPurges(named.partition)) {}
+
+  // The replica is intact, and has not got the entry that creates its repository.
+  bool IsEmpty() const {
+    if (!state_ || !tail_.end || tail_.created || data_.has_lost_writes()) {
+      return false;
+    }
+    const auto info = state_->FindRepository(kOnlyRepository);
+    return info && !info->has_value();
+  }
+
+  // In Raft's order, so the newest replica of a majority has every acknowledged push.
+  void AddPosition(Edition& edition) const {
+    edition.is_known = state_ && tail_.end;
+    edition.position = {tail_.last.term.value, tail_.last.lsn.value,
+                        state_ ? state_->lsn().value : 0, purges_.size()};
+  }
+
+  Status Write(const std::string& shadow_path, const std::string& path, Image& image,
+               Report& report) {
+    ReadImage(image, report);
+    NoteDoubts(report);
+    env_.reporter.OnStep(named_.name + ": checking the source");
+    const Result<Lsn> durable = state_ ? state_->ObjectsDurable() : state_.error();
+    const objects::Shadow shadow =
+        QUORATE_TRY(objects::MakeShadow({.from = folder_,
+                                         .to = shadow_path,
+                                         .format = image.format,
+                                         .durable = durable ? *durable : Lsn{}},
+                                        env_.scratch_files, env_.children));
+    std::ranges::copy(shadow.damage, std::back_inserter(report.warnings));
+    image.knows_removals = shadow.knows_removals;
+    const auto store = QUORATE_TRY(objects::ObjectStore::Open(
+        shadow_path, image.format, env_.scratch_files, env_.children, env_.random, {}));
+    QUORATE_TRY(state_ ? InstallLog(*store, report) : Ok());
+    if (image.has_lost_refs && store->has_inherited_objects()) {
+      // The commits of its origin look like lost ones. A fork with known references gets none of them.
+      image.has_lost_refs = !report.errors.empty() && image.refs.size() <= 1;
+      report.warnings.emplace_back(
+          image.has_lost_refs
+              ? "it is a fork, so the found commits may include hidden ones of its origin"
+              : "it is a fork, so it was not searched for commits without references");
+    }
+    return WriteBare(image,
+                     {.store = *store, .is_verified = shadow.is_verified, .original = folder_},
+                     path, env_, report);
+  }
+
+ private:
+  void ReadImage(Image& image, Report& report) const {
+    image.has_lost_refs = data_.has_lost_writes();
+    report.errors = state_ ? image.Read(*state_, tail_) : std::vector{state_.error().message()};
+    if (!image.refs.contains(kHeadName)) {
+      report.errors.emplace_back("the record of the repository is lost");
+      image.format = objects::GuessFormatOfStore(folder_, env_.files);
+      image.has_lost_refs = true;
+    }
+    if (image.has_lost_refs) {
+      AddLfsFolder(image);
+    }
+    for (const auto& [hex, time] : purges_) {
+      if (const auto id = git::ObjectId::FromHex(image.format, hex)) {
+        image.purged[*id] = time;
+      }
+      if (const auto id = git::ParseLfsId(hex);
+          id && TimeOfUpload(*id) <= time && image.lfs_files.erase(*id) > 0) {
+        report.warnings.push_back(
+            fmt::format("LFS file {} is left out, because it was purged", hex));
+      }
+    }
+  }
+
+  // A purge ends only when the bytes are gone, so these files are no purged ones.
+  void AddLfsFolder(Image& image) const {
+    const auto list = [this](const std::string& name) {
+      const Result<std::vector<std::string>> names = env_.files.List(folder_ + "/lfs/" + name);
+      return names ? *names : std::vector<std::string>();
+    };
+    for (const std::string& folder : list("")) {
+      for (const std::string& name : list(folder)) {
+        if (const auto id = git::ParseLfsId(name);
+            id && !tail_.keys.contains(txn::LfsFileKey(*id))) {
+          image.lfs_files.insert(*id);
+        }
+      }
+    }
+  }
+
+  // 0 if it is unknown.
+  std::int64_t TimeOfUpload(const Sha256Digest& id) const {
+    if (const auto later = tail_.keys.find(txn::LfsFileKey(id)); later != tail_.keys.end()) {
+      const Result<txn::LfsFile> file = txn::ParseLfsFile(later->first, later->second.value_or(""));
+      return file ? file->added_unix_micros : 0;
+    }
+    const Result<std::optional<txn::LfsFile>> file =
+        state_ ? txn::FindLfsFile(*state_, id) : state_.error();
+    return file ? file->value_or(txn::LfsFile()).added_unix_micros : 0;
+  }
+
+  void NoteDoubts(Report& report) const {
+    if (!named_.warning.empty()) {
+      report.warnings.push_back(named_.warning);
+    }
+    if (tail_.deletes) {
+      report.warnings.emplace_back("its log ends with its deletion, which may be unacknowledged");
+    }
+    if (replica_.is_set_aside || (state_ && data_.IsFenced(*state_))) {
+      report.warnings.emplace_back(
+          "the node had stopped using this replica, so it may be old or have another history");
+    }
+    if (data_.has_lost_writes()) {
+      report.warnings.emplace_back("the store has lost writes, so the last changes may be missing");
+    }
+    const auto restoring = tail_.keys.find(std::string(cluster::kRestoreKey));
+    if (restoring == tail_.keys.end() ? HasKey(state_, cluster::kRestoreKey)
+                                      : restoring->second.has_value()) {
+      report.errors.emplace_back("its restore from an archive had not finished");
+    }
+  }
+
+  Status InstallLog(objects::ObjectStore& store, Report& report) const {
+    TolerantInstaller installer(store, report);
+    QUORATE_TRY(installer.Tolerate("a part of the log",
+                                   txn::InstallLoggedObjects(*state_, data_.logs(), installer)));
+    const Status end = txn::ReadStoredTail(*state_, data_.logs(), &installer).end;
+    // The report has the damage that the first reading met.
+    return end || (!tail_.end && end.error().code() != Code::kResourceExhausted) ? Ok() : end;
+  }
+
+  const NamedPartition& named_;
+  const StoppedData::Replica replica_;
+  const StoppedData& data_;
+  const ExportEnv& env_;
+  const std::string folder_;
+  const Result<txn::Snapshot> state_;
+  const txn::StoredTail tail_;
+  const std::map<std::string, std::int64_t> purges_;
+};
+
+}  // namespace
+
+bool IsDeleted(const NamedPartition& named, const StoppedData& data) {
+  const auto replica = data.FindReplica(named.partition);
+  return replica && HasKey(data.ReadState(replica->number), cluster::kRemovedKey);
+}
+
+Status ExportReplica(const NamedPartition& named, const StoppedData& data, const StoredNames& names,
+                     Destination& destination, const ExportEnv& env) {
+  Edition edition{.lineage = fmt::format("cluster/{}/{}/{:x}", data.cluster(),
+                                         named.partition.value, named.identity)};
+  std::optional<ReplicaExport> source;
+  if (const auto replica = data.FindReplica(named.partition); replica && !named.is_unfinished) {
+    source.emplace(named, *replica, data, names, env);
+  }
+  if (!source || source->IsEmpty()) {
+    Report report{.name = named.name, .outcome = Outcome::kLacking};
+    if (named.is_unfinished) {
+      report.warnings.emplace_back(
+          "it is a fork or copy that was unfinished, as far as this node knows");
+    }
+    if (destination.Wants(named.name, edition)) {
+      env.reporter.OnRepository(report);
+    }
+    return Ok();
+  }
+  source->AddPosition(edition);
+  if (!destination.Wants(named.name, edition)) {
+    return Ok();
+  }
+  return destination.Add({.name = named.name}, edition,
+                         [&](const std::string& path, Image& image, Report& report) {
+                           const std::string shadow = destination.NewScratchPath();
+                           const Status written = source->Write(shadow, path, image, report);
+                           const Status removed = env.files.RemoveAll(shadow);
+                           return written ? removed : written;
+                         });
+}
+
+}  // namespace quorate::exporter

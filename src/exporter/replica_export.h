@@ -1,0 +1,19 @@
+// Exports one replica of a stopped node, with the tail of its log.
+#pragma once
+
+#include "base/result.h"
+#include "exporter/destination.h"
+#include "exporter/export_env.h"
+#include "exporter/stopped_data.h"
+#include "exporter/stored_names.h"
+
+namespace quorate::exporter {
+
+// Whether the node's replica has applied the deletion of its repository. The catalog follows later. Blocks.
+bool IsDeleted(const NamedPartition& named, const StoppedData& data);
+
+// Causes one report. Fails like Destination::Add(). Blocks.
+Status ExportReplica(const NamedPartition& named, const StoppedData& data, const StoredNames& names,
+                     Destination& destination, const ExportEnv& env);
+
+}  // namespace quorate::exporter

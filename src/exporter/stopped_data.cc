@@ -1,0 +1,220 @@
+#include "exporter/stopped_data.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <iterator>
+#include <system_error>
+#include <utility>
+
+#include "base/bytes.h"
+#include "cluster/common/may_have_replica.h"
+#include "cluster/disk/disk_fault.h"
+#include "cluster/disk/volume_marks.h"
+#include "env/posix/file_descriptor.h"
+#include "env/posix/system_error.h"
+
+namespace quorate::exporter {
+
+using cluster::DiskFault;
+using cluster::LocalRecords;
+
+// A running node has the file. A file system without locks can have no running node.
+Result<std::unique_ptr<env::FileLock>> StoppedData::ReadingFiles::Lock(const std::string& path) {
+  struct SharedLock final : env::FileLock {
+    env::FileDescriptor file;
+  };
+  auto lock = std::make_unique<SharedLock>();
+  lock->file = env::FileDescriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!lock->file.is_open() && errno != ENOENT) {
+    return env::SystemError(errno, "open " + path);
+  }
+  if (lock->file.is_open() && ::flock(lock->file.fd(), LOCK_SH | LOCK_NB) != 0 &&
+      errno == EWOULDBLOCK) {
+    return Error(Code::kAlreadyExists, path + " is locked");
+  }
+  return std::unique_ptr<env::FileLock>(std::move(lock));
+}
+
+bool StoppedData::IsAt(const std::string& path, env::FileSystem& files) {
+  return !files.Exists(path + "/quorate-archive") &&
+         (files.Exists(path + "/VERSION") || files.Exists(path + "/db/CURRENT") ||
+          files.Exists(path + "/partitions"));
+}
+
+Status StoppedData::Open(const std::string& path, Reporter& reporter) {
+  std::error_code error;
+  path_ = std::filesystem::canonical(path, error).string();
+  QUORATE_TRY(error ? Status(env::SystemError(error.value(), "open " + path)) : Lock());
+  QUORATE_TRY(OpenStore(reporter));
+  CompareVolumes(reporter);
+  ListNumbers(reporter);
+  if (files_.Exists(path_ + "/restoring")) {
+    reporter.OnDamage(
+        "the restore into this directory has not ended, so it lacks repositories; export the "
+        "archive instead");
+  }
+  if (files_.Exists(directory_->lost_writes())) {
+    has_lost_writes_ = true;
+    reporter.OnDamage("the node has lost data, and has not yet copied it from the others");
+  }
+  return Ok();
+}
+
+// A lost VERSION does not matter, but that of another release does.
+Status StoppedData::Lock() {
+  const Result<std::string> version = files_.ReadFile(path_ + "/VERSION");
+  auto opened = version && version->starts_with("quorate data ")
+                    ? cluster::DataDirectory::OpenStopped(path_, files_)
+                    : cluster::DataDirectory::OpenForRepair(path_, files_);
+  if (!opened && opened.error().code() == Code::kAlreadyExists) {
+    return Error(Code::kAlreadyExists,
+                 opened.error().message() + "; stop the node, or export its archive");
+  }
+  directory_ = QUORATE_TRY(std::move(opened));
+  return Ok();
+}
+
+Status StoppedData::OpenStore(Reporter& reporter) {
+  const std::string path = directory_->database();
+  if (const auto names = files_.List(path);
+      !names && DiskFault{.kind = {}, .what = names.error().message()}.IsOfProcess()) {
+    return names.error();
+  }
+  auto opened = kv::RocksDbStore::Open(path, {.read_only = true}, logger_);
+  if (!opened) {
+    const std::string why = opened.error().message();
+    if (DiskFault{.kind = {}, .what = why}.IsOfProcess()) {
+      return opened.error();
+    }
+    has_lost_writes_ = true;
+    opened = kv::RocksDbStore::Open(
+        path, {.read_only = true, .accept_damaged_wal = true, .accept_damaged_tables = true},
+        logger_);
+    reporter.OnDamage((opened
+                           ? "the store is damaged, so any repository may lack its last changes: "
+                           : "the store cannot be opened, so all names and references are lost: ") +
+                      why);
+  }
+  if (!opened) {
+    return Ok();
+  }
+  store_ = *std::move(opened);
+  logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
+                                          logger_, metrics_);
+  records_ = std::make_unique<LocalRecords>(*store_);
+  if (const Status loaded = records_->Load(); !loaded) {
+    reporter.OnDamage("the node's own records cannot be read: " + loaded.error().message());
+    records_.reset();
+  }
+  return Ok();
+}
+
+void StoppedData::CompareVolumes(Reporter& reporter) {
+  const cluster::VolumeMarks marks(*directory_, files_);
+  const auto identity =
+      records_ != nullptr && records_->identity() ? records_->identity() : marks.owner();
+  cluster_ = identity ? HexEncode(identity->cluster) : "";
+  if (records_ == nullptr || has_lost_writes_) {
+    return;
+  }
+  std::optional<DiskFault> fault = marks.CheckStoreFiles();
+  if (const auto compared = marks.Compare(
+          {.store = *store_, .writes = *store_, .logs = *logs_, .records = *records_});
+      compared && !fault) {
+    fault = *compared;
+  }
+  if (fault && fault->kind != DiskFault::Kind::kLabel) {
+    has_lost_writes_ =
+        fault->kind == DiskFault::Kind::kOlderStore || fault->kind == DiskFault::Kind::kStore;
+    reporter.OnDamage(fault->what);
+  }
+}
+
+void StoppedData::ListNumbers(Reporter& reporter) {
+  const auto add = [&](const Result<std::vector<PartitionId>>& listed) {
+    if (listed) {
+      numbers_.insert(numbers_.end(), listed->begin(), listed->end());
+    } else if (listed.error().code() != Code::kNotFound) {
+      reporter.OnDamage("the replicas cannot be listed: " + listed.error().message());
+    }
+  };
+  add(directory_->PartitionDirectories());
+  if (logs_ != nullptr) {
+    add(logs_->Partitions());
+  }
+  if (records_ != nullptr) {
+    set_aside_ = records_->SetAside();
+    for (const auto& [number, name] : records_->Unchosen()) {
+      std::erase(numbers_, number);
+      if (LocalRecords::PartitionOf(number) != kMetaPartition) {
+        reporter.OnWarning(
+            fmt::format("a history of '{}' that a recovery did not choose is not exported; see {}",
+                        name, directory_->unchosen(number)));
+      }
+    }
+  }
+  std::ranges::sort(numbers_, {}, [](PartitionId number) {
+    return std::pair(LocalRecords::PartitionOf(number), number);
+  });
+}
+
+std::vector<std::string> StoppedData::ListFolders() const {
+  std::vector<std::string> folders = {path_, directory_->database(), directory_->partitions()};
+  for (const PartitionId number : numbers_) {
+    if (std::error_code unknown; std::filesystem::is_symlink(FolderOf(number), unknown)) {
+      folders.push_back(FolderOf(number));
+    }
+  }
+  return folders;
+}
+
+std::string StoppedData::FolderOf(PartitionId number) const {
+  return directory_->partition(number);
+}
+
+std::vector<PartitionId> StoppedData::ListPartitions() const {
+  std::vector<PartitionId> partitions;
+  std::ranges::transform(numbers_, std::back_inserter(partitions), LocalRecords::PartitionOf);
+  partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
+  return partitions;
+}
+
+std::optional<StoppedData::Replica> StoppedData::FindReplica(PartitionId partition) const {
+  if (records_ != nullptr) {
+    // A member that waits for its first copy has a log that ends at 0.
+    const PartitionId number = records_->StoredAs(partition);
+    const Result<Position> begin = logs_->FindTruncated(number);
+    if (cluster::MayHaveReplica(*logs_, number) && (!begin || begin->lsn != Lsn{})) {
+      return Replica{.number = number};
+    }
+  }
+  // The last one is the newest. If the store is intact, others than those set aside are leftovers.
+  auto at = std::ranges::upper_bound(numbers_, partition, {}, LocalRecords::PartitionOf);
+  while (at != numbers_.begin() && LocalRecords::PartitionOf(*--at) == partition) {
+    const bool is_set_aside = std::ranges::binary_search(set_aside_, *at);
+    if (is_set_aside || records_ == nullptr || has_lost_writes_) {
+      return Replica{.number = *at, .is_set_aside = is_set_aside};
+    }
+  }
+  return std::nullopt;
+}
+
+Result<txn::Snapshot> StoppedData::ReadState(PartitionId number) const {
+  if (store_ == nullptr) {
+    return Error(Code::kCorruption, "the store cannot be opened");
+  }
+  return txn::Snapshot::Take(number, *store_);
+}
+
+bool StoppedData::IsFenced(const txn::Snapshot& state) const {
+  const Result<bool> fenced =
+      records_ == nullptr ? false : records_->IsFenced(state.partition(), state.lsn());
+  return fenced && *fenced;
+}
+
+}  // namespace quorate::exporter

@@ -8,7 +8,7 @@ set(one_for_each_feature
   browse downloads json_writes page
   lfs lfs_locks hooks webhooks mirrors gitlab_traffic
   four_nodes five_replicas replace_node certificates balance read_replicas stale_reads
-  backup damaged_replica recover upgrade earlier_releases)
+  backup damaged_replica recover upgrade earlier_releases export)
 
 function(quorate_e2e name)
   cmake_parse_arguments(E "" "SCRIPT;LABEL;TIMEOUT;NODES" "ARGUMENTS" ${ARGN})
@@ -73,6 +73,8 @@ quorate_e2e(downloads SCRIPT downloads.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_upkeep SCRIPT lfs_upkeep.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(upgrade SCRIPT upgrade.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(backup SCRIPT backup.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(export SCRIPT export.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(earlier_exports SCRIPT ../compat/earlier_exports.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_backup SCRIPT lfs_backup.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(second_writer SCRIPT second_writer.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(unlisted SCRIPT unlisted.sh LABEL e2e TIMEOUT 600)

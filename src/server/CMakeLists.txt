@@ -18,6 +18,8 @@ quorate_module(server COLD
     commands/backup_commands.h
     commands/cluster_certificates.h
     commands/data_command_line.h
+    commands/export_command.h
+    commands/export_printer.h
     commands/inspect.h
     commands/recover.h
     commands/recovery_text.h
@@ -35,6 +37,7 @@ quorate_module(server COLD
     data/restore_mark.h
     data/stopped_node.h
     data/trial_process.h
+    data/unsynced_store.h
     data/unused_directory.h
     process/executor.h
     process/file_limit.h
@@ -58,6 +61,8 @@ quorate_module(server COLD
     commands/backup_commands.cc
     commands/cluster_certificates.cc
     commands/data_command_line.cc
+    commands/export_command.cc
+    commands/export_printer.cc
     commands/inspect.cc
     commands/recover.cc
     commands/recovery_text.cc
@@ -100,7 +105,7 @@ quorate_module(server COLD
     serve/server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive service mirror http gitlab cli
+  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive exporter service mirror http gitlab cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

@@ -28,6 +28,7 @@ int Main(int argc, const char* const* argv) {
   cli::AddMirrorCommands(line);
   cli::AddQuotaCommands(line);
   AddRestore(line);
+  AddExport(line);
   AddClusterCertificates(line, cli::AddClusterCommands(line));
   cli::AddGitLabCommands(line);
   AddInspect(line);

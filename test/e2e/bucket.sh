@@ -46,6 +46,9 @@ test_expect_success 'it all comes back' '
   git ls-remote "$node_url/team/tool.git" >after && same "$(<after)" "$(<before)" && git clone --quiet "$node_url/team/tool.git" clone && git -C clone fsck --strict &&
   git clone --quiet "$node_url/art.git" art_clone && cmp art_clone/large w/large'
 
+test_expect_success 'it is exported' '
+  "$QUORATE" export "${place[@]}" --to exported && git ls-remote exported/team/tool.git | diff before - && cmp exported/art.git/lfs/objects/*/*/* w/large'
+
 test_expect_success 'who has a wrong key, or may not read the bucket, is told' '
   printf "%064d\n" 8 >other && test_must_fail "$QUORATE" backup list "${service[@]}" --s3-credentials "$work/credentials" --key-file other 2>said && grep "has another key" said &&
   test_must_fail "$QUORATE" backup list "${service[@]}" --s3-credentials "$work/credentials" 2>said && grep "is encrypted" said &&

@@ -6,6 +6,7 @@
 #include "cluster/recovery/recovery.h"
 #include "server/commands/backup_commands.h"
 #include "server/commands/cluster_certificates.h"
+#include "server/commands/export_command.h"
 #include "server/commands/inspect.h"
 #include "server/commands/recover.h"
 #include "server/commands/repair.h"
@@ -15,6 +16,9 @@ namespace quorate::server {
 namespace {
 
 constexpr std::chrono::seconds kRecoverTimeout{300};  // All survivors answer first.
+constexpr const char* kSkipFailingHelp =
+    "Leave a repository incomplete even if its error may pass, such as a timeout, "
+    "and finish the others.";
 
 void AddHistoryOption(CLI::App& command, RecoverArguments& arguments) {
   command
@@ -57,6 +61,28 @@ void AddRecoverStopped(cli::CommandLine& line, CLI::App& recover) {
   apply->add_flag("--yes", arguments.yes, "Do not ask for confirmation.");
 }
 
+void AddPlaceOptions(CLI::App* command, archive::ArchivePlace& archive) {
+  command->add_option("--key-file", archive.key_file, "The key, if the archive is encrypted.");
+  command->add_option("--s3-endpoint", archive.bucket.endpoint,
+                      "URL of the service; default: AWS.");
+  command->add_option("--s3-region", archive.bucket.region, "Region of the bucket.");
+  command->add_option("--s3-credentials", archive.bucket.credentials,
+                      "File with aws_access_key_id and aws_secret_access_key. Default: the "
+                      "environment variables of these names.");
+  command
+      ->add_option("--s3-addressing", archive.bucket.addressing,
+                   "Default: virtual for AWS, path for other services.")
+      ->check(CLI::IsMember({"path", "virtual"}));
+  command->add_option("--s3-ca-file", archive.bucket.ca_file,
+                      "Certificate authorities for the service.");
+}
+
+CLI::Option* AddUntilOptions(CLI::App* command, ArchiveArguments& arguments) {
+  CLI::Option* until = command->add_option("--until", arguments.until, cli::kUntilHelp);
+  command->add_flag("--approximate", arguments.approximate, cli::kApproximateHelp)->needs(until);
+  return until;
+}
+
 }  // namespace
 
 void AddRestore(cli::CommandLine& line) {
@@ -66,28 +92,10 @@ void AddRestore(cli::CommandLine& line) {
     command->callback([&line, &arguments, action] {
       line.Choose([&arguments, action] { return action(arguments); });
     });
-    archive::ArchivePlace& archive = arguments.archive;
-    command->add_option("ARCHIVE", archive.target, "A folder, or s3://BUCKET/PREFIX.")->required();
-    command->add_option("--key-file", archive.key_file, "The key, if the archive is encrypted.");
-    command->add_option("--s3-endpoint", archive.bucket.endpoint,
-                        "URL of the service; default: AWS.");
-    command->add_option("--s3-region", archive.bucket.region, "Region of the bucket.");
-    command->add_option("--s3-credentials", archive.bucket.credentials,
-                        "File with aws_access_key_id and aws_secret_access_key. Default: the "
-                        "environment variables of these names.");
-    command
-        ->add_option("--s3-addressing", archive.bucket.addressing,
-                     "Default: virtual for AWS, path for other services.")
-        ->check(CLI::IsMember({"path", "virtual"}));
-    command->add_option("--s3-ca-file", archive.bucket.ca_file,
-                        "Certificate authorities for the service.");
-    CLI::Option* until = nullptr;
-    if (action != BackupExpire) {
-      until = command->add_option("--until", arguments.until, cli::kUntilHelp);
-      command->add_flag("--approximate", arguments.approximate, cli::kApproximateHelp)
-          ->needs(until);
-    }
-    return until;
+    command->add_option("ARCHIVE", arguments.archive.target, "A folder, or s3://BUCKET/PREFIX.")
+        ->required();
+    AddPlaceOptions(command, arguments.archive);
+    return action == BackupExpire ? nullptr : AddUntilOptions(command, arguments);
   };
   CLI::App* restore = line.app().add_subcommand(
       "restore", "Create a data directory from an archive. Repeat the command to continue it.");
@@ -98,9 +106,7 @@ void AddRestore(cli::CommandLine& line) {
   restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
       ->check(CLI::PositiveNumber)
       ->needs(one);
-  restore->add_flag("--skip-failing", arguments.skip_failing,
-                    "Leave a repository incomplete even if its error may pass, such as a timeout, "
-                    "and finish the others.");
+  restore->add_flag("--skip-failing", arguments.skip_failing, kSkipFailingHelp);
   CLI::App* backup = cli::AddGroup(line.app(), "backup", "Inspect, verify and expire an archive.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");
@@ -125,6 +131,34 @@ void AddRestore(cli::CommandLine& line) {
                      "Where a base is restored before the files that it replaces are deleted. It "
                      "needs as much space as the largest repository.");
   expire->add_flag("--dry-run", arguments.dry_run, "List the files, and delete none.");
+}
+
+void AddExport(cli::CommandLine& line) {
+  auto& arguments = line.NewArguments<ExportArguments>();
+  ArchiveArguments& source = arguments.source;
+  CLI::App* command = line.AddCommand(
+      line.app(), "export",
+      "Write bare Git repositories from an archive or a stopped node, which does not change. "
+      "Repeat the command to continue it.",
+      [&arguments] { return Export(arguments); });
+  command
+      ->add_option(
+          "SOURCE", source.archive.target,
+          "The data directory of a stopped node, or an archive: a folder or s3://BUCKET/PREFIX.")
+      ->required();
+  command
+      ->add_option("--to", arguments.to, "Gets NAME.git for each repository, with its LFS files.")
+      ->type_name("DIR")
+      ->required();
+  CLI::Option* one =
+      command->add_option("--repository", source.repository, "Export only this repository.");
+  command->add_flag("--json", arguments.json, "Print JSON.");
+  AddPlaceOptions(command, source.archive);
+  AddUntilOptions(command, source);
+  command->add_option("--lsn", source.lsn, "Read the archive up to and including this log entry.")
+      ->check(CLI::PositiveNumber)
+      ->needs(one);
+  command->add_flag("--skip-failing", source.skip_failing, kSkipFailingHelp);
 }
 
 void AddInspect(cli::CommandLine& line) {

@@ -7,6 +7,7 @@
 namespace quorate::server {
 
 void AddRestore(cli::CommandLine& line);  // And `backup`.
+void AddExport(cli::CommandLine& line);
 void AddInspect(cli::CommandLine& line);
 void AddRepair(cli::CommandLine& line);
 void AddRecover(cli::CommandLine& line);

@@ -8,6 +8,7 @@
 #include "objects/object_cache.h"
 #include "server/config/memory_plan.h"
 #include "server/data/private_directory.h"
+#include "server/data/unsynced_store.h"
 
 namespace quorate::server {
 
@@ -59,27 +60,49 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
 LocalNode::LocalNode(Config config) : config_(std::move(config)) {
 }
 
-Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
+Result<std::unique_ptr<LocalNode>> LocalNode::Prepare(const std::string& data) {
   QUORATE_TRY(CreatePrivateDirectory(data));
   Config config;
   config.data = data;
-  std::unique_ptr<LocalNode> local(new LocalNode(std::move(config)));
-  local->node_ = QUORATE_TRY(cluster::Node::Open(NodeOptionsOf(local->config_),
-                                                 {.core = local->executor_[Tasks::kCore],
-                                                  .storage = local->executor_[Tasks::kStorage],
-                                                  .log = local->executor_[Tasks::kLog],
-                                                  .remote = local->executor_[Tasks::kRemote],
-                                                  .watch = local->executor_[Tasks::kWatch],
-                                                  .files = local->files_,
-                                                  .mounts = local->mounts_,
-                                                  .children = local->children_,
-                                                  .clock = local->clock_,
-                                                  .wall = local->wall_,
-                                                  .timers = local->timers_,
-                                                  .random = local->random_,
-                                                  .logger = local->logger_,
-                                                  .metrics = local->metrics_}));
+  return std::unique_ptr<LocalNode>(new LocalNode(std::move(config)));
+}
+
+Result<std::unique_ptr<LocalNode>> LocalNode::Open(const std::string& data) {
+  std::unique_ptr<LocalNode> local = QUORATE_TRY(Prepare(data));
+  QUORATE_TRY(local->Start(NodeOptionsOf(local->config_), local->files_));
   return local;
+}
+
+Result<std::unique_ptr<LocalNode>> LocalNode::OpenScratch(const std::string& data,
+                                                          env::FileSystem& files) {
+  std::unique_ptr<LocalNode> local = QUORATE_TRY(Prepare(data));
+  local->scratch_store_ = QUORATE_TRY(kv::RocksDbStore::Open(data + "/db", {}, local->logger_));
+  cluster::NodeOptions options = NodeOptionsOf(local->config_);
+  options.log_mode = cluster::LogMode::kLocal;
+  options.open_store = [store = local->scratch_store_.get()] {
+    return cluster::OpenedStore{.store = std::make_unique<UnsyncedStore>(*store), .writes = store};
+  };
+  QUORATE_TRY(local->Start(std::move(options), files));
+  return local;
+}
+
+Status LocalNode::Start(cluster::NodeOptions options, env::FileSystem& files) {
+  node_ =
+      QUORATE_TRY(cluster::Node::Open(std::move(options), {.core = executor_[Tasks::kCore],
+                                                           .storage = executor_[Tasks::kStorage],
+                                                           .log = executor_[Tasks::kLog],
+                                                           .remote = executor_[Tasks::kRemote],
+                                                           .watch = executor_[Tasks::kWatch],
+                                                           .files = files,
+                                                           .mounts = mounts_,
+                                                           .children = children_,
+                                                           .clock = clock_,
+                                                           .wall = wall_,
+                                                           .timers = timers_,
+                                                           .random = random_,
+                                                           .logger = logger_,
+                                                           .metrics = metrics_}));
+  return Ok();
 }
 
 LocalNode::~LocalNode() {

@@ -15,6 +15,7 @@
 #include "env/posix/spdlog_logger.h"
 #include "env/posix/timers.h"
 #include "env/wall_clock.h"
+#include "kv/rocksdb_store.h"
 #include "server/config/config.h"
 #include "server/process/executor.h"
 
@@ -28,6 +29,9 @@ class LocalNode {
  public:
   // Opens or bootstraps the data directory.
   static Result<std::unique_ptr<LocalNode>> Open(const std::string& data);
+  // A new node whose data is thrown away, so its store makes no write durable. `files` outlives it.
+  static Result<std::unique_ptr<LocalNode>> OpenScratch(const std::string& data,
+                                                        env::FileSystem& files);
   ~LocalNode();
 
   LocalNode(const LocalNode&) = delete;
@@ -37,6 +41,8 @@ class LocalNode {
 
  private:
   explicit LocalNode(Config config);
+  static Result<std::unique_ptr<LocalNode>> Prepare(const std::string& data);
+  Status Start(cluster::NodeOptions options, env::FileSystem& files);
 
   const Config config_;
   env::PosixClock clock_;
@@ -48,6 +54,7 @@ class LocalNode {
   env::PosixMounts mounts_;
   env::PosixChildLauncher children_;
   env::PosixTimers timers_;
+  std::unique_ptr<kv::RocksDbStore> scratch_store_;
   Executor executor_{Threads(config_), metrics_};
   std::unique_ptr<cluster::Node> node_;
 };

@@ -1,4 +1,4 @@
-"""What the archive costs while pushes arrive, how large it is, and how long a restore takes."""
+"""What the archive costs while pushes arrive, how large it is, and how long a restore and an export take."""
 import pathlib
 import re
 import subprocess
@@ -33,6 +33,16 @@ def restore_seconds(binary: pathlib.Path, archive: pathlib.Path, data: pathlib.P
     begin = time.monotonic()
     subprocess.run([binary, "restore", archive, "--data", data], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     return time.monotonic() - begin
+
+
+def export_rows(bench: Bench, server: Quorate, archive: pathlib.Path, what: str, restore: float) -> None:
+    """The server has stopped."""
+    for kind, source in (("archive", archive), ("node", server.folder / "data")):
+        begin = time.monotonic()
+        subprocess.run([server.binary, "export", source, "--to", server.folder / f"from-{kind}"], check=True, stdout=subprocess.DEVNULL)
+        took = time.monotonic() - begin
+        bench.row(f"export of {what} from the {kind}, against restore", f"{took / restore:.2f}x", "<= 1.5x", f"{took:.1f} s / {restore:.1f} s",
+                  took <= 1.5 * restore)
 
 
 def restore_syncs(binary: pathlib.Path, archive: pathlib.Path, data: pathlib.Path) -> int:
@@ -105,6 +115,7 @@ def archive_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     servers.pop().stop()
     took = restore_seconds(binary, folder / "several-archive", folder / "several-back")
     bench.row(f"restore of {repositories} small repositories", f"{took:.1f} s", "<= 60 s", "", took <= 60)
+    export_rows(bench, several, folder / "several-archive", "these", took)
 
     large = archived("large")
     large.create("large0")
@@ -120,3 +131,4 @@ def archive_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     took = restore_seconds(binary, folder / "large-archive", folder / "large-back")
     bench.row(f"restore of {megabytes} MB, against clone and index-pack", f"{took / by_git:.2f}x", "<= 1x", f"{took:.1f} s / {by_git:.1f} s",
               took <= by_git)
+    export_rows(bench, large, folder / "large-archive", f"{megabytes} MB", took)

@@ -10,7 +10,8 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-COMMANDS = [*(f"tools/{name}" for name in ("build", "damage", "fuzz", "package", "sanitize", "sim", "soak", "test")), "test/compat/build_release.sh"]
+TOOLS = ("build", "damage", "fuzz", "model", "model_test.py", "package", "sanitize", "sim", "soak", "test")
+COMMANDS = [*(f"tools/{name}" for name in TOOLS), "test/compat/build_release.sh"]
 # A call that matches the pattern $WHEN runs the command $THEN.
 FAKE = '#!/bin/sh\necho "$0 $*" >>build/calls\ncase "$0 $*" in $WHEN) eval "$THEN" ;; esac\n'
 

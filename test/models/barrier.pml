@@ -1,18 +1,20 @@
-// The shortcuts inside Raft: the barrier of two messages, answers that pass syncs, and the unwritten commit index,
+// The shortcuts inside Raft: the barrier of two messages, polls, answers that pass syncs, and the unwritten commit index,
 // with power losses and while the voters change.
 //
-// As in raft-rs, a configuration takes effect when a replica applies it. Four reductions keep the model small:
+// As in raft-rs, a configuration takes effect when a replica applies it. Five reductions keep the model small:
 //
 // - By log matching, the index and term of its last entry identify a log. Each term keeps the log of its leader.
 // - Whatever a leader ever had in its log may reach a follower at any later time. That covers loss, delay and duplicates.
 // - A follower's commit index matters only when it campaigns. It is chosen then: at least the written one, which is all
 //   that a restart leaves, and at most the true one.
 // - An election is one step, and each term has one candidate.
+// - A poll counts every replica that could ever confirm it: those without a later term on disk when the read begins.
 //
 // PLAN lists the configurations. WRITES bounds the entries other than no-ops and changes. At most SLOW replicas have
 // unsynced writes at a time. ALL_READS=0 follows only the reads that can be stale: those at a leader whose successor has committed.
 //
 // case three: PLAN=THREE TERMS=3 WRITES=1 SLOW=3 ALL_READS=1
+// case five: PLAN=FIVE TERMS=2 WRITES=1 SLOW=1 ALL_READS=1
 // case grow: PLAN=GROW TERMS=2 WRITES=1 SLOW=1 ALL_READS=0
 // case shrink: PLAN=SHRINK TERMS=2 WRITES=1 SLOW=1 ALL_READS=0
 // case grow_joint: PLAN=GROW_JOINT TERMS=2 WRITES=1 SLOW=1 ALL_READS=0
@@ -27,6 +29,18 @@
 //   without: Linearizable
 //   in: grow shrink grow_joint shrink_joint replace
 //   test: ReadProbe.AmongFiveAQuestionProvesNoMajority ReadProbe.TheShortcutFollowsTheVotersFromThreeToFiveAndBack
+// safeguard POLL_NAMES_TERM: a voter of a later term does not confirm a poll
+//   without: Linearizable
+//   in: five
+//   test: PollProbe.VotersOfALaterTermDoNotConfirm
+// safeguard POLL_NAMES_READ: a confirmation counts only for the read that asked for it
+//   without: Linearizable
+//   in: five
+//   test: PollProbe.ALateConfirmationDoesNotCountForTheNextRead
+// safeguard POLL_NAMES_VOTERS: the leader gives a provisional answer only to a follower that polls the leader's voters
+//   without: Linearizable
+//   in: shrink shrink_joint
+//   test: PollProbe.AVoterThatTheLeaderHasRemovedDoesNotCount
 // safeguard COMMITTED_IN_TERM: a leader answers no read until it has committed an entry of its term
 //   without: Linearizable
 //   test: src/raft/testdata/read-during-election.txt ReadProbe.RefusedWithoutALeaderAndBeforeTheTermsFirstCommit
@@ -56,6 +70,8 @@
 //
 // witness TwoMessages: a follower's barrier takes two messages
 //   in: three
+// witness Polled: a follower's barrier ends with its poll
+//   in: five
 // witness HeartbeatRound: a barrier ends after a round of heartbeats
 //   in: three
 // witness DeposedLeaderIsAsked: a leader with a stale commit index begins such a round
@@ -74,12 +90,18 @@
 #define GROW_JOINT    4
 #define SHRINK_JOINT  5
 #define REPLACE       6
+#define FIVE          7
 #define FIRST(count)  (BIT(count) - 1)
 
 #if PLAN == THREE
 #  define N 3
 #  define CHANGES 0
 #  define VOTERS(c)    FIRST(3)
+#  define OUTGOING(c)  0
+#elif PLAN == FIVE
+#  define N 5
+#  define CHANGES 0
+#  define VOTERS(c)    FIRST(5)
 #  define OUTGOING(c)  0
 #elif PLAN == GROW  // 3, 4, 5
 #  define N 5
@@ -371,12 +393,17 @@ inline LearnCommit() {
 
 #define IS_DEPOSED(x)  (terms[mem[x].term].leader == x && terms[mem[x].term].leads && mem[x].term < committed_term)
 
-// code: Replica::AskForReads() ask()
+// code: filter() count()
+#define CONFIRMS(x)  (disk[x].term <= read.term || !ON(POLL_NAMES_TERM) || !ON(POLL_NAMES_READ))
+
+// code: Replica::AskForReads() ask() begin()
 inline Ask() {
   d_step {
     !read.state && (LEADS || mine.leader != n && MAY_PASS_SYNCS) && (ALL_READS || IS_DEPOSED(mine.leader)) ->
     printf("%d begins a read that must see entry %d, and asks %d in term %d\n", n, committed, mine.leader, mem[n].term);
-    read.state = ASKED; read.asker = n; read.term = mem[n].term; read.needs = committed
+    read.state = ASKED; read.asker = n; read.term = mem[n].term; read.needs = committed;
+    for (i : 0 .. N - 1) { WHEN(N == 5 && !LEADS && CONFIRMS(i), read.acks = read.acks | BIT(i)) }
+    skip
   }
 }
 
@@ -389,11 +416,27 @@ inline ShareQuestion() {
   }
 }
 
+// code: may_skip_heartbeats()
+#define MAY_SKIP_HEARTBEATS (read.asker != n && \
+                             DEMANDS(SAME_TERM, read.term == mem[n].term) && \
+                             DEMANDS(NO_PENDING_CHANGE, mine.applied >= mine.pending))
 // code: proves_majority()
-#define PROVES_MAJORITY (read.asker != n && \
-                         DEMANDS(SAME_TERM, read.term == mem[n].term) && \
-                         DEMANDS(NO_PENDING_CHANGE, mine.applied >= mine.pending) && \
-                         DEMANDS(PAIR_IS_QUORUM, QUORUM(BIT(n) | BIT(read.asker), CONF)))
+#define PROVES_MAJORITY  (MAY_SKIP_HEARTBEATS && DEMANDS(PAIR_IS_QUORUM, QUORUM(BIT(n) | BIT(read.asker), CONF)))
+
+// The asker may have applied any configuration up to the leader's. Heartbeats may follow, as while polls stall.
+// code: covers_voters() count()
+inline answer_provisionally() {
+  for (i : 0 .. CONF) {
+    if
+    :: MAY_SKIP_HEARTBEATS && !outgoing[i] && VOTES(read.asker, i) && DEMANDS(POLL_NAMES_VOTERS, i == CONF) &&
+       QUORUM(read.acks | BIT(n), i) ->
+       printf("%d answers provisionally with index %d, and the poll in configuration %d succeeds\n", n, mine.commit, i);
+       CHECK(Linearizable, mine.commit >= read.needs);
+       WITNESS(Polled, true)
+    :: else
+    fi
+  }
+}
 
 // code: intercept() qr_read_index()
 inline TakeQuestion() {
@@ -407,6 +450,7 @@ inline TakeQuestion() {
        WITNESS(TwoMessages, true);
        end_read()
     :: else ->
+       answer_provisionally();
        printf("%d notes index %d and sends heartbeats\n", n, mine.commit);
        WITNESS(DeposedLeaderIsAsked, k);
        end_read();

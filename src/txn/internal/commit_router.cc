@@ -237,11 +237,14 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
   commit.under_way = commit.here = false;
   waiting_ = true;
   const Code code = result ? Code::kInternal : result.error().code();
-  if (code == Code::kInvalidArgument && commit.names_term && !closed_ &&
+  if (code == Code::kInvalidArgument && commit.names_term &&
       result.error().message() == kUnreadableTransaction) {
     plain_term_ = commit.term;
-    Start(number);
-    return;
+    if (!closed_) {
+      Start(number);
+      return;
+    }
+    result = *closed_;
   }
   const bool too_old = !result && SnapshotTooOldOf(result.error()) != nullptr;
   if (commit.unknown && (code == Code::kAlreadyExists || too_old)) {

@@ -104,6 +104,12 @@ Status StoppedData::OpenStore(Reporter& reporter) {
     return Ok();
   }
   store_ = *std::move(opened);
+  if (store_->was_torn()) {
+    reporter.OnWarning(
+        "the newest db/*.log ends within a write, which is left out. A crash does that and loses "
+        "no acknowledged push. If this directory is a copy, it may be cut off and lack the last "
+        "pushes");
+  }
   logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
                                           logger_, metrics_);
   records_ = std::make_unique<LocalRecords>(*store_);

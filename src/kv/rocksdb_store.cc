@@ -347,6 +347,7 @@ Result<std::unique_ptr<RocksDbStore>> RocksDbStore::Open(const std::string& path
   impl->was_torn = was_torn;
   if (options.read_only && !options.accept_damaged_wal) {
     if (std::optional<internal::TornWal> torn = QUORATE_TRY(internal::CheckWals(path))) {
+      impl->was_torn = true;
       impl->replay_end.emplace(*std::move(torn));
     }
   }

@@ -112,7 +112,11 @@ class FolderSearch {
     }
     for (const fs::path& one : folders) {
       const std::string name = prefix + one.filename().string();
-      if (IsRepositoryFolder(one) || IsBrokenRepository(one)) {
+      if (one.filename() == ".quorate%export") {
+        Add(one, name,
+            "the export to this folder is unfinished, so repositories may be missing; repeat "
+            "`quorate export`");
+      } else if (IsRepositoryFolder(one) || IsBrokenRepository(one)) {
         Add(one, WithoutGitSuffix(name), "");
       } else if (!LeadsBack(one)) {
         Search(one, name + "/");

@@ -8,6 +8,7 @@ quorate_module(exporter COLD
     export_env.h
     image.h
     in_parallel.h
+    newest_names.h
     node_export.h
     receipt.h
     replica_export.h
@@ -19,7 +20,9 @@ quorate_module(exporter COLD
     archive_export.cc
     bare_writer.cc
     destination.cc
+    destination_names.cc
     image.cc
+    newest_names.cc
     node_export.cc
     receipt.cc
     replica_export.cc

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -46,6 +47,7 @@ class ArchiveExport {
       env_.reporter.OnDamage(damage.message() +
                              ". Names may be old, and a deleted repository may be back");
     }
+    QUORATE_TRY(UseCatalog());
     env_.reporter.OnCount(by_partition_.size());
     // Forks stay with their origins, whose packs are then read once.
     std::vector<std::pair<PartitionId, PartitionId>> order;
@@ -72,6 +74,32 @@ class ArchiveExport {
   }
 
  private:
+  Status UseCatalog() {
+    // Between two manifests, the archive only gains repositories.
+    const archive::ManifestFileName& last = contents_.server.last;
+    catalog_ = {.source = fmt::format("archive/{}/{:x}/{:x}", id_, options_.until.unix_micros,
+                                      options_.until.lsn.value),
+                .position = {last.timeline, last.lsn.value, by_partition_.size()}};
+    if (options_.is_partial || !contents_.server.damage.empty() ||
+        std::ranges::any_of(contents_.repositories, &ArchivedRepository::is_unnamed)) {
+      catalog_.position.back() =
+          std::numeric_limits<std::uint64_t>::max();  // It may have gained any number.
+      return destination_.UseCatalog(catalog_, nullptr);
+    }
+    return destination_.UseCatalog(catalog_, [this](const NewestNames::Visit& visit) {
+      for (const ArchivedRepository& archived : contents_.repositories) {
+        visit(archived.partition, {.name = archived.name, .lineage = LineageOf(archived)});
+      }
+      return Ok();
+    });
+  }
+
+  std::string LineageOf(const ArchivedRepository& archived) const {
+    return fmt::format("archive/{}/{}/{:x}/{:x}/{:x}", id_, archived.partition.value,
+                       archived.identity.random, options_.until.unix_micros,
+                       options_.until.lsn.value);
+  }
+
   // The repository, its origin, and so on.
   std::vector<PartitionId> WithOrigins(PartitionId partition) const {
     std::vector<PartitionId> line;
@@ -84,9 +112,8 @@ class ArchiveExport {
 
   // Before the restore, so that a receipt never claims too much of an archive that grows meanwhile.
   Edition FindEdition(const ArchivedRepository& archived) const {
-    Edition edition{.lineage = fmt::format("archive/{}/{}/{:x}/{:x}/{:x}", id_,
-                                           archived.partition.value, archived.identity.random,
-                                           options_.until.unix_micros, options_.until.lsn.value)};
+    Edition edition{
+        .lineage = LineageOf(archived), .partition = archived.partition, .catalog = catalog_};
     auto listed = archive::FindTimeline(files_, archived, options_.until);
     edition.is_known = listed.has_value();  // The restore reports the error.
     auto names = listed ? *std::move(listed) : std::vector<archive::SegmentName>();
@@ -195,6 +222,7 @@ class ArchiveExport {
   Destination& destination_;
   const ExportEnv& env_;
   std::string id_;
+  CatalogVersion catalog_;
   std::map<PartitionId, const ArchivedRepository*> by_partition_;
   // Neither changes while the threads of a restore run.
   std::map<PartitionId, Edition> batch_;

@@ -17,7 +17,8 @@ namespace quorate::exporter {
 
 struct ArchiveExportOptions {
   archive::Until until{};
-  bool gives_up = false;  // archive::RestoreOptions
+  bool gives_up = false;    // archive::RestoreOptions
+  bool is_partial = false;  // The contents have only a chosen repository.
   // Makes a node in a new data directory. It stops with its last owner.
   std::function<Result<std::shared_ptr<cluster::Node>>(const std::string& data)> open_node{};
   std::size_t repositories_per_node = 256;  // Without the origins of forks.

@@ -48,6 +48,22 @@ TEST_F(ArchiveExportTest, APurgedObjectIsInNoMomentUntilAPushBringsItBack) {
   EXPECT_THAT(reports_["a"].warnings, Mentions("brought it back"));
 }
 
+TEST_F(ArchiveExportTest, ARepeatFollowsRenamesAndDeletions) {
+  expects_warnings_ = true;
+  Push(*repository_, "first");
+  Push(*world_.Create("gone").value(), "other");
+  ArchiveAll();
+  FromArchive();
+  ASSERT_TRUE(world_.Delete("gone"));
+  ArchiveAll();
+  FromArchive({.is_partial = true});
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "gone.git"));
+  ASSERT_TRUE(world_.Rename(repository_->partition(), "b"));
+  ArchiveAll();
+  FromArchive();
+  EXPECT_THAT(Listing(), testing::ElementsAre("b.git", "gone.git%superseded-3"));
+}
+
 TEST_F(ArchiveExportTest, ALostSegmentFailsOneRepositoryAndSparesItsEarlierExport) {
   const git::ObjectId first = Push(*repository_, "first");
   ArchiveAll();

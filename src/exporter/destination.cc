@@ -13,7 +13,6 @@
 #include "base/catch_exceptions.h"
 #include "base/digest.h"
 #include "env/posix/system_error.h"
-#include "git/repository_name.h"
 
 namespace quorate::exporter {
 namespace {
@@ -103,6 +102,15 @@ std::string Destination::PathOf(const std::string& name, const std::string& suff
   return path;
 }
 
+std::string Destination::NewFormerPath(const std::string& name) const {
+  for (int number = 1;; ++number) {
+    if (std::string path = PathOf(name, fmt::format("%former-{}", number));
+        !env_.files.Exists(path)) {
+      return path;
+    }
+  }
+}
+
 Status Destination::CheckIsOutsideSources(const std::string& path) const {
   const std::string resolved = QUORATE_TRY(ResolvePath(path));
   for (const std::string& source : sources_) {
@@ -137,13 +145,14 @@ Result<Receipt> Destination::ReadOwn(const std::string& path, const Edition& edi
 
 bool Destination::Wants(const std::string& name, const Edition& edition) {
   const auto decide = [&]() -> Result<bool> {
-    QUORATE_TRY(git::CheckRepositoryName(name));
-    const std::string path = PathOf(name);
+    Receipt wanted{.edition = edition, .report = {.name = name}};
+    const std::string suffix = QUORATE_TRY(ApplyNewestName(wanted));
+    const std::string path = PathOf(wanted.report.name, suffix);
     QUORATE_TRY(CheckIsOutsideSources(path));
     if (!env_.files.Exists(path)) {
       return true;
     }
-    Receipt receipt = QUORATE_TRY(ReadOwn(path, edition));
+    Receipt receipt = QUORATE_TRY(ReadOwn(path, wanted.edition));
     if (receipt.edition.position < edition.position || !edition.is_known) {
       return true;
     }
@@ -151,7 +160,7 @@ bool Destination::Wants(const std::string& name, const Edition& edition) {
       receipt.report.warnings.emplace_back(
           "an earlier run had a newer source, so its result stays");
     }
-    receipt.report.name = name;
+    receipt.report.name = wanted.report.name;
     receipt.report.outcome = Outcome::kUnchanged;
     receipt.report.path = path;
     env_.reporter.OnRepository(receipt.report);
@@ -187,8 +196,10 @@ Status Destination::Prepare(Ready& ready, const Write& write) {
   Report& report = ready.receipt.report;
   Image image;
   QUORATE_TRY(write(ready.scratch, image, report));
+  ready.suffix = QUORATE_TRY(ApplyNewestName(ready.receipt));
   report.outcome = report.errors.empty() ? Outcome::kExported : Outcome::kIncomplete;
-  report.path = PathOf(report.name, report.errors.empty() ? "" : kIncompleteSuffix);
+  report.path =
+      PathOf(report.name, ready.suffix + (report.errors.empty() ? "" : kIncompleteSuffix));
   if (!report.path.starts_with(fmt::format("{}/{}.git", path_, report.name))) {
     report.warnings.push_back("its name is too long for a folder, so it is in " + report.path);
   }
@@ -202,8 +213,9 @@ Status Destination::Prepare(Ready& ready, const Write& write) {
 Status Destination::PlanReplacement(Ready& ready, const Image& image) const {
   const Receipt& receipt = ready.receipt;
   const bool is_whole = receipt.report.errors.empty();
-  const std::string whole = PathOf(receipt.report.name);
-  for (const std::string& path : {whole, PathOf(receipt.report.name, kIncompleteSuffix)}) {
+  const std::string whole = PathOf(receipt.report.name, ready.suffix);
+  for (const std::string& path :
+       {whole, PathOf(receipt.report.name, ready.suffix + kIncompleteSuffix)}) {
     if ((path == whole && !is_whole) || !env_.files.Exists(path)) {
       continue;
     }
@@ -240,12 +252,8 @@ Status Destination::Publish(std::vector<Ready> batch) {
 Status Destination::MoveIntoPlace(Ready& ready) {
   Report& report = ready.receipt.report;
   const auto set_aside = [&](std::string& path) -> Status {
-    for (int number = 1;; ++number) {
-      if (const std::string aside = PathOf(report.name, fmt::format("%former-{}", number));
-          !env_.files.Exists(aside)) {
-        return env_.files.Rename(std::exchange(path, aside), aside);
-      }
-    }
+    const std::string aside = NewFormerPath(report.name);
+    return env_.files.Rename(std::exchange(path, aside), aside);
   };
   for (std::string& path : ready.to_keep) {
     QUORATE_TRY(set_aside(path));

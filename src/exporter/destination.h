@@ -3,6 +3,8 @@
 //   NAME.git              a whole repository
 //   NAME.git%incomplete   what is left of a damaged one
 //   NAME.git%former-N     the result of an earlier run, which may have something that its replacement lacks
+//   NAME.git%superseded-N partition N, which has lost this name in a newer catalog
+//   .quorate%names/       NewestNames
 //   .quorate%export/      the lock and unfinished work
 //
 // A repository gets its name after it was checked and synced, so a crash leaves no partial one. The destination deletes only
@@ -23,6 +25,7 @@
 #include "env/posix/clock.h"
 #include "exporter/export_env.h"
 #include "exporter/image.h"
+#include "exporter/newest_names.h"
 #include "exporter/receipt.h"
 #include "exporter/report.h"
 
@@ -41,6 +44,10 @@ class Destination {
   // An unused absolute path on the same file system. Close() or the next run removes it.
   std::string NewScratchPath();
 
+  // Precedes Wants() and Add(), which obey the newest catalog that the folder has seen. `whole` lists the source's catalog,
+  // and earlier results then follow renames and deletions. It is null if the catalog is damaged or only a part is exported.
+  Status UseCatalog(const CatalogVersion& version, const NewestNames::List& whole);
+
   // False, after a report, if this edition or a newer one is here already, or if something else has its place.
   bool Wants(const std::string& name, const Edition& edition);
   // `write` makes the repository at a scratch path, and fills the image and the report. It fails alone, unless the disk is
@@ -55,6 +62,7 @@ class Destination {
   struct Ready {
     std::string scratch{};
     Receipt receipt{};
+    std::string suffix{};  // ApplyNewestName()
     // Results of earlier runs.
     std::vector<std::string> obsolete{};
     std::vector<std::string> to_keep{};
@@ -64,6 +72,7 @@ class Destination {
 
   std::string work() const { return path_ + "/.quorate%export"; }
   std::string PathOf(const std::string& name, const std::string& suffix = "") const;
+  std::string NewFormerPath(const std::string& name) const;
   Status CheckIsOutsideSources(const std::string& path) const;
   Result<Receipt> ReadOwn(const std::string& path, const Edition& edition) const;
   Status Prepare(Ready& ready, const Write& write);
@@ -72,11 +81,19 @@ class Destination {
   Status MoveIntoPlace(Ready& ready);
   Status Fail(const Report& report, const Error& error);
 
+  // Returns the suffix of the result's folder, which is empty unless the repository is deleted.
+  Result<std::string> ApplyNewestName(Receipt& receipt) const;
+  using VisitResult = std::function<Status(const std::string& path, const Receipt& receipt)>;
+  void ForEachResult(const std::string& folder, const VisitResult& visit) const;
+  Status VacateOldName(const std::string& path, const Receipt& receipt);
+  Status TakeNewName(const std::string& path, Receipt receipt);
+
   const ExportEnv env_;
   const env::PosixClock clock_{};
   std::string path_;
   std::vector<std::string> sources_;
   std::unique_ptr<env::FileLock> lock_;
+  std::unique_ptr<NewestNames> names_;
   std::atomic<std::uint64_t> scratches_{0};
 
   Mutex mutex_;

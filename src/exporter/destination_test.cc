@@ -21,6 +21,48 @@ TEST_F(DestinationTest, TheNewestSourceWins) {
   EXPECT_THAT(Listing(), testing::ElementsAre("a.git"));
 }
 
+TEST_F(DestinationTest, TheNewestNamesWinInEitherOrder) {
+  expects_warnings_ = true;
+  Refs tips;
+  for (const char* name : {"gone", "reused", "x", "team/y"}) {
+    tips[name] = Push(*world_.Create(name).value(), name);
+  }
+  const std::string older = CopyData();
+  const PartitionId x = world_.Find("x").value()->partition();
+  const PartitionId y = world_.Find("team/y").value()->partition();
+  ASSERT_TRUE(world_.Delete("gone") && world_.Delete("reused") && world_.Rename(x, "z") &&
+              world_.Rename(y, "x", /*reuses_name=*/true) &&
+              world_.Rename(x, "team/y", /*reuses_name=*/true));
+  const git::ObjectId fresh = Push(*world_.Create("reused").value(), "fresh");
+  const git::ObjectId clean = Push(*world_.Find("x").value(), "clean");
+  const std::string newer = CopyData();
+  for (const auto& order :
+       {std::vector{older, newer}, {newer, older}, {older, newer, older, newer}}) {
+    std::filesystem::remove_all(to_);
+    for (const std::string& data : order) {
+      EXPECT_THAT(FromNode(data),
+                  testing::Each(testing::Pair(testing::_, testing::Ne(Outcome::kFailed))));
+    }
+    EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "gone.git%superseded-3", "reused.git",
+                                                "reused.git%superseded-4", "team", "x.git"));
+    EXPECT_THAT(order.back() == older ? reports_["gone"].warnings : warnings_, Mentions("purged"));
+    ExpectRefs("reused.git%superseded-4", {{kMain, tips["reused"]}});
+    ExpectRefs("reused.git", {{kMain, fresh}});
+    ExpectRefs("x.git", {{kMain, clean}});
+    ExpectRefs("team/y.git", {{kMain, tips["x"]}});
+  }
+}
+
+TEST_F(DestinationTest, OneRepositoryNeitherSetsAsideNorYieldsToAnOlderCatalog) {
+  ASSERT_TRUE(world_.Create("gone"));
+  const std::string older = CopyData();
+  FromNode(older);
+  ASSERT_TRUE(world_.Delete("gone") && world_.Create("new"));
+  FromNode(CopyData(), "new");
+  FromNode(older);
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "gone.git", "new.git"));
+}
+
 TEST_F(DestinationTest, AnExportStaysIfItsSourceHasLostAPush) {
   const std::string snapshot = CopyData();
   const git::ObjectId lost = Push(*repository_, "lost");
@@ -40,7 +82,7 @@ TEST_F(DestinationTest, ForeignAndChangedFoldersStay) {
   const git::ObjectId first = Push(*repository_, "first");
   const git::ObjectId old = Push(*world_.Create("reused").value(), "old");
   FromNode(CopyData());
-  ASSERT_TRUE(Git("a.git", {"branch", "mine"}));
+  ASSERT_TRUE(Git("a.git", {"branch", "mine"}) && Git("reused.git", {"config", "my.key", "1"}));
   Push(*repository_, "second");
   ASSERT_TRUE(world_.Delete("reused") && world_.Create("reused") && world_.Create("foreign") &&
               world_.Create("file/below") && world_.Create("free"));
@@ -53,6 +95,7 @@ TEST_F(DestinationTest, ForeignAndChangedFoldersStay) {
                                             {"free", Outcome::kExported}}));
   ExpectRefs("a.git", {{kMain, first}, {"refs/heads/mine", first}});
   ExpectRefs("reused.git", {{kMain, old}});
+  EXPECT_THAT(damage_, Mentions("reused.git cannot follow"));
   EXPECT_TRUE(disk_.Exists(to_ + "/foreign.git/kept"));
 }
 

@@ -28,6 +28,15 @@ Status ExportNode(const StoppedData& data, const std::string& only, Destination&
   if (count == 0 && !only.empty()) {
     return Error(Code::kNotFound, "the node knows no repository " + only);
   }
+  const NewestNames::List list = [&names](const NewestNames::Visit& visit) {
+    return names.ForEach([&](const NamedPartition& named) {
+      if (!named.is_nameless) {
+        visit(named.partition, {.name = named.name, .lineage = names.EditionOf(named).lineage});
+      }
+    });
+  };
+  const bool is_whole = only.empty() && counted && names.IsReliable();
+  QUORATE_TRY(destination.UseCatalog(names.version(), is_whole ? list : nullptr));
   env.reporter.OnCount(count);
 
   Status end;

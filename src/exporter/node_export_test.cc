@@ -247,6 +247,33 @@ TEST_F(NodeExportTest, ADamagedRecordOfTheCatalogCostsOneName) {
   ExpectRefs("unnamed-2.git", {{kMain, first}});
 }
 
+TEST_F(NodeExportTest, ADamagedCatalogSetsNothingAside) {
+  FromNode(CopyData());
+  ASSERT_TRUE(world_.Create("b"));
+  const std::string data = CopyData();
+  Overwrite(data, kv::Family::kState, Key(1) + "Krepository/a");
+  FromNode(data);
+  EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "b.git"));
+}
+
+TEST_F(NodeExportTest, TheOnlyReplicaGetsItsNameFromAnotherNode) {
+  expects_warnings_ = true;
+  const std::string newer = CopyData();
+  const git::ObjectId tip = Push(*world_.Create("old").value(), "only");
+  const std::string older = newer + "-older";
+  std::filesystem::copy(newer, older, std::filesystem::copy_options::recursive);
+  AddTails(older);
+  ASSERT_TRUE(world_.Rename(world_.Find("old").value()->partition(), "new"));
+  AddTails(newer, 1, 2);
+  for (const bool older_first : {true, false}) {
+    std::filesystem::remove_all(to_);
+    FromNode(older_first ? older : newer);
+    FromNode(older_first ? newer : older);
+    EXPECT_THAT(Listing(), testing::ElementsAre("a.git", "new.git"));
+    ExpectRefs("new.git", {{kMain, tip}});
+  }
+}
+
 TEST_F(NodeExportTest, WithoutAStoreTheTipsAreFoundInThePacks) {
   const git::ObjectId tip = Push(*repository_, "second", {Push(*repository_, "first")});
   Upload("file");

@@ -34,6 +34,10 @@ void ReadReceiptLine(std::string_view line, Receipt& receipt) {
   } else if (kind == "repository") {
     report = {.name = text(1), .references = number(2), .lfs_files = number(3), .bytes = number(4)};
     receipt.digest = text(5);
+  } else if (kind == "catalog") {
+    receipt.edition.catalog = {.source = text(1), .position = {number(2), number(3), number(4)}};
+    receipt.edition.partition = PartitionId{number(5)};
+    receipt.edition.is_nameless = number(6) != 0;
   } else if (kind == "tail") {
     report.tail.push_back({.lsn = number(1),
                            .name = text(2),
@@ -74,6 +78,10 @@ Status WriteReceipt(const Receipt& receipt, const std::string& repository, env::
   text +=
       fmt::format("source {} {} {}\n", Word(receipt.edition.lineage),
                   fmt::join(receipt.edition.position, " "), Word(HexEncode(receipt.transaction)));
+  const Edition& edition = receipt.edition;
+  text += fmt::format("catalog {} {} {} {:d}\n", Word(edition.catalog.source),
+                      fmt::join(edition.catalog.position, " "), edition.partition.value,
+                      edition.is_nameless);
   for (const TailMove& move : report.tail) {
     text += fmt::format("tail {} {} {} {} {}\n", move.lsn, Word(move.name), Word(move.before),
                         Word(move.after), Word(move.kept_as));

@@ -7,17 +7,27 @@
 #include <optional>
 #include <string>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "env/file_system.h"
 #include "exporter/report.h"
 
 namespace quorate::exporter {
 
+// One state of a catalog. Of two with the same source, the higher position is newer.
+struct CatalogVersion {
+  std::string source{};
+  std::array<std::uint64_t, 3> position{};
+};
+
 // One state of a repository. Those with the same lineage can be compared, and the higher position is newer.
 struct Edition {
   std::string lineage{};
   std::array<std::uint64_t, 4> position{};
   bool is_known = true;  // Otherwise damage hides the position, which may be higher. Not stored.
+  PartitionId partition{};
+  CatalogVersion catalog{};  // Of the run that exported it.
+  bool is_nameless = false;  // That catalog has no record of it.
 };
 
 struct Receipt {

@@ -215,8 +215,7 @@ bool IsDeleted(const NamedPartition& named, const StoppedData& data) {
 
 Status ExportReplica(const NamedPartition& named, const StoppedData& data, const StoredNames& names,
                      Destination& destination, const ExportEnv& env) {
-  Edition edition{.lineage = fmt::format("cluster/{}/{}/{:x}", data.cluster(),
-                                         named.partition.value, named.identity)};
+  Edition edition = names.EditionOf(named);
   std::optional<ReplicaExport> source;
   if (const auto replica = data.FindReplica(named.partition); replica && !named.is_unfinished) {
     source.emplace(named, *replica, data, names, env);

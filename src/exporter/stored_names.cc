@@ -68,6 +68,7 @@ class NameMerger {
       if (!std::ranges::binary_search(listed_, partition) && data.FindReplica(partition)) {
         visit_({.name = SpareNameOf(partition),
                 .partition = partition,
+                .is_nameless = true,
                 .warning = "the node's catalog has no name for it, so it may be new or deleted"});
       }
     }
@@ -134,6 +135,27 @@ Status StoredNames::ForEach(const std::function<void(NamedPartition)>& visit) co
   });
   QUORATE_TRY(merger.Finish(data_));
   return read ? tail_.end : read;
+}
+
+// In Raft's order.
+CatalogVersion StoredNames::version() const {
+  return {
+      .source = "cluster/" + data_.cluster(),
+      .position = {tail_.last.term.value, tail_.last.lsn.value, state_ ? state_->lsn().value : 0}};
+}
+
+bool StoredNames::IsReliable() const {
+  const auto replica = data_.FindReplica(kMetaPartition);
+  return state_ && replica && !replica->is_set_aside && !data_.IsFenced(*state_) &&
+         !data_.has_lost_writes() && !data_.cluster().empty();
+}
+
+Edition StoredNames::EditionOf(const NamedPartition& named) const {
+  return {.lineage = fmt::format("cluster/{}/{}/{:x}", data_.cluster(), named.partition.value,
+                                 named.identity),
+          .partition = named.partition,
+          .catalog = version(),
+          .is_nameless = named.is_nameless};
 }
 
 std::string StoredNames::FindPresentName(const std::string& name) const {

@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "exporter/receipt.h"
 #include "exporter/stopped_data.h"
 #include "txn/snapshot.h"
 #include "txn/stored_tail.h"
@@ -22,6 +23,7 @@ struct NamedPartition {
   PartitionId partition{};
   std::uint64_t identity = 0;  // cluster::RepositoryIdentity::random
   bool is_unfinished = false;  // A fork or copy that no client could find yet.
+  bool is_nameless = false;    // The catalog has no record of it.
   std::string warning{};
 };
 
@@ -33,6 +35,11 @@ class StoredNames {
   // Visits each repository that exists before or after the tail, and then the replicas without a name. Returns the first
   // damage of the catalog.
   Status ForEach(const std::function<void(NamedPartition)>& visit) const;
+  CatalogVersion version() const;
+  // False if the catalog may have lost records, have another history, or be confused with that of another cluster.
+  bool IsReliable() const;
+  // Without the position of the replica.
+  Edition EditionOf(const NamedPartition& named) const;
   // Follows a rename.
   std::string FindPresentName(const std::string& name) const;
   // The ids of objects and LFS files in hexadecimal, with the times of their purges. Only a cluster with an archive has them.

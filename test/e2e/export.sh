@@ -23,7 +23,7 @@ has_all() {
     same "$(tip "$1/art.git" refs/hidden/one)" "$hidden" && prints_nothing git ls-remote "$1/art.git" 'refs/hidden/*' &&
     test_must_fail git -C "$1/art/fork.git" cat-file -e "$hidden" &&
     same "$(tip "$1/$wide.git" HEAD)" "$(tip s main)" && same "$(git -C "$1/empty.git" symbolic-ref HEAD)" refs/heads/trunk &&
-    same "$(ls -A "$1" | xargs)" 'art art.git empty.git gitlab' && prints_nothing find "$1" -type l
+    same "$(ls -A -I .quorate%names "$1" | xargs)" 'art art.git empty.git gitlab' && prints_nothing find "$1" -type l
 }
 
 start_server --create-on-push true --config "$work/config" || exit 1
@@ -49,6 +49,11 @@ test_expect_success 'a large forced push that was acknowledged and never applied
   exports "$data" stopped && has_all stopped && grep "may be unacknowledged: refs/heads/main $old -> $(tip w main)" said &&
   exports "$data" stopped --repository art --json && kept=$(lfs_member repositories.0.tail.0.kept_as <said) && same "$(tip stopped/art.git "$kept")" "$old"'
 
+test_expect_success 'a log that is cut off causes a warning' '
+  cp -a "$data" cut && logs=(cut/db/*.log) &&
+  truncate -s "$(python3 -c "import sys; print(len(sys.stdin.buffer.read().rstrip(bytes(1))) - 3)" <"${logs[-1]}")" "${logs[-1]}" &&
+  exports cut from-cut && grep "warning: the newest db/.* may be cut off" said'
+
 test_expect_success 'a damaged repository fails alone' '
   damage "$data"/partitions/2/staged/*.pack && { "$QUORATE" export "$data" --to damaged 2>said; same $? 1; } && grep "1 of 4 .* art$" said &&
   test ! -e damaged/art.git && git -C damaged/art.git%incomplete cat-file -e "$old" && is_exact damaged/art/fork.git'
@@ -62,6 +67,10 @@ test_expect_success 'mistakes are named' '
 test_expect_success 'a new server imports the result' '
   rm -r "$data" "$archive" && start_server && repo import stopped && lfs_clones "$url/art.git" w &&
   same "$(remote_ref art "$kept")" "$old" && same "$(remote_ref art refs/hidden/one)" "$hidden" && same "$(remote_ref "$wide" HEAD)" "$(tip s main)" &&
-  repo info empty | grep trunk && stop_server'
+  repo info empty | grep trunk'
+
+test_expect_success 'the import reports an unfinished export once' '
+  mkdir -p alone/.quorate%export/scratch/{1,2}/{refs,objects} && test_must_fail repo import alone --as again/ >said 2>&1 &&
+  cat said && same "$(grep -c "error: .* is unfinished" said)" 1 && test_must_fail grep scratch/ said && repo info again/art/fork && stop_server'
 
 test_done

@@ -33,7 +33,10 @@ class ExportFixture : public archive::OneRepositoryFixture, public Reporter {
 
   void OnCount(std::size_t repositories) override { count_ = repositories; }
   void OnStep(std::string_view /*step*/) override {}
-  void OnWarning(const std::string& text) override { ADD_FAILURE() << text; }
+  void OnWarning(const std::string& text) override {
+    EXPECT_TRUE(expects_warnings_) << text;
+    warnings_.push_back(text);
+  }
   void OnDamage(const std::string& text) override { damage_.push_back(text); }
   void OnRepository(const Report& report) override {
     const MutexLock lock(mutex_);
@@ -115,7 +118,11 @@ class ExportFixture : public archive::OneRepositoryFixture, public Reporter {
     EXPECT_EQ(Git(folder, {"for-each-ref", "--format=%(refname) %(objectname)"}), lines);
     EXPECT_EQ(Git(folder, {"fsck", "--strict", "--unreachable"}), "");
   }
-  std::vector<std::string> Listing() { return world_.files.List(to_).value(); }
+  std::vector<std::string> Listing() {
+    std::vector<std::string> names = world_.files.List(to_).value();
+    std::erase(names, ".quorate%names");
+    return names;
+  }
   static auto Mentions(const std::string& text) {
     return testing::Contains(testing::HasSubstr(text));
   }
@@ -130,6 +137,8 @@ class ExportFixture : public archive::OneRepositoryFixture, public Reporter {
                        .reporter = *this};
   std::map<std::string, Report> reports_;  // Of the last run.
   std::vector<std::string> damage_;
+  bool expects_warnings_ = false;
+  std::vector<std::string> warnings_;
   int scratch_nodes_ = 0;
 
  private:

@@ -53,10 +53,12 @@ Status ExportMoment(const archive::ArchiveFiles& files, archive::Until until,
     return std::shared_ptr<cluster::Node>(local, &local->node());
   };
   return WithAdvice(
-      exporter::ExportArchive(
-          files, contents,
-          {.until = until, .gives_up = source.skip_failing, .open_node = open_node}, destination,
-          env),
+      exporter::ExportArchive(files, contents,
+                              {.until = until,
+                               .gives_up = source.skip_failing,
+                               .is_partial = !source.repository.empty(),
+                               .open_node = open_node},
+                              destination, env),
       "Repeat the command to continue. If one repository fails each time, add --skip-failing");
 }
 

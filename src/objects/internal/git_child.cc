@@ -8,6 +8,7 @@ namespace quorate::objects::internal {
 
 bool SaysDiskIsFull(std::string_view errors) {
   return errors.find("No space left on device") != std::string_view::npos ||
+         errors.find("write error. Out of diskspace") != std::string_view::npos ||
          errors.find("Disk quota exceeded") != std::string_view::npos;
 }
 

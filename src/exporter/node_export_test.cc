@@ -19,13 +19,11 @@ class NodeExportTest : public ExportFixture {
   }
   // The copy stores the entries that the node has written since, and applies none. It gets no pack beside the log.
   void AddTails(const std::string& data, std::uint64_t first = 1, std::uint64_t end = 1000) {
-    const auto store =
-        kv::RocksDbStore::Open(world_.options.data_directory + "/db",
-                               {.read_only = true, .accept_damaged_wal = true}, world_.logger)
-            .value();
+    const txn::Snapshot live = txn::AwaitSnapshot(world_.node->meta()).value();
     kv::WriteBatch batch;
     for (const kv::Family family : {kv::Family::kLog, kv::Family::kRaft}) {
-      for (auto at = store->NewIterator(family, Key(first), Key(end)); at->Valid(); at->Next()) {
+      for (auto at = live.view().NewIterator(family, Key(first), Key(end)); at->Valid();
+           at->Next()) {
         batch.Put(family, std::string(at->key()), std::string(at->value()));
       }
     }

@@ -137,8 +137,7 @@ class ArchiveExport {
     archive::Contents some{.server = {}, .repositories = {}};
     for (const auto& [partition, archived] : by_partition_) {
       if (batch_.contains(partition) || origins_.contains(partition)) {
-        // Select() leaves purged objects out, so the scratch node need not erase them.
-        some.repositories.emplace_back(*archived).purged.clear();
+        some.repositories.push_back(*archived);
       }
     }
     const archive::RestoreOptions restoring{
@@ -147,15 +146,14 @@ class ArchiveExport {
             [this](std::string_view step) {
               env_.reporter.OnStep(step.substr(0, step.find('\r')));
             },
-        .gives_up = options_.gives_up};
+        .gives_up = options_.gives_up,
+        .keeps_all_objects = true};
     const std::string data = destination_.NewScratchPath();
     std::shared_ptr<cluster::Node> node = QUORATE_TRY(options_.open_node(data));
     QUORATE_TRY(archive::RestoreRepositories(
         files_, some, restoring, *node, [](const auto&, const auto&) {},
         [&](const ArchivedRepository& archived, const archive::Restored& restored) {
-          return batch_.contains(archived.partition)
-                     ? ExportOne(*node, *by_partition_.at(archived.partition), restored)
-                     : Ok();
+          return batch_.contains(archived.partition) ? ExportOne(*node, archived, restored) : Ok();
         }));
     node.reset();
     batch_.clear();

@@ -151,7 +151,7 @@ class Restorer {
       restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
     }
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
-    QUORATE_TRY(RemoveObjects());
+    QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
     const Status files = lfs_.Report();
     QUORATE_TRY(applied ? files : applied);
     return options_.is_trial ? CheckResult() : Ok();

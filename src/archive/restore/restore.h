@@ -31,6 +31,8 @@ struct RestoreOptions {
   bool gives_up = false;
   // The result is thrown away (trial.h). Git then checks its packs and their connectivity, and its LFS files are hashed.
   bool is_trial = false;
+  // The result keeps purged objects and those of its origin. For a caller that serves nothing, and leaves them out itself.
+  bool keeps_all_objects = false;
   // Only these segments of one timeline are used. Empty: all that the archive has.
   std::vector<SegmentName> segments{};
   // Precedes the writing of each piece of a pack or LFS file. It may wait, and its error ends the restore.

@@ -11,6 +11,7 @@ printf '%064d\n' 7 >"$work/key"
 printf '[backup]\ntarget = "%s"\nkey_file = "%s"\n[unsafe]\nfault_points = "txn.before_apply=files:%s"\n' "$archive" "$work/key" "$work/faults" >"$work/config"
 key=(--key-file "$work/key")
 wide='gitlab/default/@hashed/6b/86/6b86.wiki'
+hidden=
 repo() { "$QUORATE" repo "$@" --server "$url"; }
 is_up_to_date() { "$QUORATE" cluster status --json --server "$url" | grep -E '"behind_seconds": ?0[,}]'; }
 tip() { git -C "$1" rev-parse --verify "$2"; }
@@ -23,7 +24,7 @@ has_all() {
     same "$(tip "$1/art.git" refs/hidden/one)" "$hidden" && prints_nothing git ls-remote "$1/art.git" 'refs/hidden/*' &&
     test_must_fail git -C "$1/art/fork.git" cat-file -e "$hidden" &&
     same "$(tip "$1/$wide.git" HEAD)" "$(tip s main)" && same "$(git -C "$1/empty.git" symbolic-ref HEAD)" refs/heads/trunk &&
-    same "$(ls -A -I .quorate%names "$1" | xargs)" 'art art.git empty.git gitlab' && prints_nothing find "$1" -type l
+    same "$(ls -Am -I .quorate%names "$1")" 'art, art.git, empty.git, gitlab' && prints_nothing find "$1" -type l
 }
 
 start_server --create-on-push true --config "$work/config" || exit 1

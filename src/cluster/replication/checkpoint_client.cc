@@ -196,15 +196,14 @@ Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& c
 
 Result<std::string> CheckpointClient::RepeatWhileLost(
     const std::function<Result<std::string>()>& attempt, milliseconds lost_max) {
-  std::optional<std::chrono::nanoseconds> lost_since;
   while (true) {
     QUORATE_TRY(CheckCancelled());
     Result<std::string> answer = attempt();
     const std::chrono::nanoseconds now = clock_.Monotonic();
-    if (!IsLostCall(answer) || now - lost_since.value_or(now) >= lost_max) {
+    lost_since_ = IsLostCall(answer) ? std::optional(lost_since_.value_or(now)) : std::nullopt;
+    if (!lost_since_ || now - *lost_since_ >= lost_max) {
       return answer;
     }
-    lost_since = lost_since.value_or(now);
     env::Sleep(kPause);
   }
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -86,6 +87,8 @@ class CheckpointClient final : public objects::ObjectSource {
   std::vector<objects::StoredFile> files_;
   std::unique_ptr<Transfer> transfer_;  // Null until it is open.
   bool compares_ranges_ = true;         // False with an earlier release.
+  // Counts across calls, because a copy goes on after the failure of a file that it can do without.
+  std::optional<std::chrono::nanoseconds> lost_since_;
   std::uint64_t state_offset_ = 0;
   std::string partial_record_;
   std::string last_key_;

@@ -112,6 +112,11 @@ class CheckpointClientTest : public CheckpointSourceTest {
   std::unique_ptr<peer::Links> StartLinks(NodeId node, const std::string& address) {
     const auto on_call = [this](const peer::Identity& from, std::string_view method,
                                 const auto& request, auto answer) {
+      if (is_down_) {
+        ++refusals_;
+        std::move(answer)(Error(Code::kUnavailable, "down"));
+        return;
+      }
       const bool is_new = method == internal::kReadFilePiece || method == internal::kCompareRanges;
       std::move(answer)(
           source_.Answer(from.node, is_former_ && is_new ? "unknown" : method, request));
@@ -125,6 +130,8 @@ class CheckpointClientTest : public CheckpointSourceTest {
   }
 
   std::atomic<bool> is_former_ = false;
+  std::atomic<bool> is_down_ = false;
+  std::atomic<int> refusals_ = 0;
   const std::shared_ptr<TransferWindows> windows_ =
       std::make_shared<TransferWindows>(env_.clock, env_.metrics);
   env::ThreadPool pool_{{.name = "network", .threads = 2}};
@@ -157,6 +164,17 @@ TEST_F(CheckpointClientTest, ReadsRecordsAndComparesAlsoWithAnEarlierRelease) {
     EXPECT_EQ(keys, "~a~b~c");
     EXPECT_EQ(client.Compare(0, ranges).value().size(), is_former ? 1 : ranges.size());
   }
+}
+
+TEST_F(CheckpointClientTest, ACopyWaitsOnlyOnceForALostSource) {
+  CheckpointClient client = NewClient(nullptr);
+  ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
+  is_down_ = true;
+
+  EXPECT_FALSE(client.Pack(""));
+  EXPECT_GT(refusals_.exchange(0), 1);
+  EXPECT_FALSE(client.Pack(""));
+  EXPECT_EQ(refusals_, 1);
 }
 
 TEST_F(CheckpointClientTest, ACancelledCopyGivesItsTurnBack) {

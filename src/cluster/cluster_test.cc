@@ -283,6 +283,9 @@ TEST_F(ClusterTest, ANodeThatMissesTooMuchWhileItRunsAsksForARestart) {
   const auto asked = std::make_shared<std::atomic<bool>>(false);
   Prepare(2).options.on_old_directory = [asked] { *asked = true; };
   World& last = Start(*nodes_[2]);
+  // Even with a full disk.
+  last.mounts.SetSpace("",
+                       env::FreeSpace{.bytes = NodeOptions().free_bytes_min - 1, .files = 1 << 30});
 
   for (int round = 0; !*asked; ++round) {
     ASSERT_LT(round, 20);

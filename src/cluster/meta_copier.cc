@@ -55,7 +55,8 @@ void MetaCopier::MetaBehind(ReplicaId leader) {
   meta_behind_ = leader;
   const bool too_soon =
       deps_.options.copies_directory && deps_.env.clock.Monotonic() - begun_ < kBetweenRestarts;
-  if (deps_.rpc.is_open() && !too_soon && deps_.guard.LastSpare() > 0 &&
+  // Without its catalog, a node with a full disk could not even forward requests.
+  if (deps_.rpc.is_open() && !too_soon && deps_.guard.LastSpareInNeed() > 0 &&
       !QUORATE_INJECTED(injected_bugs, keep_old_directory) && !std::exchange(reopens_, true)) {
     deps_.env.logger.Warn("this node's directory is too old: the node restarts, and copies it",
                           {{"leader", NodeOf(leader).value}});

@@ -75,6 +75,7 @@ quorate_module(git
     rules/pattern_process.h
     rules/pattern_set.h
     rules/push_rules.h
+    rules/ref_patterns.h
     rules/ref_protection.h
     view.h
   SOURCES
@@ -136,6 +137,7 @@ quorate_module(git
     rules/pattern_process.cc
     rules/pattern_set.cc
     rules/push_rules.cc
+    rules/ref_patterns.cc
     rules/ref_protection.cc
     view.cc
   TESTS
@@ -173,6 +175,7 @@ quorate_module(git
     rules/hidden_refs_test.cc
     rules/pattern_set_test.cc
     rules/push_rules_test.cc
+    rules/ref_patterns_test.cc
     rules/ref_protection_test.cc
     view_test.cc
   TEST_DEPS env_testing git_testing

@@ -1,0 +1,137 @@
+#include "git/rules/ref_patterns.h"
+
+#include <fmt/format.h>
+
+#include <cstddef>
+
+#include "base/nearest_name.h"
+#include "base/utf8.h"
+#include "git/rules/ref_protection.h"
+
+namespace quorate::git {
+namespace {
+
+constexpr std::string_view kBranchFolder = "refs/heads/";
+constexpr std::string_view kTagFolder = "refs/tags/";
+
+// As `repo protect` takes it.
+std::string AsTyped(std::string_view pattern) {
+  return std::string(pattern.substr(pattern.starts_with(kBranchFolder) ? kBranchFolder.size() : 0));
+}
+
+std::string AsStored(const std::string& typed) {
+  return typed.starts_with("refs/") ? typed : std::string(kBranchFolder) + typed;
+}
+
+bool MatchesSomeRef(const std::string& pattern, const ListRefNames& list) {
+  const RefProtection rule{.pattern = pattern};
+  bool found = false;
+  list(LiteralBeginning(pattern), [&](std::string_view ref) {
+    found = rule.Matches(ref);
+    return !found;
+  });
+  return found;
+}
+
+void ReplaceEach(std::string& text, std::string_view from, std::string_view to) {
+  for (std::size_t at = text.find(from); at != std::string::npos; at = text.find(from, at)) {
+    text.replace(at, from.size(), to);
+  }
+}
+
+// Translates regular expressions, and the wildcards of other servers.
+std::string WithoutForeignSyntax(std::string typed) {
+  const bool is_expression = typed.starts_with('^') || typed.ends_with('$') || typed == ".*";
+  typed.erase(0, typed.find_first_not_of("^/ '\""));
+  typed.erase(typed.find_last_not_of("$ '\"\r") + 1);
+  ReplaceEach(typed, "**/*", "*");
+  ReplaceEach(typed, ".+", "*");
+  ReplaceEach(typed, "/.*", "/*");
+  ReplaceEach(typed, "-.*", "-*");
+  if (is_expression) {  // Otherwise "v1.*" may mean what it says.
+    ReplaceEach(typed, ".*", "*");
+  }
+  return typed.ends_with('/') ? typed + "*" : typed;
+}
+
+std::string FindLikelyPattern(const std::string& typed, const ListRefNames& list) {
+  std::string plain = WithoutForeignSyntax(typed);
+  std::string without_dots = plain;
+  ReplaceEach(without_dots, ".*", "*");
+  const std::string local =
+      plain.starts_with("origin/") ? plain.substr(plain.find('/') + 1) : plain;
+  const std::string other_default = plain == "master" ? "main" : plain == "main" ? "master" : plain;
+  for (const std::string& candidate : {plain, without_dots, std::string(kTagFolder) + plain,
+                                       std::string(kTagFolder) + without_dots, "refs/" + plain,
+                                       plain + "/*", local, other_default}) {
+    if (candidate != typed && MatchesSomeRef(AsStored(candidate), list)) {
+      return AsTyped(candidate);
+    }
+  }
+  if (plain != typed) {
+    return plain;
+  }
+  NearestName nearest(typed);
+  std::size_t left = 100'000;
+  list(typed.starts_with("refs/") ? "refs/" : kBranchFolder, [&](std::string_view ref) {
+    nearest.Offer(typed.starts_with("refs/") ? std::string(ref) : AsTyped(ref));
+    return --left > 0;
+  });
+  return AsTyped(nearest.name());
+}
+
+std::optional<std::string> WarningForMatchingPattern(const std::string& typed,
+                                                     const ListRefNames& list) {
+  if (typed.find("**/") != std::string::npos) {
+    std::string plain = typed;
+    ReplaceEach(plain, "**/*", "*");
+    ReplaceEach(plain, "**/", "*");
+    return fmt::format(
+        "in '{}', **/ stands for at least one folder. Did you mean '{}'? A * also matches slashes",
+        VisibleText(typed), VisibleText(plain));
+  }
+  if (LiteralBeginning(typed) == typed && MatchesSomeRef(std::string(kTagFolder) + typed, list)) {
+    return fmt::format("there is also a tag {0}, and downloads of {0} serve the tag. Delete it",
+                       VisibleText(typed));
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string_view> ProtectedPattern(std::string_view variable) {
+  if (!variable.starts_with(kProtectSection) || !CheckProtectionName(variable)) {
+    return std::nullopt;
+  }
+  return variable.substr(0, variable.rfind('.')).substr(kProtectSection.size());
+}
+
+std::string_view LiteralBeginning(std::string_view pattern) {
+  return pattern.substr(0, pattern.find_first_of("*?[\\"));
+}
+
+// gitrevisions(7) tries refs/NAME and refs/tags/NAME before refs/heads/NAME.
+std::optional<std::string> BranchHiddenBy(std::string_view ref) {
+  if (ref.starts_with(kBranchFolder)) {
+    return std::nullopt;
+  }
+  ref.remove_prefix(ref.starts_with(kTagFolder) ? kTagFolder.size() : ref.find('/') + 1);
+  return std::string(kBranchFolder).append(ref);
+}
+
+std::optional<std::string> WarningForPattern(const std::string& pattern, const ListRefNames& list,
+                                             std::string_view where) {
+  const std::string typed = AsTyped(pattern);
+  if (MatchesSomeRef(pattern, list)) {
+    return WarningForMatchingPattern(typed, list);
+  }
+  const std::string fact = fmt::format("'{}' matches no {} {} so far", VisibleText(typed),
+                                       typed == pattern ? "reference" : "branch", where);
+  if (WithoutForeignSyntax(typed).find_first_of(",|; ") != std::string::npos) {
+    return fact + ". A rule takes one name or pattern; set a rule for each";
+  }
+  const std::string likely = FindLikelyPattern(typed, list);
+  return likely.empty() ? fact : fmt::format("{}. Did you mean '{}'?", fact, VisibleText(likely));
+}
+
+}  // namespace quorate::git

@@ -1,0 +1,29 @@
+// The patterns of protected references (ref_protection.h), and the mistakes that people make in them. Pure.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace quorate::git {
+
+// The pattern in "protect.refs/heads/main.push". Nothing for other variables.
+std::optional<std::string_view> ProtectedPattern(std::string_view variable);
+
+// The part before the first wildcard. Every reference that matches begins with it.
+std::string_view LiteralBeginning(std::string_view pattern);
+
+// The branch that this reference would hide, because Git resolves the branch's short name to the reference first.
+std::optional<std::string> BranchHiddenBy(std::string_view ref);
+
+// Visits the references that begin with `prefix`, until `visit` returns false.
+using ListRefNames = std::function<void(std::string_view prefix,
+                                        const std::function<bool(std::string_view)>& visit)>;
+
+// Returns why the pattern may not protect what was meant, with the likely spelling. `where` names the listed references:
+// "of team/tool".
+std::optional<std::string> WarningForPattern(const std::string& pattern, const ListRefNames& list,
+                                             std::string_view where);
+
+}  // namespace quorate::git

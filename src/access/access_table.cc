@@ -6,6 +6,7 @@
 
 #include "access/expiry.h"
 #include "access/mirrors.h"
+#include "access/prefix_rules.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
 
@@ -34,7 +35,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
         Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors,
-        Key::Kind::kSession}) {
+        Key::Kind::kSession, Key::Kind::kRules}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -149,6 +150,9 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
     case Key::Kind::kMirrors:
       SetMirrors(parsed.first, value);
       break;
+    case Key::Kind::kRules:
+      SetRules(parsed.first, value);
+      break;
     case Key::Kind::kSession:
       SetSession(key, value);
       break;
@@ -183,6 +187,51 @@ AccessTable::QuotasByScope AccessTable::QuotasOf(std::string_view name) const {
     }
   }
   return covering;
+}
+
+void AccessTable::SetRules(const std::string& prefix, const std::optional<std::string>& value) {
+  if (const auto former = rules_.extract(prefix)) {
+    rule_bytes_ -= former.mapped()->bytes();
+  }
+  if (value) {
+    const auto rules = std::make_shared<const PrefixRules>(prefix, *value);
+    rule_bytes_ += rules->bytes();
+    rules_.emplace(prefix, rules);
+  }
+}
+
+InheritedRules AccessTable::RulesOf(std::string_view name) const {
+  InheritedRules covering;
+  const MutexLock lock(mutex_);
+  if (rules_.empty()) {
+    return covering;
+  }
+  const std::string_view present = Resolve(name);
+  const std::size_t closed = StoragePrefixSize(present);
+  std::vector<std::string_view> prefixes = ScopesCovering(present);
+  prefixes.pop_back();
+  for (const std::string_view prefix : prefixes) {
+    if (const auto found = rules_.find(prefix); found != rules_.end() && prefix.size() >= closed) {
+      covering.push_back(found->second);
+    }
+  }
+  return covering;
+}
+
+std::vector<std::shared_ptr<const PrefixRules>> AccessTable::RulesWithin(
+    std::string_view prefix) const {
+  std::vector<std::shared_ptr<const PrefixRules>> within;
+  const MutexLock lock(mutex_);
+  for (auto one = prefix == kEverything ? rules_.begin() : rules_.lower_bound(prefix);
+       one != rules_.end() && Covers(prefix, one->first); ++one) {
+    within.push_back(one->second);
+  }
+  return within;
+}
+
+std::size_t AccessTable::SpareRuleBytes() const {
+  const MutexLock lock(mutex_);
+  return kAllRulesBytesMax - std::min(rule_bytes_, kAllRulesBytesMax);
 }
 
 void AccessTable::SetMirrors(const std::string& repository,

@@ -34,6 +34,10 @@
 namespace quorate::access {
 
 struct Mirror;
+class PrefixRules;
+
+// The widest prefix comes first.
+using InheritedRules = std::vector<std::shared_ptr<const PrefixRules>>;
 
 inline constexpr std::size_t kGrantsMax = 1'000'000;
 inline constexpr std::size_t kWebhooksMax = 10'000;
@@ -188,6 +192,14 @@ class AccessTable {
   // Those whose scope covers this name.
   QuotasByScope QuotasOf(std::string_view name) const;
 
+  // Of the prefixes that cover a repository or a prefix, also by a former name. Like a grant, a prefix that is wider than a
+  // storage of GitLab does not reach into it.
+  InheritedRules RulesOf(std::string_view name) const;
+  // Of this prefix and the narrower ones, in the order of names.
+  std::vector<std::shared_ptr<const PrefixRules>> RulesWithin(std::string_view prefix) const;
+  // What is left of kAllRulesBytesMax.
+  std::size_t SpareRuleBytes() const;
+
   using SharedMirrors = std::shared_ptr<const std::vector<Mirror>>;
   using MirrorsByRepository = std::map<std::string, SharedMirrors, std::less<>>;
   bool has_mirrors() const { return has_mirrors_.load(); }
@@ -212,6 +224,8 @@ class AccessTable {
   void SetSession(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetQuota(const std::string& scope, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
+  void SetRules(const std::string& prefix, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetMirrors(const std::string& repository, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
@@ -261,6 +275,9 @@ class AccessTable {
   std::map<std::string, std::string, std::less<>> present_names_
       QUORATE_GUARDED_BY(mutex_);  // By former name.
   QuotasByScope quotas_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, std::shared_ptr<const PrefixRules>, std::less<>> rules_
+      QUORATE_GUARDED_BY(mutex_);
+  std::size_t rule_bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
   MirrorsByRepository mirrors_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> first_uses_ QUORATE_GUARDED_BY(mutex_);
   // The day on which TakeExpired() last returned a token, by key.

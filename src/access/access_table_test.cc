@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "access/prefix_rules.h"
 #include "access/renaming.h"
 #include "access/tokens.h"
 #include "txn/testing/world.h"
@@ -50,6 +51,50 @@ class AccessTableTest : public ::testing::Test {
   AccessTable table_{world_.env(), wall_};
   Lsn lsn_{100};
 };
+
+TEST_F(AccessTableTest, RulesFollowThePresentNameAndStopAtAStorage) {
+  for (const char* prefix : {"*", "team/", "team/a/", "tea/", "gitlab/", "gitlab/main/"}) {
+    Set({.kind = Key::Kind::kRules, .first = prefix}, "");
+  }
+  Set(KeyOfFormerName("tea/old"), "team/a/b");
+  Set({.kind = Key::Kind::kStorage, .first = "main"}, "id");
+  const auto prefixes_of = [this](std::string_view name) {
+    std::string all;
+    for (const auto& rules : table_.RulesOf(name)) {
+      all += rules->prefix() + " ";
+    }
+    return all;
+  };
+  EXPECT_EQ(prefixes_of("team"), "* ");
+  EXPECT_EQ(prefixes_of("team/"), "* team/ ");
+  EXPECT_EQ(prefixes_of("tea/old"), "* team/ team/a/ ");
+  EXPECT_EQ(prefixes_of("gitlab/main/x"), "gitlab/main/ ");
+  EXPECT_EQ(table_.RulesWithin("team/").size(), 2);
+}
+
+TEST_F(AccessTableTest, RulesThatCannotBeReadForbidEveryPush) {
+  const Key key{.kind = Key::Kind::kRules, .first = "team/"};
+  Set(key, "\xff");
+  const auto rules = table_.RulesOf("team/tool").at(0)->ProtectionsOf("refs/heads/any");
+  EXPECT_EQ(rules.at(0).push.at(0).name, "nobody");
+  EXPECT_LT(table_.SpareRuleBytes(), kAllRulesBytesMax);
+  Remove(key);
+  EXPECT_EQ(table_.SpareRuleBytes(), kAllRulesBytesMax);
+}
+
+TEST_F(AccessTableTest, RulesBeyondTheLimitsAreRefused) {
+  txn::Transaction transaction = world_.manager().Begin({}).value();
+  const auto stage = [&transaction](std::size_t bytes, std::size_t spare) {
+    return StagePrefixRules(transaction, "team/", spare, [bytes](RuleVariables& variables) {
+      variables["pushrule.message"] = {std::string(bytes, 'a')};
+      return Ok();
+    });
+  };
+  EXPECT_EQ(stage(kPrefixRulesBytesMax, kAllRulesBytesMax).error().code(),
+            Code::kResourceExhausted);
+  EXPECT_EQ(stage(100, 99).error().code(), Code::kResourceExhausted);
+  EXPECT_TRUE(stage(kPrefixRulesBytesMax - 100, kAllRulesBytesMax));
+}
 
 TEST_F(AccessTableTest, ASessionEndsWithItsLifetime) {
   AddUser("ann");

@@ -54,6 +54,12 @@ Result<std::string> ParseScope(std::string_view text) {
   if (text == kEverything) {
     return std::string(text);
   }
+  if (const std::string_view stem = text.substr(0, text.find_last_not_of("/.*") + 1);
+      text.ends_with('*') && git::CheckRepositoryName(stem)) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("a scope has no wildcards. For the repositories below {0}, write {0}/", stem));
+  }
   std::string_view name = text;
   const bool prefix = name.ends_with('/');
   if (prefix) {

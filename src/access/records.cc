@@ -11,9 +11,9 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 13> kPrefixes = {
-    "user/", "group/",   "member/",      "grant/", "token/",   "ssh-key/",       "webhook/",
-    "hook/", "storage/", "former-name/", "quota/", "mirrors/", "secret/session/"};
+constexpr std::array<std::string_view, 14> kPrefixes = {
+    "user/", "group/",   "member/",      "grant/", "token/",   "ssh-key/",        "webhook/",
+    "hook/", "storage/", "former-name/", "quota/", "mirrors/", "secret/session/", "rules/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;

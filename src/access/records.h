@@ -82,7 +82,7 @@ struct Quota {
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
 // "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE",
-// "mirrors/REPOSITORY", "secret/session/SHA-256"
+// "mirrors/REPOSITORY", "secret/session/SHA-256", "rules/PREFIX"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -98,6 +98,7 @@ struct Key {
     kQuota,
     kMirrors,
     kSession,
+    kRules,
   };
   Kind kind;
   std::string first;     // What the key names first.

@@ -155,6 +155,8 @@ std::map<std::string, LevelPair> LevelsOfGrants(const AccessTable& table,
 }  // namespace
 
 Status StageRenaming(txn::Transaction& transaction, const Renaming& renaming) {
+  // The rules of prefixes stay where they are, but they decide who may rename.
+  QUORATE_TRY(transaction.DeclareKeyPrefixRead(KeyPrefix(Key::Kind::kRules)));
   QUORATE_TRY(MoveFormerNames(transaction, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kGrant, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kScript, renaming));

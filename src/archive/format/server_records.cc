@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kFormerServerLine = "quorate server 1";
 constexpr std::string_view kServerLine = "quorate server 2";
+// Release 0.2.0 must refuse such a file, because it would restore the repositories without their rules.
+constexpr std::string_view kServerLineWithRules = "quorate server 3";
 constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ManifestFileName>;
@@ -20,6 +22,14 @@ using Names = std::vector<ManifestFileName>;
 bool BelongsToNodes(std::string_view key) {
   return key.starts_with("node/") || key == "next-partition" || key.starts_with("archive/") ||
          key.starts_with("cluster/") || key.starts_with("members/") || key.starts_with("secret/");
+}
+
+std::string_view FirstLineOf(const ManifestFile& file) {
+  if (!file.is_manifest) {
+    return kFormerServerLine;
+  }
+  const auto is_of_rules = [](const auto& change) { return change.first.starts_with("rules/"); };
+  return std::ranges::any_of(file.changes, is_of_rules) ? kServerLineWithRules : kServerLine;
 }
 
 bool ReadServerLine(const std::vector<std::string_view>& words, ManifestFile& file) {
@@ -246,10 +256,10 @@ Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestF
   }
   std::string_view text = *unsealed;
   const std::string_view first = TakeLine(text);
-  if (first != kServerLine && first != kFormerServerLine) {
+  if (first != kServerLine && first != kServerLineWithRules && first != kFormerServerLine) {
     return Error(Code::kInvalidArgument, name.path() + " was written by a newer release");
   }
-  ManifestFile file{.is_manifest = first == kServerLine};
+  ManifestFile file{.is_manifest = first != kFormerServerLine};
   while (!text.empty()) {
     if (!ReadServerLine(WordsOf(TakeLine(text)), file)) {
       return Damaged(name.path(), "a line cannot be read");
@@ -260,7 +270,7 @@ Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestF
 
 Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
                                            const ManifestFile& file) {
-  std::string text = fmt::format("{}\n", file.is_manifest ? kServerLine : kFormerServerLine);
+  std::string text = fmt::format("{}\n", FirstLineOf(file));
   if (file.is_manifest) {
     text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
                         Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);

@@ -208,6 +208,7 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
                           parsed->kind == access::Key::Kind::kMember ||
                           parsed->kind == access::Key::Kind::kFormerName ||
                           parsed->kind == access::Key::Kind::kQuota ||
+                          parsed->kind == access::Key::Kind::kRules ||
                           parsed->kind == access::Key::Kind::kStorage)) {
       closed[key] = value;
     }

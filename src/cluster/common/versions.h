@@ -23,6 +23,7 @@ inline constexpr std::uint32_t kVersionOfReadReplicas = 4;  // The roles of node
 inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the leases of those that push.
 inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bound to an OpenID Connect provider.
 inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of replicas in the catalog.
+inline constexpr std::uint32_t kVersionOfPrefixRules  = 5;  // Rules for all repositories below a prefix.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.
@@ -42,6 +43,7 @@ inline constexpr auto kProtections = std::to_array<Protection>({
     {kVersionOfManifests, "the archive has timelines, manifests, purges and retention"},
     {kVersionOfQuotas, "quotas can limit the size of repositories"},
     {kVersionOfFiveReplicas, "repositories can have five replicas"},
+    {kVersionOfPrefixRules, "a prefix can have rules"},
 });
 
 }  // namespace quorate::cluster

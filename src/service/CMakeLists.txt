@@ -71,12 +71,14 @@ quorate_module(service
     admission/child_memory.h
     admission/deadlock_breaker.h
     admission/request_table.h
+    push/commit_rules.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
     push/import_push.h
     push/lfs_rules.h
     push/pack_intake.h
+    push/protections.h
     push/push.h
     push/push_gate.h
     push/push_policy.h
@@ -181,11 +183,13 @@ quorate_module(service
     admission/child_memory.cc
     admission/deadlock_breaker.cc
     admission/request_table.cc
+    push/commit_rules.cc
     push/default_branch.cc
     push/first_push.cc
     push/import_push.cc
     push/lfs_rules.cc
     push/pack_intake.cc
+    push/protections.cc
     push/push.cc
     push/push_policy.cc
     push/push_session.cc

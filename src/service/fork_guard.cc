@@ -1,10 +1,12 @@
 #include "service/fork_guard.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "access/prefix_rules.h"
 #include "service/authorize.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
@@ -34,8 +36,12 @@ bool MayFetchAnyIdOfOrigin(cluster::Node& node, const RequestContext& context,
 
 Result<bool> MustWaitForFork(cluster::Node& node, const RequestContext& context,
                              const cluster::Repository& fork, const txn::Snapshot& snapshot) {
+  // The rules for commits would take an inherited object for one that they have already allowed.
+  const bool has_rules =
+      std::ranges::any_of(node.access().RulesOf(fork.name()),
+                          [](const auto& rules) { return rules->push_rules().validate_commits(); });
   if (context.is_gitlab || node.access().IsAdministrator(context.caller) ||
-      MayFetchAnyIdOfOrigin(node, context, fork)) {
+      (!has_rules && MayFetchAnyIdOfOrigin(node, context, fork))) {
     return false;
   }
   // Housekeeping leaves a fork without references alone, so that wait would not end.

@@ -1,13 +1,19 @@
 #include "service/commands/fork.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "access/prefix_rules.h"
 #include "query/common/repo.h"
 #include "service/authorize.h"
+#include "service/push/commit_rules.h"
+#include "service/push/protections.h"
 #include "service/push/pusher.h"
 #include "service/repository_settings.h"
 
@@ -42,6 +48,39 @@ Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Reposi
   return refs;
 }
 
+// The rules of the new name's prefixes judge a fork like a first push. Commits and names of branches are not new to a prefix
+// that also covers the origin.
+Status ValidateByPrefixes(const access::AccessTable& table, const std::string& origin,
+                          cluster::Repository& fork, const git::PushRequest& request,
+                          const Push::Pusher& pusher) {
+  access::InheritedRules inherited = table.RulesOf(fork.name());
+  if (inherited.empty()) {
+    return Ok();
+  }
+  const std::vector<git::RefProtection> own;
+  const Protections protections(own, inherited);
+  const access::InheritedRules of_origin = table.RulesOf(origin);
+  std::erase_if(inherited,
+                [&of_origin](const auto& one) { return std::ranges::count(of_origin, one) > 0; });
+  CommitRules rules(std::move(inherited), fork.objects());
+  const auto refuse = [&fork](std::string_view what, const std::string& why) {
+    return Error(Code::kPermissionDenied, fmt::format("{} refuses {}: {}", fork.name(), what, why));
+  };
+  std::vector<git::ObjectId> tips;
+  for (const git::PushCommand& command : request.commands) {
+    std::string refusal = QUORATE_TRY(protections.Validate(
+        {.ref = command.ref, .forces = [] { return false; }}, {.is_among = pusher.is_among},
+        [](const std::string&) { return false; }));
+    refusal = refusal.empty() ? rules.RefusalOfNewRef(command.ref) : refusal;
+    if (!refusal.empty()) {
+      return refuse(command.ref, refusal);
+    }
+    tips.push_back(command.new_id);
+  }
+  const std::string faults = QUORATE_TRY(rules.FindFaults(tips));
+  return faults.empty() ? Ok() : Status(refuse("the history", FaultsInOneLine(faults)));
+}
+
 }  // namespace
 
 Status Fork(const Services& services, const RequestContext& context,
@@ -57,10 +96,13 @@ Status Fork(const Services& services, const RequestContext& context,
       QUORATE_TRY(transaction.StageHead(
           made->id(), {.id = {}, .peeled = std::nullopt, .symref = choices.branch}));
     }
+    const Push::Pusher pusher =
+        PusherOf(services, context, !context.is_gitlab && RunsScripts(services, name));
+    if (!context.is_gitlab) {
+      QUORATE_TRY(ValidateByPrefixes(node.access(), origin.name(), *made, refs.request, pusher));
+    }
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
-    return push.StageCopy(
-        transaction, std::move(refs.peeled),
-        PusherOf(services, context, !context.is_gitlab && RunsScripts(services, name)));
+    return push.StageCopy(transaction, std::move(refs.peeled), pusher);
   };
   return node.Fork({.from = origin.name(),
                     .meant = origin.partition(),

@@ -249,6 +249,9 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "receive."));
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "transfer."));
   }
+  for (const std::string& branch : absent_branches_) {
+    QUORATE_TRY(transaction.DeclareRefRead(repository_->id(), branch));
+  }
   QUORATE_TRY(transaction.DeclareObjectsRead());
   QUORATE_TRY(lfs_reads_.Declare(transaction, pusher.is_tentative));
   QUORATE_TRY(StageRefs(transaction));
@@ -417,8 +420,11 @@ Status Push::StageRefs(txn::Transaction& transaction) {
 }
 
 Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
-  PushValidator validator(*repository_, snapshot, receiver_.get(), request_, pusher.is_among,
-                          pusher.is_lock_owner, pusher.find_source);
+  const bool inherits = pusher.table != nullptr && !request_.skips_rules;
+  PushValidator validator(
+      *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.is_lock_owner,
+      pusher.find_source,
+      inherits ? pusher.table->RulesOf(repository_->name()) : access::InheritedRules());
   QUORATE_TRY(validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = validator.settings();
@@ -436,6 +442,7 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   head_move_ = validator.head_move();
   may_lack_branches_ = validator.may_lack_branches();
   lfs_reads_ = validator.TakeLfsReads();
+  absent_branches_ = validator.absent_branches();
   messages_ += validator.messages();
   return Ok();
 }

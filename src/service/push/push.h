@@ -72,6 +72,7 @@ class Push {
     bool is_tentative = false;  // Others may know of newer commits than this node.
     PushGate* gate = nullptr;   // It has allowed the push, and it alone moves HEAD.
     PushValidator::FindSource find_source = nullptr;
+    const access::AccessTable* table = nullptr;  // It has the rules of prefixes.
   };
 
   // These three block, and are for a push that a gate validates. Lets others read the pack; null if there is none.
@@ -89,7 +90,7 @@ class Push {
   // again, with the same pack and the same verdict of the scripts.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
 
-  // Blocks. Stages the first references of a new repository that has their objects already, but no
+  // Blocks. Stages the first references of a new repository that has their objects already, and applies no
   // rules. `peeled` is in the order of the commands. kPermissionDenied: a script refuses one of them.
   Status StageCopy(txn::Transaction& transaction, std::vector<std::optional<git::ObjectId>> peeled,
                    const Pusher& pusher);
@@ -182,6 +183,7 @@ class Push {
   std::vector<std::size_t> staged_;  // Indices of commands, in the order of StageRef().
   bool may_lack_branches_ = false;   // PushValidator::may_lack_branches()
   LfsReads lfs_reads_;
+  std::vector<std::string> absent_branches_;
   bool checked_by_commit_ = false;
   bool committed_ = false;
   bool repeated_ = false;

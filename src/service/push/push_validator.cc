@@ -27,10 +27,8 @@ Status PushValidator::Run(bool may_move_head) {
   head_ = std::move(info->head);
   settings_ = SettingsFor(
       QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_))), request_);
-  rules_.emplace(settings_->push_rules,
-                 git::PushRuleValidator::Objects{
-                     .find = [this](const auto& id) { return receiver_->Find(id); },
-                     .new_size = [this](const auto& id) { return receiver_->SizeIfNew(id); }});
+  protections_.emplace(settings_->protections, inherited_);
+  rules_.emplace(inherited_, receiver_);
   verdicts_.resize(request_.commands.size());
   QUORATE_TRY(ValidateCommits());
   QUORATE_TRY(ValidateAll(/*deletions=*/false));
@@ -101,14 +99,11 @@ Result<std::string> PushValidator::Validate(const git::PushCommand& command, Ver
 }
 
 Result<std::string> PushValidator::ValidateByRules(const git::PushCommand& command) {
-  constexpr std::string_view kBranches = "refs/heads/";
   if (command.deletes()) {
     return std::string();
   }
-  const std::string branch =
-      command.ref.starts_with(kBranches) ? command.ref.substr(kBranches.size()) : "";
-  if (command.old_id.IsZero() && !branch.empty()) {
-    if (std::string refusal = rules_->RefusalOfBranch(branch); !refusal.empty()) {
+  if (command.old_id.IsZero()) {
+    if (std::string refusal = rules_->RefusalOfNewRef(command.ref); !refusal.empty()) {
       return refusal;
     }
   }
@@ -125,26 +120,17 @@ Status PushValidator::ValidateCommits() {
   if (receiver_ == nullptr) {
     return Ok();
   }
-  git::PushRuleValidator& validator = *rules_;
-  validator.CheckFilesWith(QUORATE_TRY(lfs_.Begin(settings_->push_rules, request_, *receiver_)));
-  if (!validator.validates_commits()) {
-    return Ok();
-  }
+  const git::PushRules& own = settings_->push_rules;
+  rules_->AddOwn(own, QUORATE_TRY(lfs_.Begin(LfsRulesOf(own, inherited_), request_, *receiver_)));
+  std::vector<git::ObjectId> tips;
   for (const git::PushCommand& command : request_.commands) {
     if (!command.deletes()) {
-      const bool allowed = QUORATE_TRY(validator.Allows(command.new_id));
-      commits_allowed_ = commits_allowed_ && allowed;
+      tips.push_back(command.new_id);
     }
   }
-  const auto validate_object = [&](const git::ObjectId& id, git::ObjectType type,
-                                   std::uint64_t size) -> Status {
-    commits_allowed_ = commits_allowed_ && QUORATE_TRY(validator.AllowsObject(id, type, size));
-    return Ok();
-  };
-  if (commits_allowed_) {
-    QUORATE_TRY(receiver_->ForEachObject(validate_object));
-  }
-  messages_ += validator.lines();
+  const std::string faults = QUORATE_TRY(rules_->FindFaults(tips));
+  commits_allowed_ = faults.empty();
+  messages_ += faults;
   return Ok();
 }
 
@@ -165,9 +151,16 @@ Result<std::string> PushValidator::ValidateByProtection(const git::PushCommand& 
     const auto old = QUORATE_TRY(receiver_->Find(command.old_id));
     return old.has_value();
   };
-  return git::ValidateProtection(
-      settings_->protections, {.ref = command.ref, .deletes = command.deletes(), .forces = forces},
-      is_among_);
+  const auto has_branch = [this](const std::string& branch) -> Result<bool> {
+    if (QUORATE_TRY(snapshot_.FindRef(repository_.id(), branch))) {
+      return true;
+    }
+    absent_branches_.push_back(branch);
+    return false;
+  };
+  return protections_->Validate(
+      {.ref = command.ref, .deletes = command.deletes(), .forces = forces}, {.is_among = is_among_},
+      has_branch);
 }
 
 // A push may delete references whose names it could not create today.

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -16,7 +17,9 @@
 #include "git/config/repository_settings.h"
 #include "git/protocol/push_request.h"
 #include "objects/object_store.h"
+#include "service/push/commit_rules.h"
 #include "service/push/lfs_rules.h"
+#include "service/push/protections.h"
 #include "txn/snapshot.h"
 
 namespace quorate::service {
@@ -45,13 +48,14 @@ class PushValidator {
   PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
                 objects::PackReceiver* receiver, const git::PushRequest& request,
                 const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner,
-                const FindSource& find_source)
+                const FindSource& find_source, access::InheritedRules inherited)
       : repository_(repository),
         snapshot_(snapshot),
         receiver_(receiver),
         request_(request),
         is_among_(is_among),
         find_source_(find_source),
+        inherited_(std::move(inherited)),
         lfs_(snapshot, is_lock_owner) {}
 
   // Validates all commands. Call it once, before the functions below. Fails if the repository is gone
@@ -67,6 +71,8 @@ class PushValidator {
   const std::optional<HeadMove>& head_move() const { return head_move_; }
   // HEAD stays, because there are branches. But they may have been deleted since, and then it would move.
   bool may_lack_branches() const { return may_lack_branches_; }
+  // A tag is allowed only because these protected branches do not exist.
+  const std::vector<std::string>& absent_branches() const { return absent_branches_; }
   LfsReads TakeLfsReads() { return lfs_.TakeReads(); }
   const std::string& messages() const { return messages_; }  // For side band 2.
 
@@ -89,11 +95,14 @@ class PushValidator {
   const git::PushRequest& request_;
   const IsAmong& is_among_;
   const FindSource& find_source_;
+  const access::InheritedRules inherited_;
 
   LfsRules lfs_;
   git::SharedSettings settings_;
-  std::optional<git::PushRuleValidator> rules_;
-  bool commits_allowed_ = true;  // By the rules of the repository.
+  std::optional<Protections> protections_;
+  std::vector<std::string> absent_branches_;
+  std::optional<CommitRules> rules_;
+  bool commits_allowed_ = true;
   txn::RefValue head_;
   // What deletions treat as the current branch. Empty if HEAD is detached, or can move to another
   // branch of this push.

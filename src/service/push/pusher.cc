@@ -38,6 +38,7 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
                       .is_among = [&table, &context](const git::RefProtection::Holders& holders) {
                         return table.IsAmong(context.caller, holders);
                       }};
+  pusher.table = &table;
   if (!context.is_gitlab) {
     pusher.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
       return IsLockOwner(table, context.caller, owner);

@@ -23,6 +23,8 @@
 #include "query/files/blob.h"
 #include "query/processes/archive_survey.h"
 #include "service/download/commit_archive.h"
+#include "service/push/protections.h"
+#include "service/repository_settings.h"
 
 namespace quorate::http {
 namespace {
@@ -145,6 +147,19 @@ Result<ArchiveEnding> ArchiveEndingNamed(const std::string& format) {
   return *ending;
 }
 
+Result<UrlRevision> FindPlaceOfUrl(Browser& browser, const std::string& first,
+                                   std::string_view rest) {
+  const Request& request = browser.request();
+  const auto is_protected = [&](const std::string& ref) -> Result<bool> {
+    const git::SharedSettings settings =
+        QUORATE_TRY(service::ReadSettings(browser.snapshot(), request.repository->id()));
+    return service::Protections(settings->protections,
+                                request.node().access().RulesOf(request.name))
+        .Covers(ref);
+  };
+  return ResolveUrlRevision(browser.repo(), browser.may_name(), first, rest, is_protected);
+}
+
 }  // namespace
 
 Status SendFileContent(Browser& browser) {
@@ -170,8 +185,8 @@ Status SendRawFile(Browser& browser) {
   const std::vector<std::string>& arguments = browser.request().arguments;
   const bool with_lfs = QUORATE_TRY(browser.Flag("lfs", /*fallback=*/true));
   const bool is_saved = QUORATE_TRY(browser.Flag("download"));
-  const UrlRevision place = QUORATE_TRY(
-      ResolveUrlRevision(browser.repo(), browser.may_name(), arguments.front(), arguments.back()));
+  const UrlRevision place =
+      QUORATE_TRY(FindPlaceOfUrl(browser, arguments.front(), arguments.back()));
   const query::Entry entry = QUORATE_TRY(FileOfUrl(browser.repo(), place));
   const DownloadedFile file =
       QUORATE_TRY(OpenDownloadedFile(browser, place.commit, entry, with_lfs));
@@ -190,8 +205,7 @@ Status SendNamedArchive(Browser& browser) {
   const std::string& revision = browser.request().arguments.front();
   const ArchiveEnding ending = QUORATE_TRY(ArchiveEndingNamed(browser.request().arguments.back()));
   const bool with_lfs = QUORATE_TRY(browser.Flag("lfs", /*fallback=*/true));
-  const git::ObjectId commit =
-      QUORATE_TRY(ResolveUrlRevision(browser.repo(), browser.may_name(), revision, "")).commit;
+  const git::ObjectId commit = QUORATE_TRY(FindPlaceOfUrl(browser, revision, "")).commit;
   const std::string folder = TopFolderOf(browser.request(), revision);
   return SendCommitArchive(browser, {.commit = commit, .folder = folder, .with_lfs = with_lfs},
                            ending, {.content_type = ending.content_type, .may_be_stored = true});

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "query/files/tree.h"
 
 namespace quorate::http {
 namespace {
@@ -21,7 +22,7 @@ FoundUrlRevision FindRefAlongPath(query::Repo& repo, std::string name, std::stri
     if (const std::optional<query::Ref> ref = QUORATE_TRY(repo.host().FindRef(name))) {
       const std::optional<git::ObjectId> commit =
           QUORATE_TRY(repo.Peel(ref->id, git::ObjectType::kCommit));
-      return commit ? std::optional(UrlRevision{*commit, std::string(rest)}) : std::nullopt;
+      return commit ? std::optional(UrlRevision{*commit, std::string(rest), name}) : std::nullopt;
     }
     if (rest.find('/') == std::string_view::npos) {
       break;
@@ -31,17 +32,26 @@ FoundUrlRevision FindRefAlongPath(query::Repo& repo, std::string name, std::stri
   return std::optional<UrlRevision>();
 }
 
+FoundUrlRevision FindTagOrBranch(query::Repo& repo, const std::string& first, std::string_view rest,
+                                 const IsProtectedRef& is_protected) {
+  const auto tag = QUORATE_TRY(FindRefAlongPath(repo, "refs/tags/" + first, rest));
+  const auto branch = QUORATE_TRY(FindRefAlongPath(repo, "refs/heads/" + first, rest));
+  if (!tag || !branch || tag->path == branch->path || !QUORATE_TRY(is_protected(branch->ref))) {
+    return tag ? tag : branch;
+  }
+  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(branch->commit)).tree;
+  return QUORATE_TRY(query::FindEntry(repo, tree, branch->path)) ? branch : tag;
+}
+
 FoundUrlRevision FindUrlRevision(query::Repo& repo, service::MayName may_name,
-                                 const std::string& first, std::string_view rest) {
+                                 const std::string& first, std::string_view rest,
+                                 const IsProtectedRef& is_protected) {
   if (first == "HEAD" || first == "refs" || first.starts_with("refs/")) {
     return FindRefAlongPath(repo, first, rest);
   }
   if (!git::ObjectId::FromHex(repo.format(), first)) {
-    for (const char* folder : {"refs/tags/", "refs/heads/"}) {
-      if (std::optional<UrlRevision> found =
-              QUORATE_TRY(FindRefAlongPath(repo, folder + first, rest))) {
-        return found;
-      }
+    if (auto found = QUORATE_TRY(FindTagOrBranch(repo, first, rest, is_protected))) {
+      return found;
     }
   }
   const std::optional<git::ObjectId> commit =
@@ -52,9 +62,10 @@ FoundUrlRevision FindUrlRevision(query::Repo& repo, service::MayName may_name,
 }  // namespace
 
 Result<UrlRevision> ResolveUrlRevision(query::Repo& repo, service::MayName may_name,
-                                       const std::string& first, std::string_view rest) {
+                                       const std::string& first, std::string_view rest,
+                                       const IsProtectedRef& is_protected) {
   if (std::optional<UrlRevision> found =
-          QUORATE_TRY(FindUrlRevision(repo, may_name, first, rest))) {
+          QUORATE_TRY(FindUrlRevision(repo, may_name, first, rest, is_protected))) {
     return *std::move(found);
   }
   return Error(Code::kNotFound, rest.empty()

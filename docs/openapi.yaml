@@ -703,11 +703,8 @@ paths:
                 type: object
                 properties:
                   applied: {type: integer}
-                  config:
-                    type: array
-                    items:
-                      type: object
-                      properties: {name: {type: string}, values: {type: array, items: {type: string}}, unknown: {type: array, items: {type: string}}}
+                  config: {$ref: '#/components/schemas/Variables'}
+                  inherited: {$ref: '#/components/schemas/Variables'}
         default: {$ref: '#/components/responses/Error'}
     patch:
       operationId: changeConfig
@@ -715,18 +712,7 @@ paths:
       summary: Change several variables in one transaction
       requestBody:
         required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              properties:
-                config:
-                  type: array
-                  items:
-                    type: object
-                    required: [name, values]
-                    properties: {name: {type: string}, values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
-              required: [config]
+        content: {application/json: {schema: {$ref: '#/components/schemas/VariableChanges'}}}
       responses:
         '200':
           description: OK
@@ -736,7 +722,8 @@ paths:
                 type: object
                 properties:
                   lsn: {type: integer}
-                  config: {type: array, items: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}}}}
+                  config: {$ref: '#/components/schemas/Variables'}
+                  warning: {type: string}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/config/{variable}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/variable'}]
@@ -757,7 +744,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer}}}}
+            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/fork:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -793,6 +780,8 @@ paths:
                   losses: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
                   hooks_begun: {type: array, items: {type: string}}
                   hooks_ended: {type: array, items: {type: string}}
+                  rules_begun: {type: array, items: {type: string}}
+                  rules_ended: {type: array, items: {type: string}}
                   nodes_not_told: {type: array, items: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/gc:
@@ -1381,6 +1370,44 @@ paths:
           content:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/Mirror'}}}]}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/rules:
+    parameters: [{name: scope, in: query, required: true, description: "A prefix such as team/, or *", schema: {type: string}}]
+    get:
+      operationId: listPrefixRules
+      tags: [repositories]
+      summary: List the rules of a prefix, and of the wider and narrower ones
+      parameters: [{name: prefix, in: query, description: The beginning of the names of variables, schema: {type: string}}]
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  config: {$ref: '#/components/schemas/Variables'}
+                  inherited: {$ref: '#/components/schemas/Variables'}
+                  narrower: {$ref: '#/components/schemas/Variables'}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: changePrefixRules
+      tags: [repositories]
+      summary: Change rules of a prefix in one transaction
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/VariableChanges'}}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  config: {$ref: '#/components/schemas/Variables'}
+                  nodes_not_told: {type: array, items: {type: integer}}
+                  warning: {type: string}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/quotas:
     get:
@@ -2081,6 +2108,25 @@ components:
         reason: {type: string, nullable: true}
         refused: {type: integer}
         last_refused: {type: object, nullable: true, properties: {lsn: {type: integer}, reason: {type: string}}}
+    Variables:
+      type: array
+      items:
+        type: object
+        properties:
+          name: {type: string}
+          values: {type: array, items: {type: string}}
+          unknown: {type: array, items: {type: string}}
+          scope: {type: string, description: The prefix that has this rule}
+    VariableChanges:
+      type: object
+      required: [config]
+      properties:
+        config:
+          type: array
+          items:
+            type: object
+            required: [name, values]
+            properties: {name: {type: string}, values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
     QuotaLimits:
       type: object
       properties:

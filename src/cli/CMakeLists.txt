@@ -56,6 +56,7 @@ quorate_module(cli
     lfs/lfs_commands.h
     repo/admin_commands.h
     repo/config_commands.h
+    repo/config_requests.h
     repo/consumer_commands.h
     repo/protect_commands.h
     repo/quota_command_line.h
@@ -112,6 +113,7 @@ quorate_module(cli
     lfs/lfs_commands.cc
     repo/admin_commands.cc
     repo/config_commands.cc
+    repo/config_requests.cc
     repo/consumer_commands.cc
     repo/protect_commands.cc
     repo/quota_command_line.cc

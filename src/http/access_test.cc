@@ -162,7 +162,7 @@ TEST_F(AccessTest, ARuleMeansTheUsersWhomItNamed) {
 
   EXPECT_EQ(As(ann_, "DELETE", "/api/v1/users/bob").substr(0, 3), "200");
   EXPECT_THAT(As(ann_, "PUT", rule, R"({"values":["bob","ann"]})"),
-              ::testing::EndsWith("\"lsn\":0}\n"))
+              ::testing::HasSubstr("\"lsn\":0,"))
       << "a tool may send the same rule again";
   EXPECT_EQ(As(ann_, "POST", "/api/v1/users", R"({"name":"bob","token":"ci"})").substr(0, 3),
             "201");

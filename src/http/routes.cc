@@ -160,6 +160,9 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/mirrors/{mirror}/sync?repository={repository}", kManageMirrors, kAtReplica, &SyncMirror, kJson},
     {"DELETE", "/api/v1/mirrors/{mirror}?repository={repository}", kManageMirrors, kAtReplica, &DeleteMirror},
 
+    {"GET",    "/api/v1/rules", kShowOwn, kWithoutMajority, &ListPrefixRules},
+    {"PATCH",  "/api/v1/rules", kManageRules, kHere, &ChangePrefixRules, kJson},
+
     {"GET",    "/api/v1/quotas", kShowCluster, kHere, &ListQuotas},
     {"PUT",    "/api/v1/quotas", kManageCluster, kHere, &PutQuota, kJson},
     {"DELETE", "/api/v1/quotas", kManageCluster, kHere, &DeleteQuota},

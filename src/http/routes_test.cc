@@ -115,6 +115,8 @@ std::map<std::string, Expectation> Expectations() {
        "DELETE /{mirror}?repository={repository}"},
       R"({"unknown":0})");
   add(Need::kServer, api, {"GET quotas", "PUT quotas", "DELETE quotas"});
+  add(Need::kRead, api, {"GET rules"});
+  add(Need::kAdminButNoJob, api, {"PATCH rules"}, R"({"config":[]})");
   add(Need::kSocket, api, {"PUT hooks/{event}", "DELETE hooks/{event}"});
   return all;
 }
@@ -203,7 +205,7 @@ class RouteTableTest : public JobTest {
       const std::string name = target.substr(open, target.find('}') + 1 - open);
       target.replace(open, name.size(), values.contains(name) ? values.at(name) : "none");
     }
-    return target;
+    return target.ends_with("/rules") ? target + "?scope=team/" : target;
   }
 
   // Returns "allowed", or the status of the refusal.

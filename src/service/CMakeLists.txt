@@ -15,6 +15,7 @@ quorate_module(service
     commands/change_access.h
     commands/configure.h
     commands/fork.h
+    commands/guard_warnings.h
     commands/import_bundle.h
     commands/import_state.h
     commands/move_refs.h
@@ -129,6 +130,7 @@ quorate_module(service
     commands/archive_commands.cc commands/change_access.cc
     commands/configure.cc
     commands/fork.cc
+    commands/guard_warnings.cc
     commands/import_bundle.cc
     commands/import_state.cc
     commands/move_refs.cc

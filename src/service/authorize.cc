@@ -107,6 +107,7 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kManageWebhooks:
       QUORATE_TRY(NeedLasting(context));
       return NeedAdminOfScope(table, context, scope);
+    case Action::kManageRules:
     case Action::kGrant:
       QUORATE_TRY(NeedLasting(context));
       return Unless(table.LevelOnScope(caller, scope) == Level::kAdmin, context,

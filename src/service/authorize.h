@@ -35,6 +35,7 @@ enum class Action : std::uint8_t {
   kShowSettings,    // Grants and webhooks.
   kManageWebhooks,  // Not for jobs: what a job sets up must end with its token.
   kGrant,           // Not for jobs.
+  kManageRules,     // Of a prefix. Not for jobs.
 
   // The scope is a user. For administrators, and for that user with a token that has no limits.
   kManageCredentials,

@@ -122,7 +122,8 @@ elif ((former_version == 4)); then
     replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done &&
     at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy && replace_all "$present"'
 
-  test_expect_success 'a refused number of replicas leaves the way back open, and finalizing closes it' '
+  test_expect_success 'a refused rule or number of replicas leaves the way back open, and finalizing closes it' '
+    test_must_fail at 1 repo protect team/ main --push unknown && at 1 repo config unset team/ pushRule.signed &&
     test_must_fail at 1 cluster replicas 5 && at 1 cluster replicas 3 && says 1 "s[\"version\"]" 4 && at 1 cluster finalize && push_through 1 &&
     end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
 else

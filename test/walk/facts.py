@@ -71,6 +71,10 @@ def quotas(case):
     return ["quota"] * len(listed(case, "quotas"))
 
 
+def prefix_rules(case):
+    return ["rule"] * len(get(case, "/rules?scope=$id/")["config"])
+
+
 def sessions(case):
     """No request lists sessions, so this finds only those whose cookie has arrived."""
     return ["session" for cookie in case.values.get("cookies", []) if get(case, "/whoami", {"Cookie": cookie, "Authorization": None}).get("session")]

@@ -139,6 +139,7 @@ SET_HOOK = route(f"PUT {API}/hooks/{{event}}", {"script": "#!/bin/sh\n"}, **HOOK
 OF_REPOSITORY = "?repository={repository}"
 ADD_MIRROR = route(f"POST {API}/mirrors{OF_REPOSITORY}", {"name": "$id", "direction": "pull", "url": "$remote_url", "every_seconds": 86400})
 SYNC = route(f"POST {API}/mirrors/{{mirror}}/sync{OF_REPOSITORY}", {})
+SET_RULE = route(f"PATCH {API}/rules", {"config": [{"name": "pushRule.signed", "values": ["true"]}]}, "scope=$id/")
 SET_QUOTA = route(f"PUT {API}/quotas", {"repositories": 7}, "scope=$id/")
 DRAIN_SPARE = route(f"POST {NODE}/drain", node=str(SPARE))
 
@@ -298,6 +299,8 @@ INTEGRATIONS = [
         loser=Loser.REPEATS,
     ),
     access_write(f"DELETE {API}/mirrors/{{mirror}}{OF_REPOSITORY}", ["-mirror"], prepare=[FILL_REMOTE, ADD_MIRROR], **OF_MIRRORS, **AGREES),
+    server_read(f"GET {API}/rules", "pushrule.signed", query="scope=$id/", prepare=[SET_RULE]),
+    access_write(f"PATCH {API}/rules", ["+rule"], send=SET_RULE, observe=[facts.prefix_rules], **AGREES),
     server_read(f"GET {API}/quotas", "$id", prepare=[SET_QUOTA]),
     access_write(f"PUT {API}/quotas", ["+quota"], send=SET_QUOTA, observe=[facts.quotas], **AGREES),
     access_write(f"DELETE {API}/quotas", ["-quota"], query="scope=$id/", prepare=[SET_QUOTA], observe=[facts.quotas]),

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
+#include <sstream>
 
 #include "cli/common/terminal.h"
 
@@ -27,7 +28,10 @@ void PrintJson(const Json& document) {
 
 void PrintWarning(const Json& answer) {
   if (answer.contains("warning")) {
-    Print("warning: {}\n", Text(answer, "warning"));
+    std::istringstream lines(Text(answer, "warning"));
+    for (std::string line; std::getline(lines, line);) {
+      Print("warning: {}\n", line);
+    }
   }
 }
 

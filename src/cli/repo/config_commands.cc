@@ -4,27 +4,14 @@
 
 #include <algorithm>
 
+#include "access/names.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
+#include "cli/repo/config_requests.h"
 #include "git/config/repository_config.h"
 
 namespace quorate::cli {
 namespace {
-
-std::string Target(const RepoConfigArguments& arguments) {
-  return fmt::format("/api/v1/repositories/{}/config", PercentEncode(arguments.name));
-}
-
-Result<Json> FetchConfig(ApiClient& client, const RepoConfigArguments& arguments,
-                         std::string_view prefix) {
-  const std::string body = QUORATE_TRY(client.Request(
-      "GET", fmt::format("{}?prefix={}", Target(arguments), PercentEncode(prefix)), ""));
-  const Json document = Json::parse(body, nullptr, false);
-  if (!document.is_object() || !document.contains("config")) {
-    return Error(Code::kInternal, "the server's answer is not as expected");
-  }
-  return document.at("config");
-}
 
 Status Put(ApiClient& client, const RepoConfigArguments& arguments,
            const std::vector<std::string>& values) {
@@ -32,23 +19,33 @@ Status Put(ApiClient& client, const RepoConfigArguments& arguments,
   if (arguments.expected_given || arguments.expected_unset) {
     request["expected"] = arguments.expected;
   }
+  if (access::IsPrefix(arguments.name) || arguments.name.ends_with('*')) {
+    request["name"] = arguments.variable;
+    PrintRemarks(QUORATE_TRY(ChangeVariables(client, arguments.name, Json::array({request}))));
+    return Ok();
+  }
+  // The first releases have only this route.
   const std::string target =
-      fmt::format("{}/{}", Target(arguments), PercentEncode(arguments.variable));
-  QUORATE_TRY(client.Request("PUT", target, request.dump()));
+      fmt::format("{}/{}", ConfigPath(arguments.name), PercentEncode(arguments.variable));
+  PrintRemarks(QUORATE_TRY(Ask(client, "PUT", target, request.dump())));
   return Ok();
 }
 
 }  // namespace
 
 Status RepoConfigList(ApiClient& client, const RepoConfigArguments& arguments) {
-  const Json config = QUORATE_TRY(FetchConfig(client, arguments, ""));
+  ListedVariables listed = QUORATE_TRY(ReadVariables(client, arguments.name, ""));
+  Json& all = listed.of_others;
+  all.insert(all.end(), listed.own.begin(), listed.own.end());
   if (arguments.json) {
-    PrintJson(config);
+    PrintJson(all);
     return Ok();
   }
-  for (const Json& entry : config) {
+  for (const Json& entry : all) {
+    const std::string scope = entry.value("scope", arguments.name);
     for (const Json& value : entry.at("values")) {
-      Print("{}={}\n", entry.at("name").get<std::string>(), value.get<std::string>());
+      Print("{}{}={}\n", scope == arguments.name ? "" : "# from " + scope + ": ",
+            entry.at("name").get<std::string>(), value.get<std::string>());
     }
   }
   return Ok();
@@ -60,11 +57,15 @@ Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments) {
     return Error(Code::kInvalidArgument,
                  fmt::format("'{}' is not a variable name", arguments.variable));
   }
-  const Json config = QUORATE_TRY(FetchConfig(client, arguments, *name));
+  const ListedVariables listed = QUORATE_TRY(ReadVariables(client, arguments.name, *name));
+  const Json& config = listed.own;
   const auto found = std::ranges::find_if(
       config, [&name](const Json& entry) { return entry.value("name", "") == *name; });
   if (found == config.end()) {
-    return Error(Code::kNotFound, fmt::format("{} is not set in {}", *name, arguments.name));
+    const std::string elsewhere =
+        listed.of_others.empty() ? "" : ", but in " + Text(listed.of_others.front(), "scope");
+    return Error(Code::kNotFound,
+                 fmt::format("{} is not set in {}{}", *name, arguments.name, elsewhere));
   }
   for (const Json& value : found->at("values")) {
     PrintData(value.get<std::string>() + "\n");

@@ -9,17 +9,15 @@
 #include <string_view>
 #include <utility>
 
+#include "access/names.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
+#include "cli/repo/config_requests.h"
 
 namespace quorate::cli {
 namespace {
 
 constexpr std::string_view kSection = "protect.";
-
-std::string ConfigPath(const std::string& repository) {
-  return fmt::format("/api/v1/repositories/{}/config", PercentEncode(repository));
-}
 
 std::string FullName(const std::string& reference) {
   return reference.starts_with("refs/") ? reference : "refs/heads/" + reference;
@@ -30,13 +28,6 @@ using Rule = std::vector<std::pair<std::string, std::vector<std::string>>>;
 
 std::string PrefixOf(const ProtectArguments& arguments) {
   return fmt::format("{}{}.", kSection, FullName(arguments.reference));
-}
-
-Result<Json> ReadVariables(ApiClient& client, const std::string& repository,
-                           std::string_view prefix) {
-  const std::string target =
-      fmt::format("{}?prefix={}", ConfigPath(repository), PercentEncode(prefix));
-  return QUORATE_TRY(Ask(client, "GET", target)).value("config", Json::array());
 }
 
 Status SetVariable(ApiClient& client, const std::string& repository, const std::string& name,
@@ -61,7 +52,7 @@ Status Undo(ApiClient& client, const std::string& repository, const Rule& writte
 
 // For servers that change one variable in a request.
 Status SetOneByOne(ApiClient& client, const ProtectArguments& arguments, const Rule& rule) {
-  const Json before = QUORATE_TRY(ReadVariables(client, arguments.name, PrefixOf(arguments)));
+  const Json before = QUORATE_TRY(ReadVariables(client, arguments.name, PrefixOf(arguments))).own;
   Rule written;
   for (const auto& [name, values] : rule) {
     if (Status set = SetVariable(client, arguments.name, name, values); !set) {
@@ -78,40 +69,49 @@ Status SetOneByOne(ApiClient& client, const ProtectArguments& arguments, const R
   return Ok();
 }
 
-Status SetRule(ApiClient& client, const ProtectArguments& arguments, const Rule& rule) {
+Result<Json> SetRule(ApiClient& client, const ProtectArguments& arguments, const Rule& rule) {
   constexpr long kMethodNotAllowed = 405;
-  Json request = {{"config", Json::array()}};
+  Json changes = Json::array();
   for (const auto& [name, values] : rule) {
-    request["config"].push_back({{"name", name}, {"values", values}});
+    changes.push_back({{"name", name}, {"values", values}});
   }
-  const Result<Json> answer = Ask(client, "PATCH", ConfigPath(arguments.name), request.dump());
+  Result<Json> answer = ChangeVariables(client, arguments.name, changes);
   if (!answer && client.last_status() == kMethodNotAllowed) {
-    return SetOneByOne(client, arguments, rule);
+    QUORATE_TRY(SetOneByOne(client, arguments, rule));
+    return Json::object();
   }
-  return answer ? Ok() : Status(answer.error());
+  return answer;
 }
 
 Status ListRules(ApiClient& client, const std::string& name) {
-  const Json config = QUORATE_TRY(ReadVariables(client, name, kSection));
-  std::map<std::string, std::map<std::string, std::string>> rules;
+  const ListedVariables listed = QUORATE_TRY(ReadVariables(client, name, kSection));
+  using ScopeAndPattern = std::pair<std::string, std::string>;
+  std::map<ScopeAndPattern, std::map<std::string, std::string>> rules;
   std::set<std::string> unknown;
-  for (const Json& variable : config) {
-    const std::string full = variable.value("name", "").substr(kSection.size());
-    const std::size_t dot = full.rfind('.');
-    if (dot != std::string::npos) {
-      rules[full.substr(0, dot)][full.substr(dot + 1)] = List(variable, "values");
-    }
-    for (const Json& gone : variable.value("unknown", Json::array())) {
-      unknown.insert(gone.get<std::string>());
+  for (const Json* variables : {&listed.of_others, &listed.own}) {
+    for (const Json& variable : *variables) {
+      const std::string full = variable.value("name", "").substr(kSection.size());
+      const std::size_t dot = full.rfind('.');
+      if (dot != std::string::npos) {
+        rules[{variable.value("scope", name), full.substr(0, dot)}][full.substr(dot + 1)] =
+            List(variable, "values");
+      }
+      for (const Json& gone : variable.value("unknown", Json::array())) {
+        unknown.insert(gone.get<std::string>());
+      }
     }
   }
-  Print("{:<32} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", "DELETE");
+  // Scripts of earlier releases expect four columns.
+  const auto last = [&listed](const std::string& deleters, const std::string& from) {
+    return listed.of_others.empty() ? deleters : fmt::format("{:<20} {}", deleters, from);
+  };
+  Print("{:<32} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", last("DELETE", "FROM"));
   for (auto& rule : rules) {
     const auto names = [&who = rule.second](const char* what, const char* otherwise) {
       return who[what].empty() ? otherwise : who[what];
     };
-    Print("{:<32} {:<20} {:<20} {}\n", rule.first, names("push", "writers"),
-          names("force", "nobody"), names("delete", "nobody"));
+    Print("{:<32} {:<20} {:<20} {}\n", rule.first.second, names("push", "writers"),
+          names("force", "nobody"), last(names("delete", "nobody"), rule.first.first));
   }
   if (!unknown.empty()) {
     Print("unknown users or groups: {}. Set their rules again\n", fmt::join(unknown, ", "));
@@ -130,22 +130,35 @@ Status RepoProtect(ApiClient& client, const ProtectArguments& arguments) {
   const Rule rule = {{prefix + "push", arguments.push},
                      {prefix + "force", arguments.force},
                      {prefix + "delete", arguments.remove}};
-  QUORATE_TRY(SetRule(client, arguments, rule));
+  const Json answer = QUORATE_TRY(SetRule(client, arguments, rule));
   Print("{}: {} may push, {} may force, {} may delete\n", FullName(arguments.reference),
         fmt::join(arguments.push, ", "), fmt::join(arguments.force, ", "),
         fmt::join(arguments.remove, ", "));
+  PrintRemarks(answer);
   return Ok();
 }
 
 Status RepoUnprotect(ApiClient& client, const ProtectArguments& arguments) {
   const std::string prefix = PrefixOf(arguments);
-  if (QUORATE_TRY(ReadVariables(client, arguments.name, prefix)).empty()) {
-    Print("there is no rule for {}\n", FullName(arguments.reference));
+  const std::string pattern = FullName(arguments.reference);
+  const ListedVariables listed = QUORATE_TRY(ReadVariables(client, arguments.name, prefix));
+  if (listed.own.empty() && !listed.of_others.empty()) {
+    return Error(Code::kNotFound,
+                 fmt::format("the rule for {} belongs to {}, and can only be removed there",
+                             pattern, Text(listed.of_others.front(), "scope")));
+  }
+  if (listed.own.empty()) {
+    Print("there is no rule for {}\n", pattern);
     return Ok();
   }
   const Rule none = {{prefix + "delete", {}}, {prefix + "force", {}}, {prefix + "push", {}}};
-  QUORATE_TRY(SetRule(client, arguments, none));
-  Print("{} is not protected any more\n", FullName(arguments.reference));
+  const Json answer = QUORATE_TRY(SetRule(client, arguments, none));
+  if (answer.contains("warning") || access::IsPrefix(arguments.name)) {
+    Print("{} has no rule for {} any more\n", arguments.name, pattern);
+  } else {
+    Print("{} is not protected any more\n", pattern);
+  }
+  PrintRemarks(answer);
   return Ok();
 }
 

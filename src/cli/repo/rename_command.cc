@@ -39,6 +39,12 @@ void PrintHooks(const Json& report, const char* member, std::string_view what) {
   }
 }
 
+void PrintRuleShifts(const Json& report, const char* member, std::string_view what) {
+  for (const std::string& prefix : report.value(member, std::vector<std::string>())) {
+    Print("the rules of {} {}\n", prefix, what);
+  }
+}
+
 }  // namespace
 
 Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
@@ -61,6 +67,8 @@ Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
   PrintShifts(report, "losses", "loses");
   PrintHooks(report, "hooks_begun", "now applies to it");
   PrintHooks(report, "hooks_ended", "no longer applies to it");
+  PrintRuleShifts(report, "rules_begun", "now apply to it");
+  PrintRuleShifts(report, "rules_ended", "no longer apply to it");
   for (const Json& node : report.value("nodes_not_told", Json::array())) {
     fmt::print(stderr,
                "quorate: node {} does not answer. It learns of the rename when it is back\n",

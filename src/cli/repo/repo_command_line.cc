@@ -238,11 +238,12 @@ void AddRepoRestore(CommandLine& line, CLI::App& repo) {
 void AddRepoProtect(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<ProtectArguments>();
   constexpr const char* kReferenceHelp = "A branch, or a full name; 'release/*' for several.";
+  constexpr const char* kScopeHelp = "A repository, 'team/' for all below that prefix, or '*'.";
   const std::string who = " Users and groups with commas, 'writers' or 'nobody'.";
   CLI::App* protect =
       line.AddClientCommand(repo, "protect", "Protect a branch. Without BRANCH, list the rules.",
                             [&arguments](ApiClient& c) { return RepoProtect(c, arguments); });
-  protect->add_option("NAME", arguments.name)->required();
+  protect->add_option("NAME", arguments.name, kScopeHelp)->required();
   protect->add_option("BRANCH", arguments.reference, kReferenceHelp);
   protect->add_option("--push", arguments.push, "Who may push to the branch." + who)
       ->delimiter(',')
@@ -256,7 +257,7 @@ void AddRepoProtect(CommandLine& line, CLI::App& repo) {
   CLI::App* unprotect =
       line.AddClientCommand(repo, "unprotect", "Remove the rule for a branch.",
                             [&arguments](ApiClient& c) { return RepoUnprotect(c, arguments); });
-  unprotect->add_option("NAME", arguments.name)->required();
+  unprotect->add_option("NAME", arguments.name, kScopeHelp)->required();
   unprotect->add_option("BRANCH", arguments.reference, kReferenceHelp)->required();
 }
 
@@ -306,7 +307,10 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
                        Status (*action)(ApiClient&, const RepoConfigArguments&)) {
     CLI::App* command = line.AddClientCommand(
         *config, name, help, [&arguments, action](ApiClient& c) { return action(c, arguments); });
-    command->add_option("NAME", arguments.name, "The repository.")->required();
+    command
+        ->add_option("NAME", arguments.name,
+                     "The repository. For pushRule.* also a prefix, such as 'team/' or '*'.")
+        ->required();
     return command;
   };
   const auto add_change = [&](const char* name, const char* help,

@@ -12,7 +12,7 @@
 #include "access/access_changes.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
-#include "service/commands/rename.h"
+#include "service/commands/guard_warnings.h"
 #include "txn/blocking.h"
 
 namespace quorate::http {
@@ -304,7 +304,8 @@ Result<Json> SetGrant(Request& request) {
                  {"level", access::LevelName(level)},
                  {"scope", scope},
                  {"nodes_not_told", std::move(not_told)}};
-  if (const auto warning = service::WarningForScope(table, scope)) {
+  if (const auto warning = service::WarningForScope(request.services, request.context, scope);
+      warning && level != access::Level::kNone) {
     answer["warning"] = *warning;
   }
   return answer;

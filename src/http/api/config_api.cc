@@ -4,12 +4,14 @@
 #include <utility>
 #include <vector>
 
+#include "access/prefix_rules.h"
 #include "base/bytes.h"
 #include "git/config/repository_config.h"
 #include "git/rules/ref_protection.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/configure.h"
+#include "service/commands/guard_warnings.h"
 
 namespace quorate::http {
 namespace {
@@ -41,6 +43,71 @@ Result<service::ConfigChange> ParseChange(const std::string& name, const JsonReq
       .name = *std::move(canonical), .values = std::move(values), .expected = std::move(expected)};
 }
 
+Result<std::vector<service::ConfigChange>> ParseChanges(const std::string& body) {
+  const auto json = QUORATE_TRY(JsonRequest::Parse(body, {"config"}));
+  std::vector<service::ConfigChange> changes;
+  for (const JsonRequest& one :
+       QUORATE_TRY(json.RequiredObjects("config", {"name", "values", "expected"}))) {
+    const std::string name = QUORATE_TRY(one.RequiredText("name"));
+    changes.push_back(QUORATE_TRY(ParseChange(name, one)));
+  }
+  return changes;
+}
+
+Json ConfigChangesJson(const std::vector<service::ConfigChange>& changes) {
+  Json list = Json::array();
+  for (const service::ConfigChange& change : changes) {
+    list.push_back({{"name", change.name}, {"values", change.values}});
+  }
+  return list;
+}
+
+Json WithWarningForRules(Json answer, const Request& request, const std::string& scope,
+                         const std::vector<service::ConfigChange>& changes) {
+  if (const auto warning =
+          service::WarningForRules(request.services, request.context, scope, changes)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
+}
+
+Json VariableJson(const Request& request, const git::ConfigEntry& entry) {
+  Json json = {{"name", entry.name}, {"values", git::ValuesForPeople(entry.name, entry.values)}};
+  if (const Values unknown = UnknownHolders(request.node().access(), entry); !unknown.empty()) {
+    json["unknown"] = unknown;
+  }
+  return json;
+}
+
+void AddVariablesOf(const access::PrefixRules& rules, const Request& request, Json& list) {
+  const std::string beginning = FindQueryValue(request.query, "prefix").value_or("");
+  for (const git::ConfigEntry& entry : rules.variables()) {
+    if (entry.name.starts_with(beginning)) {
+      list.emplace_back(VariableJson(request, entry))["scope"] = rules.prefix();
+    }
+  }
+}
+
+Json InheritedJson(const Request& request, const std::string& scope) {
+  Json list = Json::array();
+  for (const auto& rules : request.node().access().RulesOf(scope)) {
+    if (rules->prefix() != scope) {
+      AddVariablesOf(*rules, request, list);
+    }
+  }
+  return list;
+}
+
+Result<std::string> PrefixOfRules(const Request& request) {
+  const std::string scope = FindQueryValue(request.query, "scope").value_or("");
+  if (!access::IsPrefix(scope)) {
+    return Error(Code::kInvalidArgument,
+                 "the query needs a scope such as 'team/' or '*'; a repository has its rules in "
+                 "its configuration");
+  }
+  return access::ParseScope(scope);
+}
+
 }  // namespace
 
 Result<Json> ListConfig(Request& request) {
@@ -48,15 +115,13 @@ Result<Json> ListConfig(Request& request) {
   const std::string prefix = FindQueryValue(request.query, "prefix").value_or("");
   Json list = Json::array();
   const auto add = [&](const git::ConfigEntry& entry) {
-    Json& json = list.emplace_back(
-        Json{{"name", entry.name}, {"values", git::ValuesForPeople(entry.name, entry.values)}});
-    if (const Values unknown = UnknownHolders(request.node().access(), entry); !unknown.empty()) {
-      json["unknown"] = unknown;
-    }
+    list.push_back(VariableJson(request, entry));
     return true;
   };
   QUORATE_TRY(view.snapshot.ForEachConfig(view.info.id, prefix, add));
-  return Json{{"applied", view.snapshot.lsn().value}, {"config", std::move(list)}};
+  return Json{{"applied", view.snapshot.lsn().value},
+              {"config", std::move(list)},
+              {"inherited", InheritedJson(request, request.name)}};
 }
 
 Result<Json> SetConfig(Request& request) {
@@ -64,22 +129,48 @@ Result<Json> SetConfig(Request& request) {
   const service::ConfigChange change = QUORATE_TRY(ParseChange(request.arguments[0], json));
   const Lsn lsn = QUORATE_TRY(
       service::Configure(request.services, request.context, *request.repository, {change}));
-  return Json{{"name", change.name}, {"values", change.values}, {"lsn", lsn.value}};
+  return WithWarningForRules({{"name", change.name}, {"values", change.values}, {"lsn", lsn.value}},
+                             request, request.repository->name(), {change});
 }
 
 Result<Json> ChangeConfig(Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"config"}));
-  std::vector<service::ConfigChange> changes;
-  Json list = Json::array();
-  for (const JsonRequest& one :
-       QUORATE_TRY(json.RequiredObjects("config", {"name", "values", "expected"}))) {
-    const std::string name = QUORATE_TRY(one.RequiredText("name"));
-    changes.push_back(QUORATE_TRY(ParseChange(name, one)));
-    list.push_back({{"name", changes.back().name}, {"values", changes.back().values}});
-  }
+  const std::vector<service::ConfigChange> changes = QUORATE_TRY(ParseChanges(request.body));
   const Lsn lsn = QUORATE_TRY(
       service::Configure(request.services, request.context, *request.repository, changes));
-  return Json{{"config", std::move(list)}, {"lsn", lsn.value}};
+  return WithWarningForRules({{"config", ConfigChangesJson(changes)}, {"lsn", lsn.value}}, request,
+                             request.repository->name(), changes);
+}
+
+Result<Json> ListPrefixRules(Request& request) {
+  const access::AccessTable& table = request.node().access();
+  const std::string prefix = QUORATE_TRY(PrefixOfRules(request));
+  if (!request.Allows(service::Action::kRead, prefix)) {
+    return Error(Code::kPermissionDenied,
+                 "this needs a user and a token that may read all of " + prefix +
+                     "; the listing of a repository also shows the rules that it inherits");
+  }
+  Json answer = {{"config", Json::array()},
+                 {"inherited", InheritedJson(request, prefix)},
+                 {"narrower", Json::array()}};
+  for (const auto& rules : table.RulesWithin(prefix)) {
+    if (request.Allows(service::Action::kRead, rules->prefix())) {
+      AddVariablesOf(*rules, request, answer[rules->prefix() == prefix ? "config" : "narrower"]);
+    }
+  }
+  return answer;
+}
+
+Result<Json> ChangePrefixRules(Request& request) {
+  const std::string prefix = QUORATE_TRY(PrefixOfRules(request));
+  const std::vector<service::ConfigChange> changes = QUORATE_TRY(ParseChanges(request.body));
+  Json not_told = Json::array();
+  for (const NodeId node :
+       QUORATE_TRY(service::ConfigurePrefix(request.services, request.context, prefix, changes))) {
+    not_told.push_back(node.value);
+  }
+  return WithWarningForRules(
+      {{"config", ConfigChangesJson(changes)}, {"nodes_not_told", std::move(not_told)}}, request,
+      prefix, changes);
 }
 
 }  // namespace quorate::http

@@ -1,4 +1,4 @@
-// Reads and changes a repository's configuration (docs/operating/api.md).
+// Reads and changes a repository's configuration, and the rules of a prefix (docs/operating/api.md).
 #pragma once
 
 #include "http/common/request.h"
@@ -8,5 +8,8 @@ namespace quorate::http {
 Result<Json> ListConfig(Request& request);
 Result<Json> SetConfig(Request& request);
 Result<Json> ChangeConfig(Request& request);  // Several variables in one transaction.
+
+Result<Json> ListPrefixRules(Request& request);
+Result<Json> ChangePrefixRules(Request& request);
 
 }  // namespace quorate::http

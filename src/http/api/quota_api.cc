@@ -10,7 +10,7 @@
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/change_access.h"
-#include "service/commands/rename.h"
+#include "service/commands/guard_warnings.h"
 
 namespace quorate::http {
 namespace {
@@ -95,7 +95,7 @@ Result<Json> PutQuota(Request& request) {
   Json not_told = QUORATE_TRY(ChangeQuota(request, "set quota for " + scope, make));
   Json answer = QuotaJson(scope, quota, request.node().quotas().Survey()[scope]);
   answer["nodes_not_told"] = std::move(not_told);
-  if (const auto warning = service::WarningForScope(request.node().access(), scope)) {
+  if (const auto warning = service::WarningForScope(request.services, request.context, scope)) {
     answer["warning"] = *warning;
   }
   return answer;

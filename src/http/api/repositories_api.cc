@@ -198,6 +198,8 @@ Result<Json> PostRename(Request& request) {
                  {"losses", Json::array()},
                  {"hooks_begun", report.hooks_begun},
                  {"hooks_ended", report.hooks_ended},
+                 {"rules_begun", report.rules_begun},
+                 {"rules_ended", report.rules_ended},
                  {"nodes_not_told", Json::array()}};
   for (const access::AccessShift& shift : report.shifts) {
     answer[shift.after > shift.before ? "gains" : "losses"].push_back(ShiftJson(shift));

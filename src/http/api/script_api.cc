@@ -11,7 +11,7 @@
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "service/commands/change_access.h"
-#include "service/commands/rename.h"
+#include "service/commands/guard_warnings.h"
 
 namespace quorate::http {
 namespace {
@@ -45,7 +45,7 @@ Result<Json> ChangeScript(const Request& request, const std::optional<std::strin
   };
   QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make));
   Json answer = {{"event", event}, {"scope", scope}};
-  if (const auto warning = service::WarningForScope(request.node().access(), scope)) {
+  if (const auto warning = service::WarningForScope(request.services, request.context, scope)) {
     answer["warning"] = *warning;
   }
   return answer;

@@ -9,7 +9,7 @@
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "http/common/json_request.h"
-#include "service/commands/rename.h"
+#include "service/commands/guard_warnings.h"
 #include "service/commands/webhook_commands.h"
 #include "txn/changes.h"
 
@@ -85,11 +85,12 @@ Result<Json> PostWebhook(Request& request) {
   webhook.skips_refused = QUORATE_TRY(SkipsRefused(json));
   QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
   Json answer = {{"name", name}};
-  const auto of_scope = service::WarningForScope(request.node().access(), webhook.scope);
-  if (const auto warning =
-          of_scope ? of_scope
-                   : hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
-    answer["warning"] = *warning;
+  const auto of_scope = service::WarningForScope(request.services, request.context,
+                                                 QUORATE_TRY(access::ParseScope(webhook.scope)));
+  const auto of_url = hooks::WarningFor(webhook.url, request.services.options.webhook_hosts);
+  if (of_scope || of_url) {
+    answer["warning"] =
+        of_scope.value_or("") + (of_scope && of_url ? "\n" : "") + of_url.value_or("");
   }
   return answer;
 }

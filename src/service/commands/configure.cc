@@ -6,9 +6,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/prefix_rules.h"
+#include "base/bytes.h"
+#include "cluster/common/versions.h"
 #include "git/config/config_variables.h"
 #include "git/rules/push_rules.h"
 #include "git/rules/ref_protection.h"
+#include "service/commands/change_access.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
 
@@ -95,7 +99,66 @@ Status StageChange(cluster::Node& node, const access::Caller& caller, Repository
   return transaction.StageConfig(repository, change.name, std::move(expected), std::move(stored));
 }
 
+Status EditRules(cluster::Node& node, const access::Caller& caller,
+                 const std::vector<ConfigChange>& changes, access::RuleVariables& variables) {
+  for (const ConfigChange& change : changes) {
+    Values& values = variables[change.name];
+    if (change.expected && change.expected != git::ValuesForPeople(change.name, values)) {
+      return Error(Code::kConflict,
+                   fmt::format("{} has other values than expected", Printable(change.name)));
+    }
+    values = QUORATE_TRY(StoredValues(node, caller, change.name, change.values, values));
+  }
+  return Ok();
+}
+
+std::string DescribeRuleChanges(const std::string& prefix,
+                                const std::vector<ConfigChange>& changes) {
+  std::string text = "change rules of " + prefix + ":";
+  for (const ConfigChange& change : changes) {
+    text += fmt::format(" {}=[{}]", change.name, ValuesForLog(change));
+  }
+  return text;
+}
+
 }  // namespace
+
+bool SetsAnyValue(const std::vector<ConfigChange>& changes) {
+  return std::ranges::any_of(changes, [](const ConfigChange& one) { return !one.values.empty(); });
+}
+
+Result<std::vector<NodeId>> ConfigurePrefix(const Services& services, const RequestContext& context,
+                                            const std::string& prefix,
+                                            const std::vector<ConfigChange>& changes) {
+  cluster::Node& node = services.deps.node;
+  const auto stage = [&](txn::Transaction& transaction) {
+    return access::StagePrefixRules(transaction, prefix, node.access().SpareRuleBytes(),
+                                    [&](access::RuleVariables& variables) {
+                                      return EditRules(node, context.caller, changes, variables);
+                                    });
+  };
+  const auto make = [&](access::AccessChanges& records) -> Status {
+    for (const ConfigChange& change : changes) {
+      QUORATE_TRY(access::CheckPrefixVariable(change.name, change.values));
+      QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
+      QUORATE_TRY(git::CheckConfigPatterns(change.name, change.values));
+    }
+    if (SetsAnyValue(changes)) {
+      // A trial, so that a rule which is refused does not raise the cluster version.
+      QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+      txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
+      QUORATE_TRY(stage(trial));
+      QUORATE_TRY(trial.Abort());
+      QUORATE_TRY(node.RequireVersion(cluster::kVersionOfPrefixRules));
+    }
+    return records.Run(stage);
+  };
+  return ChangeAccess(services, context,
+                      {.action = Action::kManageRules,
+                       .scope = prefix,
+                       .what = DescribeRuleChanges(prefix, changes)},
+                      make);
+}
 
 Result<Lsn> Configure(const Services& services, const RequestContext& context,
                       cluster::Repository& repository, const std::vector<ConfigChange>& changes) {

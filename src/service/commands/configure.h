@@ -1,4 +1,4 @@
-// Changes the configuration of a repository, which includes its rules.
+// Changes the configuration of a repository, which includes its rules, or the rules of a prefix.
 #pragma once
 
 #include <optional>
@@ -17,9 +17,16 @@ struct ConfigChange {
   std::optional<std::vector<std::string>> expected;  // An empty list: the variable must not be set.
 };
 
+bool SetsAnyValue(const std::vector<ConfigChange>& changes);
+
 // Commits all changes in one transaction, or none. Returns its LSN; 0 if the variables had these values
 // already. kConflict: a variable has other values than expected. Blocks.
 Result<Lsn> Configure(const Services& services, const RequestContext& context,
                       cluster::Repository& repository, const std::vector<ConfigChange>& changes);
+
+// The same for a prefix from access::ParseScope(). Returns the nodes that do not know of the change yet.
+Result<std::vector<NodeId>> ConfigurePrefix(const Services& services, const RequestContext& context,
+                                            const std::string& prefix,
+                                            const std::vector<ConfigChange>& changes);
 
 }  // namespace quorate::service

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "access/access_changes.h"
+#include "access/prefix_rules.h"
 #include "cluster/common/versions.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
@@ -37,6 +38,33 @@ bool TouchesSettings(const access::AccessTable& table, const access::Renaming& r
          std::ranges::any_of(table.Grants(), is_of_a_name);
 }
 
+// The rules of the prefixes that cover `name`, but not `other`.
+access::InheritedRules RulesOfOnly(const access::AccessTable& table, const std::string& name,
+                                   const std::string& other) {
+  // By its folder, because the new name may still lead to another repository.
+  access::InheritedRules rules = table.RulesOf(name.substr(0, name.rfind('/') + 1));
+  std::erase_if(rules, [&other](const auto& one) { return access::Covers(one->prefix(), other); });
+  return rules;
+}
+
+Status AuthorizeChangeOfRules(const access::AccessTable& table, const RequestContext& context,
+                              const access::Renaming& renaming) {
+  for (const auto& left : RulesOfOnly(table, renaming.from, renaming.to)) {
+    if (Status may = Authorize(table, context, Action::kManageRules, left->prefix()); !may) {
+      return std::move(may).error().Wrap(
+          fmt::format("{} would lose the rules of {}", renaming.from, left->prefix()));
+    }
+  }
+  for (const auto& entered : RulesOfOnly(table, renaming.to, renaming.from)) {
+    if (Status may = Authorize(table, context, Action::kManageRules, entered->prefix());
+        !may && entered->ChecksNewHistory()) {
+      return std::move(may).error().Wrap(fmt::format(
+          "the rules of {} would check a push or a fork, but not a rename", entered->prefix()));
+    }
+  }
+  return Ok();
+}
+
 // StageRenaming() reads all of these settings, so a change after this check is a conflict.
 Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext& context,
                          const access::Renaming& renaming) {
@@ -53,6 +81,7 @@ Status AuthorizeRenaming(const access::AccessTable& table, const RequestContext&
   if (renaming.reuses_name && table.PresentName(renaming.to) != renaming.to) {
     QUORATE_TRY(Authorize(table, context, Action::kReuseName, renaming.to));
   }
+  QUORATE_TRY(AuthorizeChangeOfRules(table, context, renaming));
   const Status administers = Authorize(table, context, Action::kRenameWithSettings, renaming.to);
   return administers || !TouchesSettings(table, renaming) ? Ok() : administers;
 }
@@ -70,6 +99,16 @@ void CompareHooks(const access::AccessTable& table, const access::Renaming& rena
   }
   for (const access::AccessTable::ScriptEntry& entry : table.Scripts()) {
     compare(entry.scope, fmt::format("hook {} of {}", entry.event, entry.scope));
+  }
+}
+
+void CompareRules(const access::AccessTable& table, const access::Renaming& renaming,
+                  RenameReport& report) {
+  for (const auto& left : RulesOfOnly(table, renaming.from, renaming.to)) {
+    report.rules_ended.push_back(left->prefix());
+  }
+  for (const auto& entered : RulesOfOnly(table, renaming.to, renaming.from)) {
+    report.rules_begun.push_back(entered->prefix());
   }
 }
 
@@ -111,17 +150,6 @@ Status CheckIsNotFormer(const access::AccessTable& table, const std::string& nam
              : Status(Error(Code::kNotFound, fmt::format("{} was renamed to {}", name, present)));
 }
 
-std::optional<std::string> WarningForScope(const access::AccessTable& table,
-                                           const std::string& scope) {
-  if (table.PresentName(scope) == scope) {
-    return std::nullopt;
-  }
-  return fmt::format(
-      "{0} is a former name, so this does not apply to the repository that had it; "
-      "`quorate repo info {0}` shows its present name",
-      scope);
-}
-
 Result<RenameReport> RenameRepository(const Services& services, const RequestContext& context,
                                       cluster::Repository& repository,
                                       const access::Renaming& renaming) {
@@ -151,6 +179,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   QUORATE_TRY(StartNewTargets(table, repository, renaming));
   report.shifts = access::FindShifts(table, renaming);
   CompareHooks(table, renaming, report);
+  CompareRules(table, renaming, report);
 
   access::AccessChanges changes = node.ChangeAccess(context.actor);
   changes.OnBehalfOf(table, context.caller, authorize);

@@ -2,7 +2,6 @@
 // leading to the repository (docs/operating/renaming.md).
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +19,9 @@ struct RenameReport {
   // The webhooks and scripts of prefixes that reach only one of the two names: "webhook ci", "hook update of team/".
   std::vector<std::string> hooks_ended{};
   std::vector<std::string> hooks_begun{};
+  // The prefixes whose rules do.
+  std::vector<std::string> rules_ended{};
+  std::vector<std::string> rules_begun{};
   std::vector<NodeId> not_told{};  // They learn of it when they are back.
 };
 
@@ -32,9 +34,5 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
 // kNotFound for a former name, with the present one. A command that frees a name must not act on a repository that has
 // moved on. REQUIRES: the caller may read the repository.
 Status CheckIsNotFormer(const access::AccessTable& table, const std::string& name);
-
-// For whoever sets a grant, webhook or script on a former name, and means the repository. Nothing for other scopes.
-std::optional<std::string> WarningForScope(const access::AccessTable& table,
-                                           const std::string& scope);
 
 }  // namespace quorate::service

@@ -78,7 +78,7 @@ set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
 add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
-                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc runtime/synced_files.cc)
+                           cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc cluster/rules.cc runtime/synced_files.cc)
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(cluster_seeds PRIVATE quorate_scheduler quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(cluster_seeds)

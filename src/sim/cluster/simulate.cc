@@ -27,6 +27,7 @@ constexpr std::chrono::milliseconds kBusyRest(100);
 constexpr std::uint64_t kBusyOneIn = 25;
 constexpr std::uint64_t kArchivesOneIn = 3;
 constexpr std::uint64_t kQuotasOneIn = 4;
+constexpr std::uint64_t kRulesOneIn = 7;
 // A wait fails after so long without progress. A copy may wait a minute for its source.
 constexpr std::chrono::seconds kTimeout(90);
 // Copies or restarts that go on for so long are a loop. A slowed copy takes up to six minutes.
@@ -78,6 +79,9 @@ void SimulationRun::PlayEvents() {
   for (int event = 0; event < events && !place_.failure(); ++event) {
     place_.Rouse(kRoused);
     std::this_thread::sleep_for(std::chrono::microseconds(prng_.Below(3000)));
+    if (!options_.grey && options_.seed % kRulesOneIn == 0) {
+      AddRule(fmt::format("team-{}/", event));
+    }
     Happen();
     Work(milliseconds(prng_.Below(1000)));
     Tend();
@@ -434,6 +438,9 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
 
 // Every node has the same, and what was acknowledged.
 void SimulationRun::CheckEnd() {
+  if (!rules_.empty()) {
+    Eventually([this] { return FindMissingRule(); });
+  }
   for (const auto& repository : place_.repositories()) {
     if (repository->state == State::kThere) {
       Eventually([&] { return FindDifference(place_, *repository); });

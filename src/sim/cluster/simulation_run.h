@@ -220,6 +220,10 @@ class SimulationRun {
   void Forgive(const cluster::RecoveryPlan& plan);
   void SplitHistory();
 
+  // rules.cc
+  void AddRule(const std::string& prefix);
+  std::string FindMissingRule() const;
+
   // restore.cc
   void AddWebhook();
   void AddQuota();
@@ -245,6 +249,8 @@ class SimulationRun {
   std::atomic<int> advances_{0};            // How often a wait has seen progress.
   std::unique_ptr<ClientTargets> targets_;  // Null: the nodes have no archive and no webhook.
   std::vector<SimulatedArchive::Moment> moments_;  // One after each event.
+  // By prefix: whether its rule was acknowledged. A recovery may lose them.
+  std::map<std::string, std::shared_ptr<std::atomic<bool>>> rules_;
 
   // Until the cluster is at rest again:
   bool may_harm_ = false;  // Every group survives the loss of a disk.

@@ -36,6 +36,7 @@ from nodes import Cluster
 from queries import query_rows
 from replicas import replica_rows
 from round_trips import round_trip_rows
+from rules import rule_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
 
@@ -44,9 +45,9 @@ from archive import archive_rows
 from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
-         "replicas", "backup", "forks", "pruning", "access", "own", "day", "fleet", "queries", "lfs", "fairness", "large", "jobs", "trips", "gitea",
-         "churn")
-PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "queries", "lfs", "fairness", "large", "jobs",
+         "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
+         "jobs", "trips", "gitea", "churn")
+PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
                           "trips", "gitea", "churn"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
@@ -255,6 +256,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
     if wanted("lfs"):
         lfs_rows(bench, binary, folder / "lfs", servers, arguments.lfs_megabytes, arguments.lfs_files)
         import_row(bench, binary, folder / "import", servers, arguments.small)
+    if wanted("rules"):
+        rule_rows(bench, binary, folder / "rules", servers)
     if wanted("access"):
         access_rows(bench, binary, folder / "access", servers)
     if wanted("queries"):

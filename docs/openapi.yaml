@@ -927,7 +927,17 @@ paths:
           description: OK
           content:
             application/json:
-              schema: {type: object, properties: {user: {type: string, nullable: true}, token: {type: string, nullable: true}, administrator: {type: boolean}, session: {type: boolean}}}
+              schema:
+                type: object
+                properties:
+                  user: {type: string, nullable: true}
+                  token: {type: string, nullable: true}
+                  administrator: {type: boolean}
+                  session: {type: boolean}
+                  grants: {type: array, items: {type: object, properties: {scope: {type: string}, level: {type: string}, through: {type: string}}}}
+                  may_create: {type: array, items: {type: string}}
+                  create_on_push: {type: boolean}
+                  token_limits: {type: object, properties: {level: {type: string}, scope: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/session:
     post:

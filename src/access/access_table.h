@@ -167,6 +167,8 @@ class AccessTable {
     Level level;
   };
   std::vector<GrantEntry> Grants() const;
+  // Those that apply to a user, also through a group, `authenticated` or `anonymous`. By scope.
+  std::vector<GrantEntry> GrantsOf(const std::string& user) const;
   // kResourceExhausted: the server has as many grants, or webhooks, as it may have.
   Status CheckGrantLimit(std::string_view subject, std::string_view scope) const;
   Status CheckWebhookLimit() const;

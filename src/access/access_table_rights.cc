@@ -92,6 +92,29 @@ bool AccessTable::MayCreate(const Caller& caller, std::string_view repository) c
   return Find(caller, repository, /*prefixes_only=*/true) >= Level::kWrite;
 }
 
+std::vector<AccessTable::GrantEntry> AccessTable::GrantsOf(const std::string& user) const {
+  std::vector<GrantEntry> list;
+  {
+    const MutexLock lock(mutex_);
+    if (!users_.contains(user)) {
+      return list;
+    }
+    std::vector<std::string_view> subjects = {user, kAuthenticated, kAnonymous};
+    if (const auto groups = groups_of_.find(user); groups != groups_of_.end()) {
+      subjects.insert(subjects.end(), groups->second.begin(), groups->second.end());
+    }
+    for (const std::string_view subject : subjects) {
+      if (const auto grants = grants_.find(subject); grants != grants_.end()) {
+        for (const auto& [scope, level] : grants->second) {
+          list.push_back({.subject = grants->first, .scope = scope, .level = level});
+        }
+      }
+    }
+  }
+  std::ranges::stable_sort(list, {}, &GrantEntry::scope);
+  return list;
+}
+
 bool AccessTable::IsAmong(const Caller& caller, const git::RefProtection::Holders& holders) const {
   const MutexLock lock(mutex_);
   const auto groups = groups_of_.find(caller.user);

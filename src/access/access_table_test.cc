@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "access/own_rights.h"
 #include "access/prefix_rules.h"
 #include "access/renaming.h"
 #include "access/tokens.h"
@@ -94,6 +95,33 @@ TEST_F(AccessTableTest, RulesBeyondTheLimitsAreRefused) {
             Code::kResourceExhausted);
   EXPECT_EQ(stage(100, 99).error().code(), Code::kResourceExhausted);
   EXPECT_TRUE(stage(kPrefixRulesBytesMax - 100, kAllRulesBytesMax));
+}
+
+TEST_F(AccessTableTest, OwnRightsAreThoseWithinTheToken) {
+  using ::testing::ElementsAre;
+  AddUser("ann", /*administrator=*/true);
+  AddUser("bob");
+  Set({.kind = Key::Kind::kMember, .first = "staff", .second = "bob"}, EncodeTime(1));
+  Grant("staff", "team/", Level::kWrite);
+  Grant("bob", "team/sub/", Level::kAdmin);
+  Grant("bob", "secret", Level::kAdmin);
+  Grant("authenticated", "play/", Level::kWrite);
+  Grant("anonymous", "open/", Level::kRead);
+  Grant("ann", "ann/", Level::kWrite);
+  const auto scopes = [this](const Caller& caller) {
+    std::string all;
+    for (const AccessTable::GrantEntry& grant : OwnGrants(table_, caller)) {
+      all += grant.scope + " ";
+    }
+    return all;
+  };
+  EXPECT_EQ(scopes({.user = "bob"}), "open/ play/ secret team/ team/sub/ ");
+  EXPECT_EQ(scopes({.user = "bob", .scope = "team/x"}), "open/ team/ ");
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "ann"}), ElementsAre("*"));
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "bob"}), ElementsAre("play/", "team/"));
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .scope = "team/x/"}), ElementsAre("team/x/"));
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .scope = "secret"}), ElementsAre());
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .level_max = Level::kRead}), ElementsAre());
 }
 
 TEST_F(AccessTableTest, ASessionEndsWithItsLifetime) {

@@ -210,8 +210,11 @@ TEST_F(AccessTest, WordsWithAMeaningAreNoNames) {
 }
 
 TEST_F(AccessTest, SaysWhoIsAsking) {
-  EXPECT_EQ(As(bob_, "GET", "/api/v1/whoami"),
-            "200 {\"user\":\"bob\",\"token\":\"ci\",\"administrator\":false,\"session\":false}\n");
+  EXPECT_EQ(
+      As(bob_, "GET", "/api/v1/whoami"),
+      "200 {\"user\":\"bob\",\"token\":\"ci\",\"administrator\":false,\"session\":false,"
+      R"("grants":[{"scope":"a","level":"write","through":"bob"}],"may_create":[],"create_on_push":false})"
+      "\n");
   EXPECT_EQ(Json("GET", "/api/v1/whoami").substr(0, 3), "401") << "so that `quorate` asks Git";
 }
 

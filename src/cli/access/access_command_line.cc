@@ -90,7 +90,8 @@ void AccessCommands::AddGrant() {
       ->required()
       ->check(CLI::IsMember({"read", "write", "admin"}));
   set->add_option("WHERE", arguments_.scope, kScopeHelp)->required();
-  AddList(grant, "List the grants of the scopes that you administer.", GrantList);
+  AddList(grant, "List the grants of the scopes that you administer. `whoami` lists your own.",
+          GrantList);
   CLI::App* remove = Add(grant, "remove", "Revoke a grant.", GrantRemove);
   remove->add_option("WHO", arguments_.subject, kSubjectHelp)->required();
   remove->add_option("WHERE", arguments_.scope, kScopeHelp)->required();
@@ -138,7 +139,8 @@ void AccessCommands::AddKey() {
 }
 
 void AccessCommands::AddWhoAmI() {
-  Add(line_.app(), "whoami", "Show the authenticated user.", WhoAmI)
+  Add(line_.app(), "whoami", "Show your user, your rights, and where you may create repositories.",
+      WhoAmI)
       ->add_flag("--json", arguments_.json, "Print JSON.");
 }
 

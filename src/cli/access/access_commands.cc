@@ -80,6 +80,40 @@ Result<std::string> OwnName(ApiClient& client, const AccessArguments& arguments)
   return user.get<std::string>();
 }
 
+void PrintOwnGrants(const Json& grants) {
+  if (grants.empty()) {
+    Print("No grant applies. Ask an administrator for one.\n");
+    return;
+  }
+  Print("{:<6} {:<24} {}\n", "MAY", "WHERE", "THROUGH");
+  for (const Json& grant : grants) {
+    Print("{:<6} {:<24} {}\n", Text(grant, "level"), Text(grant, "scope"), Text(grant, "through"));
+  }
+}
+
+void PrintOwnRights(const Json& caller) {
+  if (!caller.contains("grants")) {  // The server has an earlier release.
+    return;
+  }
+  const bool has_limits = caller.contains("token_limits");
+  // An administrator needs no grants, and a token with limits hides that role.
+  if (!caller.value("administrator", false) && (!has_limits || !caller["grants"].empty())) {
+    PrintOwnGrants(caller["grants"]);
+  }
+  if (has_limits) {
+    Print("This token allows at most {} on {}\n", Text(caller["token_limits"], "level"),
+          Text(caller["token_limits"], "scope"));
+  }
+  const std::string places = List(caller, "may_create");
+  if (caller.value("may_create", Json()).empty()) {
+    Print("You may create no repositories{}.\n", has_limits ? " with it" : "");
+  } else {
+    Print("You may create repositories {} with {}`quorate repo create NAME`.\n",
+          places == "*" ? "anywhere" : "in " + places,
+          caller.value("create_on_push", false) ? "a push or " : "");
+  }
+}
+
 }  // namespace
 
 Status UserCreate(ApiClient& client, const AccessArguments& arguments) {
@@ -311,6 +345,7 @@ Status WhoAmI(ApiClient& client, const AccessArguments& arguments) {
   } else {
     Print("{}, with token {}{}\n", Text(caller, "user"), Text(caller, "token"),
           caller.value("administrator", false) ? ", an administrator" : "");
+    PrintOwnRights(caller);
   }
   return Ok();
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "access/access_changes.h"
+#include "access/own_rights.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
 #include "service/commands/guard_warnings.h"
@@ -86,10 +87,25 @@ Result<Json> Remove(const Request& request, std::string_view how,
 Result<Json> ShowCaller(Request& request) {
   const access::Caller& caller = request.context.caller;
   const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
-  return Json{{"user", text(caller.user)},
-              {"token", text(caller.credential)},
-              {"administrator", request.Allows(service::Action::kManageUsers, "")},
-              {"session", !caller.session.empty()}};
+  const AccessTable& table = request.node().access();
+  Json grants = Json::array();
+  for (const AccessTable::GrantEntry& grant : access::OwnGrants(table, caller)) {
+    grants.push_back({{"scope", grant.scope},
+                      {"level", access::LevelName(grant.level)},
+                      {"through", grant.subject}});
+  }
+  Json answer = {{"user", text(caller.user)},
+                 {"token", text(caller.credential)},
+                 {"administrator", request.Allows(service::Action::kManageUsers, "")},
+                 {"session", !caller.session.empty()},
+                 {"grants", std::move(grants)},
+                 {"may_create", access::PlacesToCreate(table, caller)},
+                 {"create_on_push", request.services.options.create_on_push}};
+  if (access::HasLimits(caller)) {
+    answer["token_limits"] = {{"level", access::LevelName(caller.level_max)},
+                              {"scope", caller.scope}};
+  }
+  return answer;
 }
 
 Result<Json> ListUsers(Request& request) {

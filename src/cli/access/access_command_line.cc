@@ -109,8 +109,9 @@ void AccessCommands::AddToken() {
                    "A name for the token, such as the machine that uses it.")
       ->required();
   create
-      ->add_option("--level", arguments_.level,
-                   "The highest level of access: read, write or admin.")
+      ->add_option(
+          "--level", arguments_.level,
+          "Limit the token to read or write. The default, admin, leaves it all rights of its user.")
       ->check(CLI::IsMember({"read", "write", "admin"}));
   create->add_option("--scope", arguments_.scope, kScopeHelp);
   create->add_option("--expires", arguments_.expires,

@@ -282,9 +282,10 @@ Status TokenList(ApiClient& client, const AccessArguments& arguments) {
     const Json time = token.value(field, Json());
     return time.is_number_integer() ? TimeText(time.get<std::int64_t>()).substr(0, 10) : "never";
   };
-  Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "MAY", "WHERE", "EXPIRES", "LAST USED");
+  Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "LIMIT", "WHERE", "EXPIRES", "LAST USED");
   for (const Json& token : document.value("tokens", Json::array())) {
-    Print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), Text(token, "level"),
+    const std::string level = Text(token, "level");
+    Print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), level == "admin" ? "-" : level,
           Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"));
   }
   return Ok();

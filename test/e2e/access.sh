@@ -32,6 +32,11 @@ test_expect_success 'commands of the documentation: users, groups, grants' '
   quorate grant list | grep "^developers .*write .*team/"'
 bob=$(token_in "$work/bob")
 
+test_expect_success 'a group takes and loses several users, also beside a wrong name' '
+  quorate group create both && quorate group add both ann bob && quorate group list | grep "^both .*ann,bob" &&
+  test_must_fail quorate group remove both ann bbo bob 2>err && grep "no member bbo" err && quorate group list | grep "^both  *-$" &&
+  quorate group delete both'
+
 test_expect_success 'a writer pushes and creates, and the history names him' '
   git clone --quiet "$(as "$bob")/team/tool.git" b && test_commit b two && git -C b push --quiet origin main &&
   git -C b push --quiet "$(as "$bob")/team/new.git" main &&

@@ -72,11 +72,11 @@ void AccessCommands::AddGroup() {
     Add(group, name, help, action)->add_option("GROUP", arguments_.group)->required();
   }
   for (const auto& [name, help, action] :
-       {std::tuple("add", "Add a user to a group.", &GroupAdd),
-        std::tuple("remove", "Remove a user from a group.", &GroupRemove)}) {
+       {std::tuple("add", "Add users to a group.", &GroupAdd),
+        std::tuple("remove", "Remove users from a group.", &GroupRemove)}) {
     CLI::App* command = Add(group, name, help, action);
     command->add_option("GROUP", arguments_.group)->required();
-    command->add_option("USER", arguments_.user)->required();
+    command->add_option("USER", arguments_.members)->required();
   }
 }
 

@@ -80,6 +80,29 @@ Result<std::string> OwnName(ApiClient& client, const AccessArguments& arguments)
   return user.get<std::string>();
 }
 
+// A wrong name does not stop the others, so that a removal reaches every user that it can.
+Status ChangeMembers(ApiClient& client, const AccessArguments& arguments, std::string_view method,
+                     std::string_view result) {
+  Status status = Ok();
+  for (const std::string& user : arguments.members) {
+    const Result<Json> answer =
+        Ask(client, method, GroupPath(arguments.group) + "/members/" + PercentEncode(user));
+    if (answer) {
+      Print("{} {} {}\n", user, result, arguments.group);
+      WarnOfOthers(*answer);
+      continue;
+    }
+    const Error& error = answer.error();
+    const bool is_first = status || status.error().message() == error.message();
+    status =
+        is_first ? error : Error(error.code(), status.error().message() + "; " + error.message());
+    if (error.code() != Code::kNotFound && error.code() != Code::kInvalidArgument) {
+      break;
+    }
+  }
+  return status;
+}
+
 void PrintOwnGrants(const Json& grants) {
   if (grants.empty()) {
     Print("No grant applies. Ask an administrator for one.\n");
@@ -207,18 +230,11 @@ Status GroupDelete(ApiClient& client, const AccessArguments& arguments) {
 }
 
 Status GroupAdd(ApiClient& client, const AccessArguments& arguments) {
-  QUORATE_TRY(
-      Ask(client, "PUT", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
-  Print("{} is in {}\n", arguments.user, arguments.group);
-  return Ok();
+  return ChangeMembers(client, arguments, "PUT", "is in");
 }
 
 Status GroupRemove(ApiClient& client, const AccessArguments& arguments) {
-  const Json answer = QUORATE_TRY(Ask(
-      client, "DELETE", GroupPath(arguments.group) + "/members/" + PercentEncode(arguments.user)));
-  Print("{} is no longer in {}\n", arguments.user, arguments.group);
-  WarnOfOthers(answer);
-  return Ok();
+  return ChangeMembers(client, arguments, "DELETE", "is no longer in");
 }
 
 Status GrantSet(ApiClient& client, const AccessArguments& arguments) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "cli/common/api_client.h"
@@ -14,6 +15,7 @@ namespace quorate::cli {
 struct AccessArguments {
   std::string user;
   std::string group;
+  std::vector<std::string> members;
   std::string subject;
   std::string level;
   std::string scope;

@@ -28,6 +28,7 @@ class PersonStager {
       QUORATE_TRY(BindUser());
     }
     QUORATE_TRY(SetGroups());
+    QUORATE_TRY(person_.is_allowed ? Ok() : EndSessions());
     if (Encode(user_) != before) {  // A write would make other sign-ins run again.
       QUORATE_TRY(transaction_.StageKey(KeyOfUser(), std::nullopt, Encode(user_)));
     }
@@ -91,6 +92,25 @@ class PersonStager {
     user_.subject = person_.subject;
     staged_.changes.push_back(fmt::format("{} user {} for subject {}", stored ? "adopt" : "create",
                                           person_.name, Printable(person_.subject)));
+    return Ok();
+  }
+
+  Status EndSessions() {
+    std::vector<std::string> keys;
+    QUORATE_TRY(transaction_.ForEachKey(KeyPrefix(Key::Kind::kSession),
+                                        [&](std::string_view key, std::string_view value) {
+                                          if (const Result<Session> session = DecodeSession(value);
+                                              session && session->user == staged_.user) {
+                                            keys.emplace_back(key);
+                                          }
+                                          return true;
+                                        }));
+    if (!keys.empty()) {
+      staged_.changes.push_back("end the sessions of " + staged_.user);
+    }
+    for (std::string& key : keys) {
+      QUORATE_TRY(transaction_.StageKey(std::move(key), std::nullopt, std::nullopt));
+    }
     return Ok();
   }
 

@@ -92,6 +92,10 @@ test_expect_success 'mapped groups are withdrawn, also from a person who may no 
   quorate group create local && quorate group add local bea@acme.org && same "$(groups_of bea@acme.org)" developers,local &&
   with_provider 403 7 married "\"Ops\"" && grep allow_groups body && same "$(groups_of bea@acme.org)" local && test_must_fail git ls-remote "$remote"'
 
+test_expect_success 'a refused person loses the earlier sessions, and others keep theirs' '
+  with_provider 303 20 stays && mv jar stays && with_provider 303 21 leaves && mv jar leaves && with_provider 403 21 leaves "" &&
+  mv leaves jar && send 401 users/leaves/tokens "{\"name\":\"later\"}" && mv stays jar && is_user stays'
+
 test_expect_success 'a name takes over only a user that the operator has listed, and no robot' '
   quorate user create build --robot && quorate user create old && quorate user create bob &&
   with_provider 409 8 Ann && with_provider 409 8 bob && grep adopt_users body && with_provider 409 8 build && with_provider 409 8 local &&

@@ -85,6 +85,9 @@ Result<NewSession> SignInPerson(const Services& services, const access::Person& 
                                 std::chrono::seconds lifetime) {
   const access::StagedPerson staged = QUORATE_TRY(CommitPerson(services, person));
   if (!person.is_allowed) {
+    if (!staged.changes.empty()) {
+      services.deps.node.ShareAccess();
+    }
     return Error(Code::kPermissionDenied, person.name +
                                               " is in no group that may use this server "
                                               "(sign_in.allow_groups); ask an administrator");

@@ -27,6 +27,7 @@ class PersonStager {
       }
       QUORATE_TRY(BindUser());
     }
+    QUORATE_TRY(NoteClient());
     QUORATE_TRY(SetGroups());
     QUORATE_TRY(person_.is_allowed ? Ok() : EndSessions());
     if (Encode(user_) != before) {  // A write would make other sign-ins run again.
@@ -57,8 +58,41 @@ class PersonStager {
                                     "NAME --admin` creates one"));
   }
 
+  // Subjects are comparable only for one issuer and client. An unknown client counts as the same.
+  bool IsOfAnotherPerson() const {
+    return user_.issuer == person_.issuer && (user_.client_id == person_.client_id ||
+                                              user_.client_id.empty() || person_.client_id.empty());
+  }
+
+  Status NoteClient() {
+    if (person_.client_id.empty()) {
+      return Ok();
+    }
+    const std::string former = std::exchange(user_.client_id, person_.client_id);
+    return former.empty() ? NoteClientOfOthers() : Ok();
+  }
+
+  // An earlier release recorded no client. One subject that still matches shows which client it used.
+  Status NoteClientOfOthers() {
+    constexpr std::size_t kUsersAtOnce = 1000;  // A sign-in of one of the rest continues.
+    std::vector<std::pair<std::string, User>> others;
+    QUORATE_TRY(transaction_.ForEachKey(KeyPrefix(Key::Kind::kUser), [&](std::string_view key,
+                                                                         std::string_view value) {
+      const Result<User> user = DecodeUser(value);
+      if (user && user->issuer == person_.issuer && user->client_id.empty() && key != KeyOfUser()) {
+        others.emplace_back(key, *user);
+      }
+      return others.size() < kUsersAtOnce;
+    }));
+    for (auto& [key, user] : others) {
+      user.client_id = person_.client_id;
+      QUORATE_TRY(transaction_.StageKey(key, std::nullopt, Encode(user)));
+    }
+    return Ok();
+  }
+
   Status CheckAdoptable() const {
-    if (user_.robot || user_.issuer == person_.issuer) {
+    if (user_.robot || IsOfAnotherPerson()) {
       return Error(
           Code::kAlreadyExists,
           fmt::format(
@@ -90,6 +124,7 @@ class PersonStager {
     }
     user_.issuer = person_.issuer;
     user_.subject = person_.subject;
+    user_.client_id = person_.client_id;
     staged_.changes.push_back(fmt::format("{} user {} for subject {}", stored ? "adopt" : "create",
                                           person_.name, Printable(person_.subject)));
     return Ok();

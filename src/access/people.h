@@ -18,6 +18,8 @@ enum class Adoption : std::uint8_t { kNone, kUnlessAdministrator, kAny };
 struct Person {
   std::string issuer{};
   std::string subject{};
+  // Some providers give each client other subjects. Empty: the cluster version does not allow to record it.
+  std::string client_id{};
   std::string name{};  // Counts only at the first sign-in.
   Adoption adoption = Adoption::kNone;
   bool is_allowed = true;
@@ -31,7 +33,8 @@ struct StagedPerson {
   std::vector<std::string> changes{};  // For the log.
 };
 
-// Finds, adopts or creates the person's user, and sets its memberships. A person who is not allowed gets no user.
+// Finds, adopts or creates the person's user, and sets its memberships. A person who is not allowed gets no user,
+// and loses all sessions.
 //   kPermissionDenied  the server has no users yet
 //   kAlreadyExists     the name of the person or of a group is taken
 Result<StagedPerson> StagePerson(txn::Transaction& transaction, const Person& person,

@@ -110,6 +110,7 @@ std::string Encode(const User& user) {
   SetCreation(user.created_unix_micros, record);
   record.set_issuer(user.issuer);
   record.set_subject(user.subject);
+  record.set_client_id(user.client_id);
   for (const std::string& group : user.provided_groups) {
     record.add_provided_groups(group);
   }
@@ -118,13 +119,13 @@ std::string Encode(const User& user) {
 
 Result<User> DecodeUser(std::string_view bytes) {
   const auto record = QUORATE_TRY(Parse<proto::User>(bytes, "user"));
-  return User{
-      .robot = record.robot(),
-      .administrator = record.administrator(),
-      .created_unix_micros = CreationOf(record),
-      .issuer = record.issuer(),
-      .subject = record.subject(),
-      .provided_groups = {record.provided_groups().begin(), record.provided_groups().end()}};
+  return User{.robot = record.robot(),
+              .administrator = record.administrator(),
+              .created_unix_micros = CreationOf(record),
+              .issuer = record.issuer(),
+              .subject = record.subject(),
+              .provided_groups = {record.provided_groups().begin(), record.provided_groups().end()},
+              .client_id = record.client_id()};
 }
 
 std::string Encode(const Session& session) {

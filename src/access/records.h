@@ -20,6 +20,7 @@ struct User {
   std::string issuer{};
   std::string subject{};
   std::vector<std::string> provided_groups{};  // The memberships that the last sign-in gave.
+  std::string client_id{};                     // For which `subject` holds. Empty: unknown.
 };
 
 // A browser that is signed in. Without `token` and `job`, a provider has authenticated the user.

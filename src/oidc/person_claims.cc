@@ -99,7 +99,8 @@ bool NeedsUserInfo(const ProviderOptions& options, const nlohmann::json& claims)
 }
 
 Result<access::Person> PersonOf(const ProviderOptions& options, const nlohmann::json& claims) {
-  access::Person person{.issuer = options.issuer, .subject = TextOf(claims, "sub")};
+  access::Person person{
+      .issuer = options.issuer, .subject = TextOf(claims, "sub"), .client_id = options.client_id};
   if (person.subject.empty()) {
     return Error(Code::kInvalidArgument, "the identity token has no subject");
   }

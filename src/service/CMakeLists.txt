@@ -233,6 +233,7 @@ quorate_module(service
   TESTS
     commands/move_refs_test.cc
     commands/rename_test.cc
+    commands/sessions_test.cc
     commands/transact_test.cc
     download/git_tar_test.cc
     download/zip_writer_test.cc

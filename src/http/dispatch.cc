@@ -343,6 +343,7 @@ Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
     Result<service::RepositoryHandle> made =
         co_await CreateForReceivePack(request_.frontend, exchange_, request_.name);
     if (!made || *made != nullptr) {
+      request_.context.has_created = made.has_value();
       co_return made;
     }
   }

@@ -22,6 +22,8 @@ struct RequestContext {
   bool is_gitlab = false;
   // The request only reads, and its protocol marks an answer that is given without a majority.
   bool may_be_stale = false;
+  // The request is a push for which CreateUnasked() has created the repository.
+  bool has_created = false;
 };
 
 }  // namespace quorate::service

@@ -4,8 +4,10 @@
 
 #include "cluster/common/no_local_replica.h"
 #include "net/hop.h"
+#include "service/advice.h"
 #include "service/authorize.h"
 #include "service/letter_case.h"
+#include "service/push/default_branch.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
@@ -101,6 +103,15 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
       co_return made;  // An old repository of this name is still being deleted.
     }
   }
+}
+
+Result<bool> HasOnlyLfsFiles(const txn::Snapshot& snapshot, RepositoryId repository) {
+  const auto info = QUORATE_TRY(snapshot.FindRepository(repository));
+  if (!info || info->ref_version != info->created) {
+    return false;
+  }
+  // A copy may have got its references with its creation.
+  return QUORATE_TRY(snapshot.HasHadLfsFiles()) && !QUORATE_TRY(HasBranches(snapshot, repository));
 }
 
 Awaitable<void> ReleaseUnchanged(const Services& services, RepositoryHandle repository) {

@@ -31,6 +31,10 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
 Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
                                                   const RequestContext& context, std::string name);
 
+// Whether uploads of LFS files are all that has happened since the creation. git-lfs uploads before Git pushes, so
+// its request is the one that creates the repository, perhaps on another node. Blocks.
+Result<bool> HasOnlyLfsFiles(const txn::Snapshot& snapshot, RepositoryId repository);
+
 // Ends the use of `repository` by a push that changed nothing. If a push created the repository,
 // none has changed it, and none uses it any more, removes it before this returns. REQUIRES: the
 // push holds no other handle.

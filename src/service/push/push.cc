@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "objects/pack_owner.h"
+#include "service/push/first_push.h"
 #include "service/push/import_push.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
@@ -441,6 +442,7 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   head_ = validator.head();
   head_move_ = validator.head_move();
   may_lack_branches_ = validator.may_lack_branches();
+  found_only_lfs_files_ = QUORATE_TRY(HasOnlyLfsFiles(snapshot, repository_->id()));
   lfs_reads_ = validator.TakeLfsReads();
   absent_branches_ = validator.absent_branches();
   messages_ += validator.messages();

@@ -125,6 +125,8 @@ class Push {
   std::string_view OutcomeName() const;
   // Neither this push nor an earlier attempt of it committed a change.
   bool changed_nothing() const { return !committed_ && !repeated_; }
+  // HasOnlyLfsFiles() held when the push was validated.
+  bool found_only_lfs_files() const { return found_only_lfs_files_; }
 
  private:
   struct Command {
@@ -185,6 +187,7 @@ class Push {
   LfsReads lfs_reads_;
   std::vector<std::string> absent_branches_;
   bool checked_by_commit_ = false;
+  bool found_only_lfs_files_ = false;
   bool committed_ = false;
   bool repeated_ = false;
   bool lost_race_ = false;

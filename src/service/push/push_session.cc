@@ -125,6 +125,7 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
       co_return Error(Code::kNotFound, "there is no repository " + target.name);
     }
     repository = co_await CreateForPush(services_, context_, target.name);
+    has_created_ = true;
   }
   if (!repository) {
     co_return std::move(repository).error();

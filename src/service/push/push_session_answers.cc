@@ -97,9 +97,23 @@ Awaitable<void> PushSession::Answer() {
   co_await MakeReport();
 }
 
+// A typing error in the URL would otherwise go unnoticed.
+std::string PushSession::DescribeCreation() const {
+  if (push_->changed_nothing() || gate_ != nullptr || push_->request().is_import) {
+    return "";
+  }
+  if (has_created_) {
+    return "note: this push created the new repository " + repository_->name() + "\n";
+  }
+  return push_->found_only_lfs_files() && services_.options.create_on_push
+             ? "note: this is the first push to the new repository " + repository_->name() + "\n"
+             : "";
+}
+
 Awaitable<void> PushSession::MakeReport() {
   outcome_.progress = push_->TakeProgress();
-  outcome_.messages = push_->messages() + ExpiryWarning(services_, context_.caller);
+  outcome_.messages =
+      push_->messages() + DescribeCreation() + ExpiryWarning(services_, context_.caller);
   outcome_.report = push_->Report();
   outcome_.lost_race = push_->lost_race();
   outcome_.failure = push_->failure();

@@ -74,6 +74,7 @@ class PushSession {
   Awaitable<void> AnswerFailure(bool proposed, const Error& error);
   Awaitable<void> Answer();
   Awaitable<void> MakeReport();
+  std::string DescribeCreation() const;
   Awaitable<void> EndUnchanged();
   Awaitable<void> DropPush(std::unique_ptr<Push> push);
   Awaitable<void> AnswerUnavailable(const Error& error);
@@ -106,7 +107,8 @@ class PushSession {
   bool may_be_old_ = false;     // It is not the id of a node that forwards the push just now.
   std::unique_ptr<Push> push_;  // Null until the repository is found, and after EndUnchanged().
   PushOutcome outcome_;
-  bool gone_ = false;  // The client closed the connection.
+  bool gone_ = false;                        // The client closed the connection.
+  bool has_created_ = context_.has_created;  // The repository was missing when the push arrived.
   bool runs_scripts_ = false;
   bool repeatable_ = false;  // All of the pack is in memory, and no script has seen the push.
   bool tentative_ = false;   // Others may know of commits that this attempt does not.

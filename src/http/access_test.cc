@@ -61,8 +61,8 @@ TEST_F(AccessTest, ARepositoryThatMayNotBeReadLooksLikeNone) {
   const std::string secret = InfoRefs("secret", "upload-pack", bob);
   std::string none = InfoRefs("hidden", "upload-pack", bob);
   EXPECT_EQ(Status(secret), "404");
-  EXPECT_EQ(Body(secret), "there is no repository secret\n");
-  EXPECT_EQ(Body(none), "there is no repository hidden\n");
+  EXPECT_EQ(Body(secret), "there is no repository secret that user bob may read\n");
+  EXPECT_EQ(Body(none), "there is no repository hidden that user bob may read\n");
   EXPECT_EQ(
       As(bob_, "GET", "/api/v1/repositories"),
       "200 {\"repositories\":[{\"name\":\"a\",\"partition\":2,\"object_format\":\"sha1\"}]}\n");
@@ -72,7 +72,9 @@ TEST_F(AccessTest, WhoMayOnlyReadIsToldBeforeThePackIsSent) {
   Grant("bob", "read", "a");
   const std::string refused = InfoRefs("a", "receive-pack", Basic("bob", bob_));
   EXPECT_EQ(Status(refused), "403");
-  EXPECT_EQ(Body(refused), "bob/ci may only read a; this needs write\n");
+  EXPECT_EQ(Body(refused),
+            "user bob may only read a; this needs write. An administrator can run `quorate grant "
+            "set bob write a`\n");
 
   const std::string body =
       PushBody({kZero + " " + std::string(40, '1') + " refs/heads/x"}, "report-status", "");
@@ -178,7 +180,8 @@ TEST_F(JobTest, ChangesNothingThatOutlivesItsToken) {
   EXPECT_EQ(As(job, "GET", "/api/v1/grants").substr(0, 3), "200");
   EXPECT_EQ(As(job, "PUT", "/api/v1/grants", grant),
             "403 {\"error\":{\"code\":\"forbidden\",\"message\":\"build/tool is a job: it may not "
-            "change what outlives its token\"}}\n");
+            "change what outlives its token, or administer the server. Use a stored token of user "
+            "build\"}}\n");
   EXPECT_EQ(As(job, "POST", "/api/v1/webhooks", hook).substr(0, 3), "403");
   EXPECT_EQ(As(ann_, "POST", "/api/v1/webhooks", hook).substr(0, 3), "201");
   EXPECT_EQ(As(job, "DELETE", "/api/v1/webhooks/x").substr(0, 3), "403");

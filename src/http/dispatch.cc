@@ -324,6 +324,10 @@ Status Dispatcher::Admit(const Route& route) {
 
 // Git shows nothing of a refused POST but a report. Only 401 makes it ask for a credential.
 Awaitable<void> Dispatcher::Refuse(Error error) {
+  if (route_ != nullptr && route_->path.ends_with("git-receive-pack")) {
+    error = service::AdviseOnMissing(request_.services, request_.context, request_.name,
+                                     std::move(error));
+  }
   if (!is_push_ || error.code() == Code::kUnauthenticated) {
     co_return co_await send_error_(exchange_, error);
   }

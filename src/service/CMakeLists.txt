@@ -7,6 +7,7 @@ find_package(nlohmann_json REQUIRED)
 
 quorate_module(service
   HEADERS
+    advice.h
     authenticate.h
     authorize.h
     cancel_watch.h
@@ -124,6 +125,7 @@ quorate_module(service
     write/draft.h
     write/push_draft.h
   SOURCES
+    advice.cc
     authenticate.cc
     authorize.cc
     channel.cc

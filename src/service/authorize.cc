@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "service/advice.h"
 
 namespace quorate::service {
 namespace {
@@ -136,33 +137,102 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
   QUORATE_CHECK(false);
 }
 
+bool BypassesGitLab(const AccessTable& table, Action action, std::string_view scope) {
+  return (action == Action::kPush || action == Action::kCreate) && table.IsInStorage(scope);
+}
+
+bool IsOpenToGitLab(const AccessTable& table, Action action, std::string_view scope) {
+  return action >= Action::kRead && action <= Action::kDelete && table.IsInStorage(scope);
+}
+
+Level LevelFor(Action action) {
+  if (action == Action::kRead) {
+    return Level::kRead;
+  }
+  return action >= Action::kPush && action <= Action::kCreate ? Level::kWrite : Level::kAdmin;
+}
+
+// Depends only on the name and on the caller's rights, so it does not reveal whether the repository exists.
+std::string ExplainUnseen(const AccessTable& table, const access::Caller& caller,
+                          std::string_view scope) {
+  if (table.LevelOnScope(caller, scope) != Level::kNone) {
+    return "";  // A former name of an unreadable repository must look like a free one.
+  }
+  return access::Covers(caller.scope, scope) ? fmt::format(" that user {} may read", caller.user)
+                                             : fmt::format(" for token {}, which is limited to {}",
+                                                           caller.ToString(), caller.scope);
+}
+
+// Decides again without the limits of the credential, to find out which of the two lacks the right.
+std::string ExplainDenial(const AccessTable& table, const access::Caller& caller, Action action,
+                          std::string_view scope) {
+  const RequestContext user{.caller = {.user = caller.user, .on_socket = caller.on_socket},
+                            .actor = "user " + caller.user};
+  const Status for_user = Decide(table, user, action, scope);
+  if (for_user && caller.is_job) {
+    return fmt::format(
+        "{} is a job: it may not change what outlives its token, or administer the server. Use a "
+        "stored token of user {}",
+        caller.ToString(), caller.user);
+  }
+  if (for_user) {
+    return AdviseOnLimits(caller, LevelFor(action));
+  }
+  const std::string& reason = for_user.error().message();
+  if (action == Action::kCreate) {
+    return fmt::format("{}. {}", reason, AdviseWhereToCreate(table, caller));
+  }
+  if (!HasScope(action) || action == Action::kManageCredentials) {
+    return reason;
+  }
+  // A grant on a former name would not help. Only a reader may learn the present one.
+  const bool is_of_repository =
+      action <= Action::kManageMirrors && table.LevelOf(caller, scope) != Level::kNone;
+  const std::string name = is_of_repository ? table.PresentName(scope) : std::string(scope);
+  return fmt::format("{}. {}", reason, AdviseGrant(caller, LevelFor(action), name));
+}
+
 }  // namespace
 
 bool HasScope(Action action) {
   return action >= Action::kRead && action <= Action::kManageCredentials;
 }
 
+bool IsAuthorized(const AccessTable& table, const RequestContext& context, Action action,
+                  std::string_view scope) {
+  return context.is_gitlab
+             ? IsOpenToGitLab(table, action, scope)
+             : Decide(table, context, action, scope) && !BypassesGitLab(table, action, scope);
+}
+
 Status Authorize(const AccessTable& table, const RequestContext& context, Action action,
                  std::string_view scope) {
   if (context.is_gitlab) {
-    return Unless(action >= Action::kRead && action <= Action::kDelete && table.IsInStorage(scope),
-                  context, "may use only its storages");
+    return Unless(IsOpenToGitLab(table, action, scope), context, "may use only its storages");
   }
+  const access::Caller& caller = context.caller;
   Status allowed = Decide(table, context, action, scope);
-  if (allowed && (action == Action::kPush || action == Action::kCreate) &&
-      table.IsInStorage(scope)) {
-    allowed = Error(
+  if (!allowed && IsAnonymous(caller)) {
+    return Error(Code::kUnauthenticated,
+                 "this needs a token: give it as the password. An administrator of this server can "
+                 "create one for you");
+  }
+  // No grant or token would help here.
+  if (BypassesGitLab(table, action, scope) &&
+      (allowed || table.LevelOf(caller, scope) != Level::kNone)) {
+    return Error(
         Code::kPermissionDenied,
         fmt::format(
             "{} belongs to GitLab, which would not learn of this change; make it through GitLab",
             scope));
   }
-  if (allowed || !IsAnonymous(context.caller)) {
+  if (allowed || caller.user.empty()) {
     return allowed;
   }
-  return Error(Code::kUnauthenticated,
-               "this needs a token: give it as the password. `quorate token create` and the "
-               "administrators make tokens");
+  const Error& error = allowed.error();
+  return Error(error.code(), error.code() == Code::kNotFound
+                                 ? error.message() + ExplainUnseen(table, caller, scope)
+                                 : ExplainDenial(table, caller, action, scope));
 }
 
 }  // namespace quorate::service

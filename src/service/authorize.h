@@ -54,11 +54,14 @@ enum class Action : std::uint8_t {
 // Whether Authorize() looks at the scope.
 bool HasScope(Action action);
 
-// Reads memory only.
+// Reads memory only. A refusal says whether the user or the token lacks the right, and what helps.
 //   kUnauthenticated   the caller is anonymous, and might be allowed as a user
 //   kNotFound          the caller may not read the repository, which so looks like a missing one
 //   kPermissionDenied  all else
 Status Authorize(const access::AccessTable& table, const RequestContext& context, Action action,
                  std::string_view scope = {});
+// The same decision without the cost of its explanation.
+bool IsAuthorized(const access::AccessTable& table, const RequestContext& context, Action action,
+                  std::string_view scope);
 
 }  // namespace quorate::service

@@ -67,7 +67,8 @@ TEST_F(LayerTest, FetchesWhatWasPushed) {
 
 TEST_F(LayerTest, PushesAndFetchesAuthorizeTheirCaller) {
   EXPECT_EQ(Verdict(Push(bob_, "refs/heads/main", first_)),
-            "bob may only read team/tool; this needs write");
+            "user bob may only read team/tool; this needs write. An administrator can run `quorate "
+            "grant set bob write team/tool`");
   EXPECT_EQ(CodeOf(Fetch(anonymous_, V2Request("ls-refs", {}))), "unauthenticated");
   const auto advertise = [this](const RepositoryHandle& repository, git::Service git_service) {
     return CodeOf(Run(

@@ -130,7 +130,7 @@ test_expect_success 'a private download asks for a password, and looks like a mi
   quorate user create bob && bob=$(quorate token create ci --user bob | sed -n "s/^token: //p") &&
   for name in team/tool team/none; do
     same "$(status_of $name/archive/v1.zip)" 401 &&
-    same "$(status_of $name/archive/v1.zip --user "bob:$bob") $(cat body)" "404 there is no repository $name" || return 1
+    same "$(status_of $name/archive/v1.zip --user "bob:$bob") $(cat body)" "404 there is no repository $name that user bob may read" || return 1
   done &&
   same "$(status_of a/raw/b/c --header "Accept: text/html" --user "bob:$bob")" 404'
 

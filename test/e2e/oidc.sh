@@ -58,13 +58,13 @@ test_expect_success 'other tokens are refused as any wrong token is' '
 test_expect_success 'the grants of the robot decide, and a job makes no token that would outlive it' '
   token=$(job repository=acme/tool) && test_must_fail git -C a push --quiet "$(as "$token")/other/tool.git" main 2>err && grep "not found" err &&
   (export QUORATE_TOKEN=$token && quorate whoami | grep build &&
-    test_must_fail quorate token create lasting 2>err && grep "is not an administrator" err &&
+    test_must_fail quorate token create lasting 2>err && grep "is a job" err &&
     test_must_fail quorate grant set build read team/ 2>err && grep "may not change what outlives its token" err)'
 
 test_expect_success 'the session of a job has its limits and its lifetime' '
   end=$(($(date +%s) + 900)) && curl --silent --fail --cookie-jar jar --request POST --oauth2-bearer "$(job repository=acme/tool exp=$end)" "$url/api/v1/session" >answer &&
   grep "\"expires_unix\":$((end + 60))" answer && curl --silent --fail --cookie jar "$url/api/v1/repositories/team/tool" &&
-  curl --silent --cookie jar "$url/api/v1/users/build/tokens" | grep "build/repo:acme/tool is not an administrator"'
+  curl --silent --cookie jar "$url/api/v1/users/build/tokens" | grep "build/repo:acme/tool is a job"'
 
 test_expect_success 'the tokens of a deleted robot count no more' '
   token=$(job repository=acme/tool) && same "$(status_for "$token")" 200 && quorate user delete build &&

@@ -50,7 +50,7 @@ struct Request {
   }
   // Whether the caller may do more than its route requires.
   bool Allows(service::Action action, std::string_view scope) const {
-    return service::Authorize(node().access(), context, action, scope).has_value();
+    return service::IsAuthorized(node().access(), context, action, scope);
   }
   // The references that the answer must not name. Blocks.
   Result<git::HiddenRefs> HiddenRefsIn(const service::RepositoryView& read) const;

@@ -76,6 +76,9 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
   webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const Action action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost;
+  if (Status may = is_allowed ? Ok() : Authorize(node.access(), context, action); !may) {
+    return std::move(may).error().Wrap("the host is not in [webhooks] allow");
+  }
   if (webhook.skips_refused) {
     QUORATE_TRY(Authorize(node.access(), context, action, webhook.scope));
     QUORATE_TRY(node.RequireVersion(cluster::kVersionOfServiceLayer));

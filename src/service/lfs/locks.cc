@@ -56,15 +56,19 @@ std::uint64_t NewLockId(const RequestContext& context, cluster::Repository& repo
 
 Status CheckMayUnlock(const access::AccessTable& table, const RequestContext& context,
                       const std::string& repository, const txn::LfsLock& lock, bool force) {
-  if (IsLockOwner(table, context.caller, lock.owner) ||
-      (force && Authorize(table, context, Action::kMaintain, repository))) {
+  if (IsLockOwner(table, context.caller, lock.owner)) {
+    return Ok();
+  }
+  const Status administers = Authorize(table, context, Action::kMaintain, repository);
+  if (force && administers) {
     return Ok();
   }
   return Error(Code::kPermissionDenied,
                fmt::format("{} is locked by {}{}; an administrator of {} can unlock it{}",
                            VisibleText(lock.path),
                            lock.owner.user == context.caller.user ? "a former user " : "",
-                           NameOf(lock.owner), repository, force ? "" : " with --force"));
+                           NameOf(lock.owner), repository,
+                           force ? ", but " + administers.error().message() : " with --force"));
 }
 
 void RememberLockPath(const Services& services, const txn::LfsLock& lock) {

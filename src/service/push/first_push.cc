@@ -48,6 +48,25 @@ Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
   co_return RepositoryHandle();
 }
 
+Error AdviseOnMissing(const Services& services, const RequestContext& context,
+                      const std::string& name, Error error) {
+  cluster::Node& node = services.deps.node;
+  const access::AccessTable& table = node.access();
+  if (context.caller.user.empty() || table.IsInStorage(name)) {
+    return error;
+  }
+  const Status may_create = Authorize(table, context, Action::kCreate, name);
+  if (error.code() == Code::kNotFound && !(may_create && services.options.create_on_push)) {
+    return Error(error.code(), error.message() + ". " +
+                                   (may_create ? AdviseCreation(name)
+                                               : AdviseWhereToCreate(table, context.caller)));
+  }
+  // A reader of the name may know that it is free. A grant on that name alone would not help.
+  const bool is_free = !node.KnowsRepository(name);
+  return error.code() == Code::kPermissionDenied && is_free && !may_create ? may_create.error()
+                                                                           : error;
+}
+
 bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name) {
   cluster::Node& node = services.deps.node;

@@ -18,6 +18,10 @@ Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
                                                  const std::string& name,
                                                  Result<RepositoryHandle> found);
 
+// If the repository of a refused push is missing or looks so, adds where and how the caller can create one.
+Error AdviseOnMissing(const Services& services, const RequestContext& context,
+                      const std::string& name, Error error);
+
 // Whether a push should try CreateUnasked(): this node does not know the name, and only a read barrier could confirm that.
 bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name);

@@ -7,6 +7,7 @@
 
 #include "net/hop.h"
 #include "oidc/issuers.h"
+#include "service/advice.h"
 #include "service/read_repository.h"
 
 namespace quorate::service {
@@ -124,8 +125,9 @@ std::string ExpiryWarning(const Services& services, const access::Caller& caller
   }
   const auto days = std::chrono::ceil<std::chrono::days>(left).count();
   return fmt::format(
-      "warning: token {} expires within {}; `quorate token create` makes a new one\n",
-      caller.ToString(), days > 1 ? fmt::format("{} days", days) : "a day");
+      "warning: token {} expires within {}, and cannot renew itself. For a new one,\n{}",
+      caller.ToString(), days > 1 ? fmt::format("{} days", days) : "a day",
+      AdviseRenewal(services.deps.node.access(), caller, services.deps.provider != nullptr));
 }
 
 }  // namespace quorate::service

@@ -35,7 +35,7 @@ struct Credential {
 Awaitable<Result<access::Caller>> Authenticate(const Services& services,
                                                const Credential& credential);
 
-// A line for the person who pushes if the caller's token expires soon; else empty.
+// Lines for the person who pushes if the caller's token expires soon; else empty.
 std::string ExpiryWarning(const Services& services, const access::Caller& caller);
 
 }  // namespace quorate::service

@@ -3,16 +3,12 @@
 # ssh.sh has those that need sshd, and package.sh those of the installation.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/documents_lib.sh
+source "$(dirname "$0")/documents_lib.sh"
 
 start_server --create-on-push true || exit 1
 export QUORATE_SERVER=$url
-quorate() { "$QUORATE" "$@"; }
 
-# commands_of PAGE PATTERN: the lines of its blocks of code that begin with the pattern, with the addresses of this test.
-commands_of() {
-  sed -n '/^```/,/^```/p' "$source_dir/docs/operating/$1.md" | grep -E "^($2)" |
-    sed "s#http://127.0.0.1:7080#$url#; s#https://ci.example.org#$url#; s#/run/quorate#$data#; s#0.0.0.0:443#127.0.0.1:0#"
-}
 # run_page PAGE [PATTERN]
 run_page() {
   local commands command

@@ -279,7 +279,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, has_users: {type: boolean}, url: {type: string}, provider: {type: object, nullable: true, properties: {name: {type: string}}}}}}}
+          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, ssh_base: {type: string, nullable: true}, has_users: {type: boolean}, url: {type: string}, provider: {type: object, nullable: true, properties: {name: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/refs:
     parameters: [{$ref: '#/components/parameters/repository'}]

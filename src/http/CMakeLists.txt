@@ -182,6 +182,7 @@ quorate_module(http
     common/client_address_test.cc
     common/json_request_test.cc
     common/relay_test.cc
+    common/server_url_test.cc
     consumers_test.cc
     download/download_headers_test.cc
     download/download_path_test.cc

@@ -146,6 +146,7 @@ class Dispatcher final : private service::ReplicaRequest {
 Awaitable<void> Dispatcher::Run() {
   const std::string_view target = exchange_.head().target();
   const std::string_view path = target.substr(0, target.find('?'));
+  request_.host = exchange_.head().Find("host");
   request_.query = target.substr(std::min(path.size() + 1, target.size()));
   const bool is_health = path == "/readyz" || path == "/livez" || path == "/metrics";
   if (!is_health && !IsAdminApi(path) && !IsPageFile(path)) {

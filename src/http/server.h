@@ -32,6 +32,8 @@ struct HttpOptions {
   // which it names in the header Quorate-Ssh-Key.
   std::string ssh_socket;
   std::string ssh_account = "git";
+  std::string
+      ssh_url;  // Where clone URLs for SSH begin. Empty: `ssh_account` at the host for HTTP.
   // PEM files; both or none. With them the port speaks HTTPS. They are read again when they change.
   std::string certificate;
   std::string key;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "http/api/provider_api.h"
+#include "http/common/server_url.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
 #include "net/hop.h"
@@ -54,8 +55,10 @@ Awaitable<void> ShowMetrics(Request& request, Exchange& exchange) {
 }
 
 Result<Json> ShowServer(Request& request) {
+  const auto ssh_base = SshBase(request.frontend.options, request.host);
   return Json{{"version", service::kAgent.substr(service::kAgent.find('/') + 1)},
               {"ssh", !request.frontend.options.ssh_socket.empty()},
+              {"ssh_base", ssh_base ? Json(*ssh_base) : Json()},
               {"has_users", request.node().access().has_users()},
               {"url", request.frontend.options.url},
               {"provider", ProviderJson(request)}};

@@ -35,6 +35,7 @@ struct Request {
   std::string name{};                    // Of the repository; empty if the route has none.
   std::vector<std::string> arguments{};  // The other parameters of the path, decoded.
   std::string_view query{};
+  std::string_view host{};  // The header Host.
   std::string body{};
   std::string
       former_name{};  // If the route runs at a replica, and the client has used one in place of `name`.

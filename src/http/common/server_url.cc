@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "http/transport/uri.h"
+#include "http_client/url.h"
 
 namespace quorate::http {
 
@@ -16,6 +17,23 @@ std::string RequestedUrl(const HttpOptions& options, const RequestHead& head) {
   const std::string_view prefix = head.Find("x-forwarded-prefix");
   return fmt::format("{}://{}{}", secure ? "https" : "http", head.Find("host"),
                      prefix.substr(0, prefix.find_last_not_of('/') + 1));
+}
+
+std::optional<std::string> SshBase(const HttpOptions& options, std::string_view host) {
+  if (options.ssh_socket.empty()) {
+    return std::nullopt;
+  }
+  if (!options.ssh_url.empty()) {
+    return options.ssh_url + (options.ssh_url.ends_with('/') ? "" : "/");
+  }
+  const Result<HostPort> web =
+      http_client::EndpointOf(options.url.empty() ? fmt::format("http://{}", host) : options.url);
+  if (!web) {
+    return std::nullopt;
+  }
+  const bool is_ipv6 = web->host.find(':') != std::string::npos;
+  return fmt::format("ssh://{}@{}/", options.ssh_account,
+                     is_ipv6 ? "[" + web->host + "]" : web->host);
 }
 
 }  // namespace quorate::http

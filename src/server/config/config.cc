@@ -84,6 +84,7 @@ const std::vector<Key>& Keys() {
       {"sign_in.adopt_users", &Config::sign_in_adopt_users},
       {"ssh.socket", &Config::ssh_socket},
       {"ssh.account", &Config::ssh_account},
+      {"ssh.url", &Config::ssh_url},
       {"gitlab.listen", &Config::gitlab_listen},
       {"gitlab.advertise", &Config::gitlab_advertise},
       {"gitlab.socket", &Config::gitlab_socket},
@@ -356,6 +357,17 @@ Status CheckAdvertised(std::string_view key, const std::string& value) {
                            key, value));
 }
 
+Status CheckSshUrl(const std::string& url) {
+  // The user, host and port are written as for HTTP.
+  if (url.empty() ||
+      (url.starts_with("ssh://") && http_client::EndpointOf("http" + url.substr(3)))) {
+    return Ok();
+  }
+  return Error(
+      Code::kInvalidArgument,
+      fmt::format("ssh.url is '{}'; it must be a URL such as ssh://git@git.example.org:2222", url));
+}
+
 Status CheckPeer(const Config& config) {
   const HostPort peer = QUORATE_TRY(ParseHostPort(config.peer));
   for (const std::string& address : SplitList(config.join)) {
@@ -446,6 +458,7 @@ Status CheckConfig(const Config& config) {
   }
   const HostPort http = QUORATE_TRY(ParseHostPort(config.http));
   QUORATE_TRY(CheckPeer(config));
+  QUORATE_TRY(CheckSshUrl(config.ssh_url));
   QUORATE_TRY(ForwardingProxiesOf(config));
   if (config.memory_bytes > 0 && config.memory_bytes < kMemoryBudgetMin) {
     return Error(Code::kInvalidArgument,

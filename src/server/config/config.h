@@ -68,6 +68,7 @@ struct Config {
   // [ssh]
   std::string ssh_socket;
   std::string ssh_account = "git";
+  std::string ssh_url;
 
   // [gitlab]
   std::string gitlab_listen;

@@ -148,6 +148,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.socket = SocketOf(config, logger);
   options.ssh_socket = config.ssh_socket;
   options.ssh_account = config.ssh_account;
+  options.ssh_url = config.ssh_url;
   options.proxy_header = config.proxy_header;
   options.proxies = QUORATE_TRY(ProxiesOf(config));
   options.forwarding_proxies = QUORATE_TRY(ForwardingProxiesOf(config));

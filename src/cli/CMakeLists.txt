@@ -3,6 +3,7 @@ find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(access/access_command_line.cc cluster/cluster_command_line.cc common/command_line.cc integrations/gitlab_command_line.cc
+  common/empty_values.cc
   help/help_command_line.cc integrations/hook_command_line.cc lfs/lfs_command_line.cc help/manual.cc integrations/mirror_command_line.cc
   repo/quota_command_line.cc repo/repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
@@ -22,6 +23,7 @@ quorate_module(cli
     common/api_client.h
     common/command_line.h
     common/credentials.h
+    common/empty_values.h
     common/git_process.h
     common/terminal.h
     help/completion.h
@@ -79,6 +81,7 @@ quorate_module(cli
     common/api_client.cc
     common/command_line.cc
     common/credentials.cc
+    common/empty_values.cc
     common/git_process.cc
     common/terminal.cc
     help/completion.cc

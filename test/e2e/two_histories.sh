@@ -48,7 +48,7 @@ test_expect_success 'the plan shows both, and --yes chooses none' '
   "$QUORATE" recover plan ?.summary >plan && grep "2 histories of shared" plan && grep "only here: left" plan && grep "only here: right" plan &&
   test_must_fail grep LOSS plan && refused "with --history NODE" "$QUORATE" recover apply --yes "$work/data-2" ?.summary &&
   refused "no repository shard has two" "$QUORATE" recover plan --history 2 --history shard=3 ?.summary &&
-  refused "names no history" "$QUORATE" recover plan --history "" ?.summary &&
+  refused "the value is empty" "$QUORATE" recover plan --history "" ?.summary &&
   "$QUORATE" recover summary "$work/data-2" | cmp - 2.summary'
 
 test_expect_success 'a stopped node takes the choice at the prompt' '

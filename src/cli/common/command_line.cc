@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/edit_distance.h"
+#include "cli/common/empty_values.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -110,12 +111,15 @@ void CommandLine::ChooseClient(const ClientAction& action, std::chrono::seconds 
 
 int CommandLine::Run(int argc, const char* const* argv) {
   AddSynonyms(app_);
-  if (const std::optional<Error> unknown =
-          FindUnknownCommand(app_, std::span(argv, static_cast<std::size_t>(argc)).subspan(1))) {
+  RefuseEmptyValues(app_);
+  const auto words = std::span(argv, static_cast<std::size_t>(argc)).subspan(1);
+  if (const std::optional<Error> unknown = FindUnknownCommand(app_, words)) {
     return Complain(*unknown, kExitUsage);
   }
   try {
-    app_.parse(argc, argv);
+    const std::vector<std::string> separated = SeparateEmptyValues(words);
+    app_.parse(
+        std::vector(separated.rbegin(), separated.rend()));  // CLI11 wants the last word first.
   } catch (const CLI::ParseError& error) {
     return app_.exit(error) == 0 ? 0 : kExitUsage;
   }

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# A script passes a variable that is not set: in an argument, in the environment, or in a request.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+
+start_server || exit 1
+export QUORATE_SERVER=$url
+
+# refused TEXT COMMAND...
+refused() { test_must_fail "${@:2}" >said 2>&1 && cat said && grep --quiet -e "$1" said; }
+
+test_expect_success 'every argument of every command is refused if it is empty, unless the manual lists it' '
+  python3 -B "$source_dir/test/e2e/empty_values.py" "$QUORATE" "$source_dir/docs/operating/configuration.md"'
+
+test_expect_success 'an option that ends with = does not take the next word' '
+  "$QUORATE" repo create --default-branch= tool && git init --quiet w && test_commit w one && git -C w push --quiet "$url/tool.git" main &&
+  refused "--ref: the value is empty" "$QUORATE" repo log tool --ref= --json &&
+  refused "not expected" "$QUORATE" repo delete tool --force='
+
+test_expect_success 'a variable may have the empty text' '
+  "$QUORATE" repo config set tool gitweb.description "" && "$QUORATE" repo config set tool gitweb.description new --expect "" &&
+  same "$("$QUORATE" repo config get tool gitweb.description)" new'
+
+test_done

@@ -21,4 +21,16 @@ test_expect_success 'a variable may have the empty text' '
   "$QUORATE" repo config set tool gitweb.description "" && "$QUORATE" repo config set tool gitweb.description new --expect "" &&
   same "$("$QUORATE" repo config get tool gitweb.description)" new'
 
+test_expect_success 'an empty QUORATE_SERVER chooses no other server' '
+  mkdir -p config/quorate && echo "$url" >config/quorate/server &&
+  refused "QUORATE_SERVER is empty" env XDG_CONFIG_HOME="$PWD/config" QUORATE_SERVER= "$QUORATE" repo list &&
+  env QUORATE_SERVER= "$QUORATE" repo list --server "$url"'
+
+test_expect_success 'an empty QUORATE_TOKEN chooses no other credential' '
+  env QUORATE_TOKEN= "$QUORATE" repo info tool &&
+  token=$("$QUORATE" user create ann --admin --server "unix:$data/admin.sock" | sed -n "s/^token: //p") &&
+  git config --global credential.helper "!printf \"username=ann\npassword=$token\n\" #" && "$QUORATE" repo info tool &&
+  refused "QUORATE_TOKEN is empty" env QUORATE_TOKEN= "$QUORATE" repo info tool &&
+  refused "QUORATE_TOKEN is empty" env QUORATE_TOKEN= "$QUORATE" repo info tool --server "unix:$data/admin.sock"'
+
 test_done

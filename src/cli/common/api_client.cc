@@ -35,6 +35,10 @@ std::string Variable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+bool IsVariableSet(const char* name) {
+  return std::getenv(name) != nullptr;  // NOLINT(concurrency-mt-unsafe)
+}
+
 // Empty if the user has no such file.
 std::string ServerOfUser() {
   const std::string folder = Variable("XDG_CONFIG_HOME");
@@ -80,8 +84,8 @@ std::string MessageIn(const std::string& body) {
 }  // namespace
 
 std::string DefaultServer() {
-  if (std::string server = Variable("QUORATE_SERVER"); !server.empty()) {
-    return server;
+  if (IsVariableSet("QUORATE_SERVER")) {
+    return Variable("QUORATE_SERVER");
   }
   if (std::string server = ServerOfUser(); !server.empty()) {
     return server;
@@ -102,6 +106,9 @@ std::optional<Error> ErrorIn(std::string_view document) {
 
 Result<ApiClient> ApiClient::Make(std::string_view url, std::chrono::seconds timeout) {
   constexpr std::string_view kSocket = "unix:";
+  if (url.empty()) {
+    return Error(Code::kInvalidArgument, "QUORATE_SERVER is empty: give it a URL, or unset it");
+  }
   if (url.starts_with(kSocket) && url.size() > kSocket.size()) {
     return ApiClient("http://localhost", std::string(url.substr(kSocket.size())), timeout);
   }
@@ -153,16 +160,26 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
   const std::size_t host = url_.find("://") + 3;
   const Credential wanted{.protocol = url_.substr(0, host - 3),
                           .host = url_.substr(host, url_.find('/', host) - host)};
+  // Git's credential and the socket may have more rights than the token that a script meant to pass.
+  const bool has_empty_token =
+      IsVariableSet("QUORATE_TOKEN") && QUORATE_TRY(TokenOfEnvironment()).empty();
+  constexpr const char* kEmptyToken = "QUORATE_TOKEN is empty: give it a token, or unset it";
+  if (has_empty_token && !socket_.empty()) {
+    return Error(Code::kInvalidArgument, kEmptyToken);
+  }
   if (!std::exchange(looked_, true)) {
     authority_ = wanted.protocol == "https" ? AuthorityFor(url_) : "";
     if (std::string token = QUORATE_TRY(TokenOfEnvironment()); !token.empty()) {
       credential_ = Credential{.protocol = "", .host = "", .password = std::move(token)};
-    } else if (socket_.empty()) {
+    } else if (socket_.empty() && !has_empty_token) {
       credential_ = AskGit(wanted, /*may_prompt=*/false);
     }
   }
   last_status_ = 0;
   Answer answer = QUORATE_TRY(Send(method, target, body, on_body));
+  if (answer.status == kUnauthorized && has_empty_token) {
+    return Error(BodyOf(std::move(answer)).error().code(), kEmptyToken);
+  }
   const bool from_environment = credential_ && credential_->host.empty();
   if (answer.status == kUnauthorized && !from_environment && socket_.empty()) {
     if (credential_) {

@@ -8,6 +8,8 @@ export QUORATE_SERVER=$url
 
 # refused TEXT COMMAND...
 refused() { test_must_fail "${@:2}" >said 2>&1 && cat said && grep --quiet -e "$1" said; }
+api() { curl --silent --fail-with-body --unix-socket "$data/admin.sock" "${@:2}" "http://localhost/api/v1/$1"; }
+post() { api "$1" --header 'Content-Type: application/json' --data "$2"; }
 
 test_expect_success 'every argument of every command is refused if it is empty, unless the manual lists it' '
   python3 -B "$source_dir/test/e2e/empty_values.py" "$QUORATE" "$source_dir/docs/operating/configuration.md"'
@@ -32,5 +34,19 @@ test_expect_success 'an empty QUORATE_TOKEN chooses no other credential' '
   git config --global credential.helper "!printf \"username=ann\npassword=$token\n\" #" && "$QUORATE" repo info tool &&
   refused "QUORATE_TOKEN is empty" env QUORATE_TOKEN= "$QUORATE" repo info tool &&
   refused "QUORATE_TOKEN is empty" env QUORATE_TOKEN= "$QUORATE" repo info tool --server "unix:$data/admin.sock"'
+
+test_expect_success 'the API refuses an empty value that would widen a right or choose other data' '
+  refused "rev. is empty" api "repositories/tool.git/archive?rev=" && refused "base. is empty" api "repositories/tool.git/diff?base=" &&
+  refused "archive.* is empty" post repositories/back/restore "{\"from\":\"tool\",\"archive\":\"\"}" &&
+  refused "start.* is empty" post repositories/tool.git/commits \
+    "{\"branch\":\"new\",\"old\":null,\"start\":\"\",\"message\":\"m\",\"files\":[{\"path\":\"a\",\"content\":\"\"}]}" &&
+  refused invalid_argument post users/ann/tokens "{\"name\":\"a\",\"scope\":\"\"}" &&
+  refused invalid_argument post users/ann/tokens "{\"name\":\"a\",\"level\":\"\"}" &&
+  refused invalid_argument post webhooks "{\"name\":\"a\",\"url\":\"$url\",\"scope\":\"\"}" &&
+  refused invalid_argument api "hooks/update?scope=" && refused invalid_argument api "quotas?scope=" --request DELETE'
+
+test_expect_success 'the API takes the empty values that the page and earlier commands send' '
+  api "repositories/tool.git/tree?rev=main&path=&cursor=" && api "repositories/tool/log?ref=" && api "repositories/tool/config?prefix=" &&
+  api "webhooks?repository="'
 
 test_done

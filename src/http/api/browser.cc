@@ -189,6 +189,11 @@ Result<std::string> Browser::Path(const NamesSomething& exists) const {
 
 Result<Cursor> Browser::Start() {
   const std::string cursor = QUORATE_TRY(Parameter("cursor"));
+  for (const char* const key : {"rev", "base"}) {  // Their defaults would choose another commit.
+    if (cursor.empty() && FindQueryValue(request_.query, key) == "") {
+      return Error(Code::kInvalidArgument, fmt::format("the parameter '{}' is empty", key));
+    }
+  }
   std::string revision = QUORATE_TRY(Parameter("rev", "HEAD"));
   std::string base = QUORATE_TRY(Parameter("base"));
   std::optional<std::uint64_t> offset = 0;

@@ -340,6 +340,7 @@ Result<Job> RestoreFromArchive(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(
       request.body, {"from", "until_unix_micros", "approximate", "lsn", "archive", "key_file"}));
   service::Restoration::Source source{.name = QUORATE_TRY(json.RequiredText("from"))};
+  QUORATE_TRY(json.CheckNotEmpty("archive"));
   source.target = QUORATE_TRY(json.Text("archive")).value_or("");
   source.key_file = QUORATE_TRY(json.Text("key_file")).value_or("");
   archive::Until& until = source.until;

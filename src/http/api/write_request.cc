@@ -231,6 +231,8 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
                           {"action", "path", "path_escaped", "from", "from_escaped", "content",
                            "content_base64", "executable", "old_blob", "keep_folder"},
                           defaults.format, FileChangeIn));
+  QUORATE_TRY(json.CheckNotEmpty("start"));
+  QUORATE_TRY(json.CheckNotEmpty("start_escaped"));
   request.change.start = QUORATE_TRY(NameIn(json, "start"));
   request.change.applies_attributes = QUORATE_TRY(json.Flag("apply_attributes")).value_or(false);
   request.change.may_be_root = request.write.old.has_value();

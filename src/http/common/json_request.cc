@@ -161,6 +161,13 @@ bool JsonRequest::IsNull(std::string_view member) const {
   return found != json_.end() && found->is_null();
 }
 
+Status JsonRequest::CheckNotEmpty(std::string_view member) const {
+  if (const auto text = QUORATE_TRY(Text(member)); text && text->empty()) {
+    return Error(Code::kInvalidArgument, fmt::format("\"{}\" is empty", member));
+  }
+  return Ok();
+}
+
 Result<std::string> JsonRequest::RequiredText(std::string_view member) const {
   return Required(Text(member), member);
 }

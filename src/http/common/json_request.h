@@ -34,6 +34,8 @@ class JsonRequest {
   Result<std::optional<JsonRequest>> Object(std::string_view member,
                                             std::initializer_list<std::string_view> known) const;
   bool IsNull(std::string_view member) const;
+  // For an optional text whose default would choose other data. kInvalidArgument: it is there, and empty.
+  Status CheckNotEmpty(std::string_view member) const;
   // kInvalidArgument also if it is missing.
   Result<std::string> RequiredText(std::string_view member) const;
   Result<std::uint64_t> RequiredCount(std::string_view member) const;

@@ -8,6 +8,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/archive_link.h
     common/descriptions.h
     common/finding.h
+    common/head_choice.h
     common/init_request.h
     common/limited_pool.h
     common/may_have_replica.h

@@ -251,6 +251,7 @@ quorate_module(service
     admission/concurrency_limiter_test.cc
     admission/deadlock_breaker_test.cc
     admission/admission_test.cc
+    push/default_branch_test.cc
     push/lfs_rules_test.cc
     push/push_policy_test.cc
     push/push_session_test.cc

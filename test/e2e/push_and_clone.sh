@@ -55,6 +55,14 @@ test_expect_success 'a first push of master is what clones check out' '
   git -C a push --quiet "$url/old.git" main:master && git clone --quiet "$url/old.git" o &&
   same "$(git -C o symbolic-ref HEAD)" refs/heads/master && git -C o rev-parse HEAD'
 
+head_is() { "$QUORATE" repo info "$1" --json --server "$url" | grep "refs/heads/$2\""; }
+
+test_expect_success 'main stays the default branch if it was chosen, and otherwise becomes it again' '
+  "$QUORATE" repo create chosen --default-branch main --server "$url" &&
+  git -C a push --quiet "$url/chosen.git" main:synced/main && head_is chosen main &&
+  git -C a push --quiet "$url/guessed.git" main:synced/main && head_is guessed synced/main &&
+  git -C a push --quiet "$url/guessed.git" main && head_is guessed main'
+
 test_expect_success 'a mirror follows the renaming of its default branch' '
   git clone --quiet --bare a m && git -C m push --quiet --mirror "$url/mirror.git" &&
   git -C m branch --move main trunk && git -C m push --quiet --mirror "$url/mirror.git" &&

@@ -62,7 +62,7 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
   create->add_option("--object-format", arguments.object_format, "sha1 (default) or sha256.")
       ->check(CLI::IsMember({"sha1", "sha256"}));
   create->add_option("--default-branch", arguments.default_branch,
-                     "The branch that HEAD points to (default main).");
+                     "The branch that HEAD points to. Default: the first push decides.");
   create
       ->add_option("--replicas", arguments.replicas,
                    "Fail unless the cluster keeps at least so many. `quorate cluster replicas` "

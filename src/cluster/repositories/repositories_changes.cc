@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/fault_point.h"
+#include "cluster/common/head_choice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/task_group.h"
 #include "cluster/disk/inventory_record.h"
@@ -38,6 +39,11 @@ Status StageCreation(const std::string& name, const CatalogRecord& record,
   }
   QUORATE_TRY(
       transaction.StageRepositoryCreate(kFirstRepository, record.format, record.default_branch));
+  if (record.origin == PartitionId{} &&
+      record.default_branch == CreateRepositoryOptions().default_branch) {
+    QUORATE_TRY(
+        transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, std::string(kHeadIsOpen)));
+  }
   if (const std::int64_t newest_hook = setup.newest_hook ? setup.newest_hook() : 0;
       newest_hook > 0) {
     std::string time;

@@ -40,9 +40,8 @@ Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
                   replicas, node.CountReplicasKept()));
 }
 
-Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(
-      request.body, {"name", "object_format", "default_branch", "replicas", "reuse_name"}));
+Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request,
+                                                     const JsonRequest& json) {
   QUORATE_TRY(CheckReplicas(QUORATE_TRY(json.Number("replicas")).value_or(1), request.node()));
   const auto format =
       git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
@@ -153,10 +152,16 @@ Result<Json> ListRepositories(Request& request) {
 }
 
 Result<Json> PostRepository(Request& request) {
-  const cluster::CreateRepositoryOptions options = QUORATE_TRY(ParseCreate(request));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      request.body, {"name", "object_format", "default_branch", "replicas", "reuse_name"}));
+  const cluster::CreateRepositoryOptions options = QUORATE_TRY(ParseCreate(request, json));
   const service::RepositoryHandle made =
       QUORATE_TRY(service::CreateRepository(request.services, request.context, options));
   request.name = made->name();  // For the access log.
+  if (options.default_branch == service::kInitialBranch &&
+      QUORATE_TRY(json.Text("default_branch")).has_value()) {
+    QUORATE_TRY(service::KeepInitialBranch(request.services, request.context, *made));
+  }
   return WithNameWarning(request, request.name,
                          RepositoryJson(made->name(), made->partition(), made->format()));
 }

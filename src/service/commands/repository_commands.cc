@@ -28,6 +28,7 @@ Status StageDefaultBranch(txn::Transaction& transaction, const cluster::Reposito
     return Error(Code::kNotFound, fmt::format("{} has no branch '{}'; push it first",
                                               repository.name(), Printable(branch)));
   }
+  QUORATE_TRY(StageHeadIsChosen(transaction));
   txn::RefValue head;
   head.symref = branch;
   return transaction.StageHead(repository.id(), std::move(head), std::nullopt,
@@ -71,6 +72,13 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
     QUORATE_TRY(txn::AfterCommit(applied));
   }
   return made;
+}
+
+Status KeepInitialBranch(const Services& services, const RequestContext& context,
+                         cluster::Repository& repository) {
+  QUORATE_TRY(txn::AfterCommit(
+      Transact(services, context, Action::kCreate, repository, StageHeadIsChosen)));
+  return Ok();
 }
 
 Status DeleteRepository(const Services& services, const RequestContext& context,

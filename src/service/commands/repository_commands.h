@@ -13,6 +13,11 @@ namespace quorate::service {
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
                                           cluster::CreateRepositoryOptions options);
 
+// After a creation that has named kInitialBranch: HEAD stays there, whatever the first push has. The repository exists
+// by then, so a failure is kOutcomeUnknown.
+Status KeepInitialBranch(const Services& services, const RequestContext& context,
+                         cluster::Repository& repository);
+
 struct DeletionOptions {
   cluster::WithoutMajority without_majority = cluster::WithoutMajority::kRefuse;
   bool without_archive = false;  // Its last pushes may then be lost.

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster/common/head_choice.h"
 #include "objects/pack_owner.h"
+#include "service/push/default_branch.h"
 #include "service/push/first_push.h"
 #include "service/push/import_push.h"
 #include "service/repository_settings.h"
@@ -56,6 +58,10 @@ std::string_view ReasonOf(const txn::Conflict& conflict) {
   const bool exists = conflict.kind == txn::Conflict::Kind::kValueChanged &&
                       conflict.found.has_value() && !conflict.expected.has_value();
   return exists ? reason::kReferenceAlreadyExists : reason::kFailedToUpdateRef;
+}
+
+bool CreatesInitialBranch(const git::PushCommand& command) {
+  return command.old_id.IsZero() && command.ref == kInitialBranch;
 }
 
 }  // namespace
@@ -249,6 +255,10 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
   if (pusher.is_tentative) {
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "receive."));
     QUORATE_TRY(transaction.DeclareConfigPrefixRead(repository_->id(), "transfer."));
+    if (std::ranges::any_of(request_.commands, CreatesInitialBranch)) {
+      QUORATE_TRY(
+          transaction.FindHead(repository_->id()));  // This node may not know of a guess yet.
+    }
   }
   for (const std::string& branch : absent_branches_) {
     QUORATE_TRY(transaction.DeclareRefRead(repository_->id(), branch));
@@ -426,7 +436,8 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
       *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.is_lock_owner,
       pusher.find_source,
       inherits ? pusher.table->RulesOf(repository_->name()) : access::InheritedRules());
-  QUORATE_TRY(validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import));
+  QUORATE_TRY(
+      validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import, pusher.now));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = validator.settings();
   const bool is_too_large = settings.max_input_bytes > 0 && input_bytes_ > settings.max_input_bytes;
@@ -511,6 +522,7 @@ void Push::KeepDefaultBranch() {
 Status Push::StageHead(txn::Transaction& transaction, const PushValidator::HeadMove& move) const {
   const auto target =
       move.replaces ? txn::HeadTarget::kExisting : txn::HeadTarget::kExistingElseKeep;
+  QUORATE_TRY(transaction.DeclareKeyRead(cluster::kHeadChoiceKey));  // A choice need not move HEAD.
   txn::RefValue value;
   value.symref = move.branch;
   return transaction.StageHead(repository_->id(), std::move(value), head_, target);

@@ -5,6 +5,7 @@
 // a pack that was not committed, and blocks too.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -73,6 +74,7 @@ class Push {
     PushGate* gate = nullptr;   // It has allowed the push, and it alone moves HEAD.
     PushValidator::FindSource find_source = nullptr;
     const access::AccessTable* table = nullptr;  // It has the rules of prefixes.
+    std::chrono::microseconds now{};             // Since 1970.
   };
 
   // These three block, and are for a push that a gate validates. Lets others read the pack; null if there is none.

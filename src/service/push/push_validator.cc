@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -19,7 +20,7 @@ namespace reason = git::reason;
 
 // Deletions are validated last: the default branch may be deleted if this push has another branch that
 // can replace it.
-Status PushValidator::Run(bool may_move_head) {
+Status PushValidator::Run(bool may_move_head, std::chrono::microseconds now) {
   auto info = QUORATE_TRY(snapshot_.FindRepository(repository_.id()));
   if (!info.has_value()) {
     return Error(Code::kNotFound, "no repository " + repository_.name());
@@ -41,8 +42,8 @@ Status PushValidator::Run(bool may_move_head) {
 
   if (chosen && DeletesHead()) {
     head_move_ = {.branch = *std::move(chosen), .replaces = true};
-  } else if (chosen && *chosen != head_.symref && QUORATE_TRY(HasNoDefaultBranch())) {
-    // The first push decides what the default branch is called.
+  } else if (chosen && *chosen != head_.symref &&
+             (QUORATE_TRY(HasNoDefaultBranch()) || QUORATE_TRY(CorrectsGuess(*chosen, now)))) {
     head_move_ = {.branch = *std::move(chosen), .replaces = false};
   } else {
     using DenyAction = git::RepositorySettings::DenyAction;
@@ -232,10 +233,21 @@ bool PushValidator::DeletesHead() const {
   return false;
 }
 
-// Returns whether the repository has no branch and HEAD still has its initial value.
+// Returns whether the repository has no branch, and no user has chosen a default one.
 Result<bool> PushValidator::HasNoDefaultBranch() const {
-  return head_.symref == cluster::CreateRepositoryOptions().default_branch &&
-         !QUORATE_TRY(HasBranches(snapshot_, repository_.id()));
+  return head_.symref == kInitialBranch && !QUORATE_TRY(HasBranches(snapshot_, repository_.id())) &&
+         !QUORATE_TRY(IsHeadChosen(snapshot_));
+}
+
+// Returns whether HEAD goes back to `branch`, which the first push lacked and this one creates.
+Result<bool> PushValidator::CorrectsGuess(std::string_view branch,
+                                          std::chrono::microseconds now) const {
+  const auto protects_head = [this](const git::RefProtection& rule) {
+    return rule.Matches(head_.symref);
+  };
+  return branch == kInitialBranch && std::ranges::none_of(settings_->protections, protects_head) &&
+         !QUORATE_TRY(snapshot_.FindRef(repository_.id(), branch)).has_value() &&
+         QUORATE_TRY(IsHeadRecentGuess(snapshot_, repository_.id(), now));
 }
 
 }  // namespace quorate::service

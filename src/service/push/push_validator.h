@@ -5,6 +5,7 @@
 // Used by one thread. Blocks on reads of the store.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -60,7 +61,7 @@ class PushValidator {
 
   // Validates all commands. Call it once, before the functions below. Fails if the repository is gone
   // or damaged.
-  Status Run(bool may_move_head);
+  Status Run(bool may_move_head, std::chrono::microseconds now);
 
   // The repository's settings in the snapshot.
   const git::RepositorySettings& settings() const { return *settings_; }
@@ -88,6 +89,7 @@ class PushValidator {
   std::optional<std::string> ChooseBranch() const;
   bool DeletesHead() const;
   Result<bool> HasNoDefaultBranch() const;
+  Result<bool> CorrectsGuess(std::string_view branch, std::chrono::microseconds now) const;
 
   const cluster::Repository& repository_;
   const txn::Snapshot& snapshot_;

@@ -106,8 +106,12 @@ Status OtherNodes::Open() {
     base_.options.init->Close(joiner_->bootstrapped_for());
   }
   descriptors_.SetCluster(base_.records.identity()->cluster);
+  // All nodes may have the same list. A node that called itself would report two nodes with one id.
   std::vector<std::string> join = base_.options.join;
-  std::erase(join, self.peer_address);  // All nodes may have the same list.
+  std::erase_if(join, [&](const std::string& entry) {
+    return entry == self.peer_address ||
+           base_.options.resolve(entry) == base_.options.resolve(self.peer_address);
+  });
   addresses_.emplace(base_.records.identity()->node, std::move(join), *links_, env_.logger);
   joined_ = true;
   StartTasks();

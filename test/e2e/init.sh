@@ -99,4 +99,9 @@ test_expect_success 'if it has taken a push by then, it keeps that and stops ser
   test_must_fail git ls-remote "${url_of[d]}/stray.git" 2>said && grep "second cluster" said &&
   end d KILL && launch d && status_of d readyz 503 && end d && "$QUORATE" inspect "$work/data-d" | grep stray'
 
+# The resolver turns 127.1 into 127.0.0.1, as it does with a name.
+test_expect_success 'a node finds itself in the list under another name' '
+  free_port >"$work/e.peer" && url_of[e]=http://127.0.0.1:$(free_port) && launch e --join "127.1:$(<"$work/e.peer")" &&
+  eventually at e cluster init && eventually status_of e readyz 200 && test_must_fail grep "two nodes use" "$work/e.log"'
+
 test_done

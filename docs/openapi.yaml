@@ -82,6 +82,7 @@ paths:
         '200': {description: OK, headers: {ETag: {schema: {type: string}}}, content: {'*/*': {schema: {type: string, format: binary}}}}
         '206': {description: The part that Range asks for}
         '304': {description: If-None-Match has the ETag}
+        '412': {description: If-Match lacks the ETag}
         default: {description: An error as text or JSON}
   /{repository}/archive/{rev}.{format}:
     parameters:
@@ -98,6 +99,7 @@ paths:
       responses:
         '200': {description: OK, headers: {ETag: {schema: {type: string}}}, content: {'*/*': {schema: {type: string, format: binary}}}}
         '304': {description: If-None-Match has the ETag}
+        '412': {description: If-Match lacks the ETag}
         default: {description: An error as text or JSON}
   /{repository}/info/lfs/authenticate:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -438,6 +440,7 @@ paths:
       responses:
         '206': {description: The part that Range asks for}
         '304': {description: If-None-Match has the ETag}
+        '412': {description: If-Match lacks the ETag}
         '200':
           description: OK
           headers: {Quorate-Commit: {schema: {type: string}}, Quorate-Blob: {schema: {type: string}}, Quorate-Size: {schema: {type: integer}}}
@@ -598,6 +601,7 @@ paths:
         - {name: lfs, in: query, description: Send LFS files in place of their pointers, schema: {type: boolean, default: false}}
       responses:
         '304': {description: If-None-Match has the ETag}
+        '412': {description: If-Match lacks the ETag}
         '200':
           description: OK
           headers: {Quorate-Commit: {schema: {type: string}}}

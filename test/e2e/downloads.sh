@@ -117,6 +117,13 @@ for url in "${url_of[@]}"; do
     done &&
     prints_nothing get team/tool/raw/v1/empty && same "$(header Content-Length)" 0'
 
+  test_expect_success 'a download of other content is not resumed' '
+    for path in team/tool/raw/v1/{numbers,art/large.bin} team/tool/archive/v1.tar "$api/file?rev=v1&path=numbers"; do
+      tag=$(tag_of "$path") && same "$(status_of "$path" --header "If-Match: \"old\", $tag")" 200 &&
+      same "$(status_of "$path" --header "If-Match: *")" 200 && same "$(status_of "$path" --head --header "If-Match: W/$tag")" 412 &&
+      same "$(status_of "$path" --range 5- --header "If-Match: \"old\"" --header "If-None-Match: $tag")" 412 || return 1
+    done'
+
   test_expect_success 'an unchanged download is not sent again' '
     for path in team/tool/raw/v1/run team/tool/archive/v1.zip; do
       same "$(status_of $path --header "If-None-Match: $(tag_of $path)")" 304 && prints_nothing header Content-Length &&

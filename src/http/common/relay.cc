@@ -30,10 +30,11 @@ constexpr std::uint64_t kWholeBytesMax = 64 << 10;  // Longer answers are stream
 
 // What a server of this kind understands, and what traces a request. The others concern the client's
 // connection, or nobody.
-constexpr std::array<std::string_view, 15> kRequestHeaders = {
+constexpr std::array<std::string_view, 16> kRequestHeaders = {
     "Host",         "User-Agent",       "Accept",       "Accept-Encoding",     "Accept-Language",
     "Content-Type", "Content-Encoding", "Git-Protocol", "Quorate-Transaction", "Traceparent",
-    "Tracestate",   "X-Request-Id",     "Range",        "If-None-Match",       "If-Range"};
+    "Tracestate",   "X-Request-Id",     "Range",        "If-None-Match",       "If-Range",
+    "If-Match"};
 
 // ResponseWriter writes these itself.
 bool IsOfOneHop(std::string_view name) {

@@ -56,6 +56,10 @@ Status RefuseDownloadRange(Browser& browser, std::string content_range) {
 Status SendDownload(Browser& browser, const Download& download) {
   const RequestHead& request = browser.exchange().head();
   const std::string entity_tag = fmt::format("\"{}\"", download.version);
+  if (FailsIfMatch(request, entity_tag)) {
+    constexpr std::string_view kText = "the content has changed: If-Match does not name its ETag\n";
+    return SendDownloadPiece(browser, PlainTextHead(412), kText.size(), kText);
+  }
   ResponseHead head = HeadOfContent(download, entity_tag);
   if (ListsEntityTag(request.FindList("if-none-match"), entity_tag)) {
     head.status = 304;

@@ -26,7 +26,7 @@ struct Download {
   std::function<Status(ByteRange range, const query::Sink& sink)> write{};
 };
 
-// Obeys HEAD, If-None-Match, Range and If-Range, and forbids browsers to run the content. The
+// Obeys HEAD, If-Match, If-None-Match, Range and If-Range, and forbids browsers to run the content. The
 // answer starts with its first byte, so that an early failure gets its own status.
 Status SendDownload(Browser& browser, const Download& download);
 

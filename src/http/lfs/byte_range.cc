@@ -41,6 +41,18 @@ std::optional<ByteRange> RequestedRange(const RequestHead& head, std::string_vie
              : std::nullopt;
 }
 
+// No tag contains a quote, so a search finds only whole ones. A weak one never matches.
+bool FailsIfMatch(const RequestHead& head, std::string_view entity_tag) {
+  const std::string tags = head.FindList("if-match");
+  for (std::size_t at = tags.find(entity_tag); at != std::string::npos;
+       at = tags.find(entity_tag, at + 1)) {
+    if (!std::string_view(tags).substr(0, at).ends_with("W/")) {
+      return false;
+    }
+  }
+  return !tags.empty() && tags != "*";
+}
+
 std::string ContentRange(ByteRange range, std::uint64_t file_size) {
   return range.begin == range.end
              ? fmt::format("bytes */{}", file_size)

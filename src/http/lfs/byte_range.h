@@ -1,4 +1,4 @@
-// Parses the header `Range` (RFC 9110). Pure.
+// Parses the header `Range`, and the conditions of a resumed download (RFC 9110). Pure.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,9 @@ std::optional<ByteRange> ParseByteRange(std::string_view header, std::uint64_t f
 // The same for a request, whose If-Range must be missing or `entity_tag`.
 std::optional<ByteRange> RequestedRange(const RequestHead& head, std::string_view entity_tag,
                                         std::uint64_t file_size);
+
+// Whether the request has an If-Match that does not name `entity_tag`. The answer is then 412.
+bool FailsIfMatch(const RequestHead& head, std::string_view entity_tag);
 
 // The value of Content-Range, also for an empty range.
 std::string ContentRange(ByteRange range, std::uint64_t file_size);

@@ -157,6 +157,7 @@ TEST_F(LfsFilesTest, DownloadsObeyRangeAndHead) {
   const std::string part = Get(Bearer(bob_) + "Range: bytes=7-\r\n", bytes);
   EXPECT_EQ(Status(part) + Body(part), "206789");
   EXPECT_THAT(part, HasSubstr("Content-Range: bytes 7-9/10\r\n"));
+  EXPECT_EQ(Status(Get(Bearer(bob_) + "If-Match: \"other\"\r\n", bytes)), "412");
   EXPECT_EQ(Status(Get(Bearer(bob_) + "Range: bytes=10-\r\n", bytes)), "416");
   EXPECT_EQ(Body(Get(Bearer(bob_) + "Range: bytes=7-\r\nIf-Range: \"other\"\r\n", bytes)), bytes);
   EXPECT_TRUE(

@@ -94,6 +94,10 @@ Awaitable<Status> SendLfsFile(const Request& request, Exchange& exchange, const 
   if (!size) {
     co_return size.error();
   }
+  if (FailsIfMatch(exchange.head(), EntityTagOf(id))) {
+    co_await SendLfsMessage(exchange, 412, "If-Match does not name the ETag of the file");
+    co_return Ok();
+  }
   const std::optional<ByteRange> range = RequestedRange(exchange.head(), EntityTagOf(id), *size);
   if (range && range->begin == range->end) {
     exchange.response().AddHeader("Content-Range", ContentRange(*range, *size));

@@ -129,7 +129,7 @@ test_expect_success 'a folder has its README, and Markdown beyond a limit stays 
   echo "![a](b.png)<script>c</script>" >"$w/src/about.md" && ln -s src/about.md "$w/ReadMe.md" && echo "<b>" >"$w/texts/README" &&
   { printf "<div><p>" && printf "<b a=%d>" {1..3000} && printf "<p>x%.0s" {1..20000}; } >"$w/greedy.md" &&
   printf ">%.0s" {1..200} >"$w/deep.md" && cp "$w/long" "$w/long.md" && publish documents &&
-  same "$(member markdown path html text)" "src/about.md,<p><img alt=\"a\" data-path=\"src/b.png\"></p>,None" &&
+  same "$(member markdown path html text)" "src/about.md,<p><img alt=\"a\" data-path=\"src/b.png\">&lt;script&gt;c&lt;/script&gt;</p>,None" &&
   same "$(member "markdown?path=texts" html text problem)" "None,<b>,None" &&
   member "markdown?path=deep.md" html problem text | grep "^None,.*too deeply.,>>>" &&
   member "markdown?path=greedy.md" html problem | grep --extended-regexp "^None,.*(out of memory|seconds to render)" &&

@@ -43,12 +43,13 @@ std::string RenderWithCmark(std::string_view text) {
   constexpr int kOptions = CMARK_OPT_UNSAFE | CMARK_OPT_FOOTNOTES;
   cmark_gfm_core_extensions_ensure_registered();
   cmark_parser* const parser = cmark_parser_new(kOptions);
-  for (const char* const name : {"table", "strikethrough", "autolink", "tasklist"}) {
+  for (const char* const name : {"table", "strikethrough", "autolink", "tasklist", "tagfilter"}) {
     cmark_parser_attach_syntax_extension(parser, cmark_find_syntax_extension(name));
   }
   cmark_parser_feed(parser, text.data(), text.size());
   cmark_node* const document = cmark_parser_finish(parser);
-  char* const rendered = cmark_render_html(document, kOptions, nullptr);
+  char* const rendered =
+      cmark_render_html(document, kOptions, cmark_parser_get_syntax_extensions(parser));
   std::string html = rendered;
   cmark_get_default_mem_allocator()->free(rendered);
   cmark_node_free(document);

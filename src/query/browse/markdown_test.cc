@@ -73,6 +73,13 @@ TEST(MarkdownTest, KeepsTheHtmlOfRealDocuments) {
   EXPECT_EQ(Rendered("a <title> b\n\nc"), "<p>a &lt;title&gt; b</p><p>c</p>");
 }
 
+TEST(MarkdownTest, ATagInProseHidesNoText) {
+  EXPECT_EQ(Rendered("a <title> b\n\nc <svg><title>icon</title></svg>"),
+            "<p>a &lt;title&gt; b</p><p>c </p>");
+  EXPECT_EQ(Rendered("a <style> b </style>"), "<p>a &lt;style&gt; b &lt;/style&gt;</p>");
+  EXPECT_EQ(Rendered("a <template> b <template>c</template>"), "<p>a &lt;template&gt; b </p>");
+}
+
 TEST(MarkdownTest, LinksRunNothing) {
   for (const char* const link :
        {"[a](javascript:x)", "[a](JaVa&#83;cript&colon;x)", "[a](data:text/html,x)",

@@ -87,10 +87,17 @@ std::string WithoutUnclosedTags(std::string_view html) {
   std::vector<bool> is_unclosed(html.size());
   for (std::string_view names = kDroppedElements.substr(1); !names.empty();) {
     const std::string name(TakeLine(names, ' '));
-    const std::size_t last_end = lower.rfind("</" + name);
-    const std::string tag = "<" + name;
-    for (std::size_t at = lower.find(tag, last_end == std::string::npos ? 0 : last_end);
-         at != std::string::npos; at = lower.find(tag, at + 1)) {
+    std::vector<std::size_t> starts;  // An end tag belongs to the nearest one.
+    for (std::size_t at = lower.find(name); at != std::string::npos;
+         at = lower.find(name, at + 1)) {
+      const std::string_view before = html.substr(0, at);
+      if (before.ends_with('<')) {
+        starts.push_back(at - 1);
+      } else if (before.ends_with("</") && !starts.empty()) {
+        starts.pop_back();
+      }
+    }
+    for (const std::size_t at : starts) {
       is_unclosed[at] = true;
     }
   }

@@ -26,6 +26,14 @@ TEST(MarkdownTest, HasTheExtensionsOfGitHub) {
   EXPECT_EQ(Rendered(""), "");
 }
 
+TEST(MarkdownTest, AFootnoteMayHaveAnyLabel) {
+  const std::string html = Rendered("a[^größe]\n\n[^größe]: b");
+  for (const std::string target : {"fn-größe\"", "fnref-größe\""}) {
+    EXPECT_NE(html.find("data-fragment=\"" + target), std::string::npos) << html;
+    EXPECT_NE(html.find("id=\"user-content-" + target), std::string::npos) << html;
+  }
+}
+
 TEST(MarkdownTest, FrontMatterIsCode) {
   EXPECT_EQ(Rendered("---\r\na: <b>\r\n---\r\nc"),
             R"(<pre><code class="language-yaml">a: &lt;b&gt;</code></pre><p>c</p>)");

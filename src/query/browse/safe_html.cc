@@ -12,6 +12,7 @@
 #include "base/percent.h"
 #include "query/browse/document_links.h"
 #include "query/common/repo.h"
+#include "query/files/decoding.h"
 
 namespace quorate::query {
 namespace {
@@ -171,7 +172,8 @@ class SafeHtmlWriter {
       id = id.empty() ? HtmlAttributeOf(element, "name") : id;
       open_links_ += 1;
     }
-    html_ += IdAttribute(id);
+    // Decoded like the fragment of a link: cmark escapes both for a footnote.
+    html_ += IdAttribute(DecodeLine(PercentDecodeLeniently(id)));
     open.id_at = id.empty() && IsListedName(" h1 h2 h3 h4 h5 h6 ", name) ? html_.size() : 0;
     open.text_at = text_.size();
     open.name = IsListedName(" br hr wbr ", name) ? "" : name;

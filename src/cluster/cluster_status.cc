@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <string_view>
+#include <utility>
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
@@ -350,6 +352,32 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
   }
 }
 
+// Lists each failure once, with its nodes: all of them report a target that they cannot write.
+void AddArchiveFailures(const NodeReports& reports, ClusterDescription& cluster) {
+  std::map<std::pair<std::string, std::string>, std::vector<std::uint64_t>> nodes_of;
+  std::vector<std::pair<std::string, std::string>> failures;
+  for (const auto& [node, report] : reports) {
+    if (!report.archive) {
+      continue;
+    }
+    for (const auto& failure : report.archive->failing) {
+      if (!nodes_of.contains(failure)) {
+        failures.push_back(failure);
+      }
+      nodes_of[failure].push_back(node.value);
+    }
+  }
+  for (auto& failure : failures) {
+    if (const auto& nodes = nodes_of.at(failure); cluster.nodes.size() > 1) {
+      failure.second +=
+          fmt::format("; on {} {}", nodes.size() == 1 ? "node" : "nodes", fmt::join(nodes, ", "));
+    }
+  }
+  if (cluster.archive) {
+    cluster.archive->failing = std::move(failures);
+  }
+}
+
 void AdviseOnLayout(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   for (const NodeDescription& node : cluster.nodes) {
     if (node.read_replica && !Runs(cluster, node)) {
@@ -582,8 +610,6 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       ArchiveDescription& all = cluster.archive ? *cluster.archive : cluster.archive.emplace();
       all.seconds = std::max(all.seconds, report.archive->seconds);
       all.unknown = all.unknown.empty() ? report.archive->unknown : all.unknown;
-      all.failing.insert(all.failing.end(), report.archive->failing.begin(),
-                         report.archive->failing.end());
     }
     if (const NodeDescription* const one = FindNode(cluster, node);
         !report.archive && std::ranges::count(report.unanswered, kArchiveTopic) == 0 &&
@@ -611,6 +637,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       node.unanswered = {"everything"};
     }
   }
+  AddArchiveFailures(reports, cluster);
   if (cluster.archive && cluster.archive->unknown.empty()) {
     cluster.archive->unknown = FindUnknownArchiveState(reports, cluster);
   }

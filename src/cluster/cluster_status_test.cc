@@ -54,6 +54,16 @@ TEST_F(ClusterStatusTest, FiveReplicasAreMissedOnThreeNodes) {
   EXPECT_EQ(partition().majority, 2U);
 }
 
+TEST_F(ClusterStatusTest, AFailedBackupIsReportedOnceWithItsNodes) {
+  for (auto& [node, report] : reports_) {
+    report.archive.emplace().failing.emplace_back("the archive", "no space");
+  }
+  reports_[NodeId{2}].archive->failing.emplace_back("art", "damaged");
+
+  EXPECT_THAT(Advice(), ElementsAre("Not archived: the archive (no space; on nodes 1, 2, 3).",
+                                    "Not archived: art (damaged; on node 2)."));
+}
+
 TEST_F(ClusterStatusTest, AWholeClusterNeedsNobody) {
   EXPECT_THAT(Advice(), IsEmpty());
   EXPECT_TRUE(partition().available);

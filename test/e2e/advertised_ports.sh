@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 cluster() { "$QUORATE" cluster "$@" --server "${url_of[1]}"; }
 # configure [LINE]: the section [gitlab].
 configure() { printf '[gitlab]\nlisten = "127.0.0.1:0"\ntoken_file = "%s"\n%s\n' "$PWD/token" "${1:-}" >gitlab.toml; }
-misses() { ! cluster health 2>why && grep "node 1 does not reach the $1 port $2 of node 2" why; }
+misses() { ! cluster health 2>why && grep "node 1 ([^)]*) does not reach the $1 port $2 of node 2" why; }
 has_reachable_ports() { (($(cluster status --json | grep --only-matching '"reachable": *true' | wc -l) == $1)); }
 
 test_expect_success 'health names the advertised ports at which nothing listens' '

@@ -39,11 +39,11 @@ test_expect_success 'commands on all nodes at once found one cluster' '
   at a cluster health --wait && formed a && same "$(id_of a)" "$(id_of b)" && same "$(id_of a)" "$(id_of c)"'
 
 test_expect_success 'health waits for a node that restarts, and says which one may stop' '
-  at a cluster health --wait >said && grep "may be stopped now: 1, 2, 3" said && end c &&
+  at a cluster health --wait >said && grep "may be stopped now: 1 (.*), 2 (.*), 3 (.*)" said && grep "($(peer_of c))" said && end c &&
   eventually test_must_fail at a cluster health &&
   own=$(at a cluster status | awk -v peer="$(peer_of a)" "\$3 == peer { print \$1 }") &&
   test_must_fail at a cluster health --stop "$own" --wait 1s 2>said &&
-  grep "the catalog would have no majority" said && launch c --join "$everyone" && at a cluster health --wait 2m'
+  grep "node $own ($(peer_of a)) may not .* the catalog would have no majority" said && launch c --join "$everyone" && at a cluster health --wait 2m'
 
 test_expect_success 'a node that has lost its disk founds no second cluster' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url_of[a]}/tool.git" main &&

@@ -18,10 +18,10 @@ namespace quorate::cli {
 namespace {
 
 std::string DescribeStops(const Json& status) {
-  std::vector<std::uint64_t> may_stop;
+  std::vector<std::string> may_stop;
   for (const Json& node : MemberOf(status, "nodes")) {
     if (CheckMayStop(status, NumberOf(node, "id"))) {
-      may_stop.push_back(NumberOf(node, "id"));
+      may_stop.push_back(LabelOfNode(node));
     }
   }
   return may_stop.empty()
@@ -85,12 +85,12 @@ void AddBadLinks(const Json& node, std::vector<std::string>& troubles) {
     if (link.value("flapping", false)) {
       troubles.push_back(
           fmt::format("node {} keeps losing contact with node {} ({} times in five minutes)",
-                      Text(node, "id"), Text(link, "node"), Text(link, "losses")));
+                      LabelOfNode(node), Text(link, "node"), Text(link, "losses")));
     }
     for (const Json& port : MemberOf(link, "ports")) {
       if (!port.value("reachable", true)) {
         troubles.push_back(fmt::format("node {} does not reach the {} port {} of node {}",
-                                       Text(node, "id"), Text(port, "protocol"),
+                                       LabelOfNode(node), Text(port, "protocol"),
                                        Text(port, "address"), Text(link, "node")));
       }
     }
@@ -129,7 +129,7 @@ std::vector<std::string> FindTroubles(const Json& status) {
   const auto broken = FindBroken(status);
   for (const Json& node : MemberOf(status, "nodes")) {
     const auto found = broken.find(NumberOf(node, "id"));
-    const std::string name = "node " + Text(node, "id");
+    const std::string name = "node " + LabelOfNode(node);
     if (found == broken.end()) {
       troubles.push_back(name + " does not answer");
     } else if (const std::string hindrance = HindranceOf(node); !hindrance.empty()) {
@@ -191,7 +191,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
         Print("{}\n", advice.get<std::string>());
       }
     } else if (verdict) {
-      Print("node {} may be stopped now\n", arguments.stop);
+      Print("node {} may be stopped now\n", LabelOfNode(*status, arguments.stop));
     }
     return verdict;
   }

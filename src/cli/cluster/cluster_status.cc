@@ -9,6 +9,7 @@
 
 #include "cli/cluster/cluster_health.h"
 #include "cli/cluster/cluster_replicas.h"
+#include "cli/cluster/status_json.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
 
@@ -69,7 +70,7 @@ void PrintMeasurements(const Json& nodes) {
     }
     if (!links.empty()) {
       fmt::print("{}", std::exchange(gap, ""));
-      Print("On node {}: sync {}; round trip {}.\n", Text(node, "id"),
+      Print("On node {}: sync {}; round trip {}.\n", LabelOfNode(node),
             MillisecondsOf(node, "sync_micros"), links);
     }
     for (const Json& handicap : node.value("handicaps", Json::array())) {

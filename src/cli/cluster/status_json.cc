@@ -25,6 +25,20 @@ bool Lags(const Json& replica) {
   return replica.contains("copy") || NumberOf(replica, "behind") > kBehindNormally;
 }
 
+std::string LabelOfNode(const Json& node) {
+  const std::string address = node.value("peer", "");
+  return Text(node, "id") + (address.empty() ? "" : " (" + address + ")");
+}
+
+std::string LabelOfNode(const Json& status, std::uint64_t id) {
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (NumberOf(node, "id") == id) {
+      return LabelOfNode(node);
+    }
+  }
+  return std::to_string(id);
+}
+
 bool Answers(const Json& node) {
   return node.value("alive", false) && !MemberOf(node, "join").is_null();
 }

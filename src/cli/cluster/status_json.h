@@ -22,6 +22,9 @@ std::uint64_t MajorityOf(const Json& partition);
 std::string NameOf(const Json& partition);
 bool Lags(const Json& replica);
 
+// "2 (git3.example.org:7081)". Ids follow the order of joining, so an id alone does not identify a machine.
+std::string LabelOfNode(const Json& node);
+std::string LabelOfNode(const Json& status, std::uint64_t id);
 // A node that is connected may still be starting.
 bool Answers(const Json& node);
 // Why a node that answers cannot be counted on for the next push, or nothing.

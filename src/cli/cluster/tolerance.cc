@@ -133,8 +133,8 @@ Status CheckMayStop(const Json& status, std::uint64_t node) {
   for (const auto& [quorum, partition] : FindQuorums(status)) {
     if (quorum.voters.contains(node) && !Survives(quorum, links, {node})) {
       return Error(Code::kUnavailable,
-                   fmt::format("node {} may not be stopped now: {} would have no majority", node,
-                               NameOf(*partition)));
+                   fmt::format("node {} may not be stopped now: {} would have no majority",
+                               LabelOfNode(status, node), NameOf(*partition)));
     }
   }
   return Ok();

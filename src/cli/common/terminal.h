@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -16,6 +17,11 @@ namespace quorate::cli {
 // Replaces control characters, also line ends, with \xNN.
 inline std::string EscapeControls(std::string_view text) {
   return VisibleText(text, text.size());
+}
+
+// "1 repository", "2 repositories".
+inline std::string Quantity(std::uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
 }
 
 // Writes JSON text without raw control characters in its strings. Its value stays the same.

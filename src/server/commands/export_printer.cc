@@ -49,7 +49,8 @@ cli::Json JsonOfExport(const exporter::Report& report) {
 void PrintExport(const exporter::Report& report) {
   cli::Print("{}: {}", report.name, WordOfOutcome(report.outcome));
   if (!report.path.empty()) {
-    cli::Print(", {} references, {} LFS files, {}", report.references, report.lfs_files,
+    cli::Print(", {}, {}, {}", cli::Quantity(report.references, "reference", "references"),
+               cli::Quantity(report.lfs_files, "LFS file", "LFS files"),
                ReadableSize(report.bytes));
   }
   if (report.outcome == exporter::Outcome::kIncomplete) {
@@ -129,7 +130,7 @@ void ExportPrinter::OnDamage(const std::string& text) {
 }
 
 void ExportPrinter::PrintTotals() {
-  cli::Print("{} repositories", count_);
+  cli::Print("{}", cli::Quantity(count_, "repository", "repositories"));
   for (const auto& [outcome, count] : outcomes_) {
     cli::Print(", {} {}", count, WordOfOutcome(outcome));
   }

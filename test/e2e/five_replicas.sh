@@ -14,7 +14,8 @@ lead_at() { at 3 cluster transfer-leader 2 "$1" && app_has "p['leader'] == $1"; 
 
 test_expect_success 'four nodes cannot keep five replicas' '
   mkdir faults && printf "[unsafe]\nfault_points = \"cluster.deliver=files:%s\"\n" "$PWD/faults" >faults.toml &&
-  run 1 && run 2 --config faults.toml && run 3 && git init --quiet app && test_commit app one &&
+  run 1 && at 1 cluster replicas | grep "only 1 node that can vote: add 2 more" &&
+  run 2 --config faults.toml && run 3 && git init --quiet app && test_commit app one &&
   git -C app push --quiet "${url_of[1]}/app.git" main && eventually has_voters 3 && run 4 &&
   test_must_fail at 1 cluster replicas 5 2>said && grep "need 5 nodes that can vote" said &&
   test_must_fail at 1 repo create new --replicas 5 2>said && grep "keeps 3" said && says "^Replicas wanted: 3.$"'

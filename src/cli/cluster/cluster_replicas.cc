@@ -7,6 +7,32 @@
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
+namespace {
+
+std::string DescribeReplicaProgress(const Json& status) {
+  const std::uint64_t replicas = ReplicasOf(status);
+  std::uint64_t nodes = 0;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    nodes += node.value("read_replica", false) || node.value("leaving", false) ? 0U : 1U;
+  }
+  if (nodes < replicas) {
+    return fmt::format(" The cluster has only {} that can vote: add {} more.",
+                       Quantity(nodes, "node", "nodes"), replicas - nodes);
+  }
+  std::size_t all = 0;
+  std::size_t done = 0;
+  for (const Json& partition : MemberOf(status, "partitions")) {
+    if (!MemberOf(partition, "repositories").empty()) {
+      all += 1;
+      done += MemberOf(partition, "voters").size() == replicas ? 1 : 0;
+    }
+  }
+  return done == all ? ""
+                     : fmt::format(" So far {} of {} that many voters.", done,
+                                   Quantity(all, "repository has", "repositories have"));
+}
+
+}  // namespace
 
 Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
   if (replicas == 0) {
@@ -28,19 +54,7 @@ Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
 }
 
 void PrintReplicas(const Json& status) {
-  const std::uint64_t replicas = ReplicasOf(status);
-  std::size_t all = 0;
-  std::size_t done = 0;
-  for (const Json& partition : MemberOf(status, "partitions")) {
-    if (!MemberOf(partition, "repositories").empty()) {
-      all += 1;
-      done += MemberOf(partition, "voters").size() == replicas ? 1 : 0;
-    }
-  }
-  Print("Replicas wanted: {}.{}\n", replicas,
-        done == all
-            ? ""
-            : fmt::format(" So far {} of {} repositories have that many voters.", done, all));
+  Print("Replicas wanted: {}.{}\n", ReplicasOf(status), DescribeReplicaProgress(status));
   Print("{}\n", DescribeTolerance(status));
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs docs/operating/first_cluster.md as it is printed, on three machines that are made of namespaces.
-# ssh, scp, apt and systemctl are stand-ins. dpkg, the package's scripts, accounts and file permissions are real.
+# ssh, scp, sshd, apt and systemctl are stand-ins. dpkg, the package's scripts, accounts and file permissions are real.
 # usage: first_cluster.sh      packs $QUORATE with the files of packaging/; $PACKAGES may name a folder with real packages
 # shellcheck source=test/e2e/namespaces.sh
 source "$(dirname "$0")/namespaces.sh"
@@ -47,11 +47,14 @@ fake_apt() {
     dpkg --force-depends "${4#*=}" --install "${@:5}" </dev/null
 }
 
+# The package only lets it check the configuration.
+fake_sshd() { [[ $1 == -t && -s /etc/ssh/sshd_config.d/quorate.conf ]]; }
+
 fake_systemctl() {
   case " $* " in
     *' is-enabled '*) echo enabled ;;
     *' is-active '*) [[ -e /run/main.pid ]] && ! flock --nonblock /run/main.pid true ;;
-    *' daemon-reload '* | *' preset '*) ;;
+    *' daemon-reload '* | *' preset '* | *' ssh.service '*) ;;
     *' restart '*)
       [[ ! -e /run/main.pid ]] || { kill "$(</run/main.pid)" && flock /run/main.pid true; } || return
       # Type=notify: the start succeeds when the service reports READY, and fails if it exits before.
@@ -108,14 +111,24 @@ pack() {
     dpkg-deb --root-owner-group --build "$tree" "$1/quorate_0_all.deb" >/dev/null
 }
 
+# pack_ssh FOLDER: quorate-ssh without its program, which ssh.sh tests behind a real sshd.
+pack_ssh() {
+  local tree=$work/ssh-tree packaging=$source_dir/packaging/ssh
+  install -D --target-directory "$tree/DEBIAN" "$packaging"/{preinst,postinst,postrm} &&
+    sed 's/^Package: .*/&-ssh/' "$work/tree/DEBIAN/control" >"$tree/DEBIAN/control" &&
+    install -D --mode 644 "$packaging/sshd_config.conf" "$tree/etc/ssh/sshd_config.d/quorate.conf" &&
+    install -D --mode 644 "$packaging/sysusers.conf" "$tree/usr/lib/sysusers.d/quorate-ssh.conf" &&
+    dpkg-deb --root-owner-group --build "$tree" "$1/quorate-ssh_0_all.deb" >/dev/null
+}
+
 # The clone as tools/package leaves it.
 make_clone() {
   local build=$work/clone/build program=$QUORATE
   mkdir -p "$build"/{packages,release/src/server} || return
   if [[ -n ${PACKAGES:-} ]]; then
-    cp "$PACKAGES"/quorate_*.deb "$build/packages" && dpkg --extract "$build"/packages/*.deb "$work/tree" && program=$work/tree/usr/bin/quorate
+    cp "$PACKAGES"/quorate{,-ssh}_*.deb "$build/packages" && dpkg --extract "$build"/packages/quorate_*.deb "$work/tree" && program=$work/tree/usr/bin/quorate
   else
-    pack "$build/packages"
+    pack "$build/packages" && pack_ssh "$build/packages"
   fi && ln --symbolic "$(realpath "$program")" "$build/release/src/server/quorate"
 }
 
@@ -132,7 +145,7 @@ become_machine() {
     mount --bind "$work/shared" mnt/backup && touch var/log/journal "$work/$1.log" && mount --bind "$work/$1.log" var/log/journal || return
   [[ -n ${PACKAGES:-} ]] || { touch opt/quorate && mount --bind --read-only "$QUORATE" opt/quorate; } || return
   # Images for containers have a policy-rc.d that starts no service. A real machine has none.
-  rm -f usr/sbin/policy-rc.d && cp --remove-destination "$work"/machine/* usr/bin || return
+  rm -f usr/sbin/{policy-rc.d,sshd} && cp --remove-destination "$work"/machine/* usr/bin || return
   echo root:x:0:0::/root:/bin/bash >etc/passwd && echo root:x:0: >etc/group && echo 'hosts: files' >etc/nsswitch.conf &&
     # Debian's installer gives the machine's own name a loopback address.
     sed "s/.* $1\./127.0.1.1 $1./" "$work/hosts" >etc/hosts && exec chroot . sleep infinity
@@ -144,7 +157,7 @@ is_up() { pgrep --parent "${pid[$1]}" --exact sleep >/dev/null; }
 
 make_machines() {
   local machine
-  mkdir -p "$work"/{machine,reader,root,shared} && mkdir --mode 1777 "$work/shared/quorate" && make_bridge &&
+  mkdir -p "$work"/{machine,reader,root,shared} && mkdir "$work/shared/quorate" && make_bridge && as_program fake_sshd "$work/machine/sshd" &&
     as_program fake_ssh "$work/reader/ssh" && as_program fake_scp "$work/reader/scp" && as_program fake_apt "$work/machine/apt" &&
     as_program fake_systemctl "$work/machine/systemctl" && as_program run_unit "$work/machine/run-unit" || return
   # Clients that call git.example.org reach git2.
@@ -165,7 +178,7 @@ make_machines() {
 on() { fake_ssh "root@$1.example.org" "${@:2}"; }
 # as_service MACHINE COMMAND...: with the mounts and the account of the running server.
 as_service() { on "$1" 'nsenter --target "$(cat /run/main.pid)" --mount --root setpriv --reuid quorate --regid quorate --init-groups' "${@:2}"; }
-is_archived() { follow "$(step 3 | grep 'cluster status')" | grep 'archive is up to date'; }
+is_archived() { on git1 "$(inline 'quorate cluster status')" | grep 'archive is up to date'; }
 
 token=
 unset GIT_SSL_CAINFO  # It would override the page's setting.
@@ -194,7 +207,7 @@ test_expect_success 'a node that has the package already follows the variant of 
 
 test_expect_success 'the last step founds a cluster of three nodes with an administrator' '
   follow "$(step 3)" >founded && cat founded && token=$(sed -n "s/^token: //p" founded) && test -n "$token" &&
-  same "$(grep --count "git[123].example.org:7081" founded)" 3 &&
+  same "$(on git1 "$(inline "quorate cluster status")" | grep --count "git[123].example.org:7081 ")" 3 &&
   on git2 "$(inline "quorate cluster health")" && on git3 "$(inline "quorate cluster health")"'
 
 test_expect_success 'a push over HTTPS through one node needs the token, and is cloned through another' '
@@ -203,6 +216,10 @@ test_expect_success 'a push over HTTPS through one node needs the token, and is 
   git config --global credential.helper "!printf \"username=ann\npassword=$token\n\" #" && follow "$(inline "git push")" &&
   GIT_SSL_CAINFO=~/cluster/ca.crt git clone --quiet https://git3.example.org/team/tool.git copy &&
   same "$(git -C copy rev-parse HEAD)" "$(git -C "$work/clone" rev-parse main)"'
+
+test_expect_success 'the URL for SSH names an account that the nodes have' '
+  curl --silent --cacert ~/cluster/ca.crt https://git1.example.org/api/v1/server | grep "\"ssh_base\":\"ssh://git@git.example.org/\"" &&
+  on git2 setpriv --reuid git --regid git --clear-groups test -w /run/quorate/ssh.sock'
 
 test_expect_success 'the archive is up to date, and has the repository' '
   eventually is_archived && eventually on git1 "quorate backup list /mnt/backup/quorate 2>&1 | grep team/tool"'

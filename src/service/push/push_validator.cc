@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -242,10 +241,7 @@ Result<bool> PushValidator::HasNoDefaultBranch() const {
 // Returns whether HEAD goes back to `branch`, which the first push lacked and this one creates.
 Result<bool> PushValidator::CorrectsGuess(std::string_view branch,
                                           std::chrono::microseconds now) const {
-  const auto protects_head = [this](const git::RefProtection& rule) {
-    return rule.Matches(head_.symref);
-  };
-  return branch == kInitialBranch && std::ranges::none_of(settings_->protections, protects_head) &&
+  return branch == kInitialBranch && !protections_->Covers(head_.symref) &&
          !QUORATE_TRY(snapshot_.FindRef(repository_.id(), branch)).has_value() &&
          QUORATE_TRY(IsHeadRecentGuess(snapshot_, repository_.id(), now));
 }

@@ -24,6 +24,7 @@ inline constexpr std::uint32_t kVersionOfMirrors      = 4;  // Mirrors, and the 
 inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bound to an OpenID Connect provider.
 inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of replicas in the catalog.
 inline constexpr std::uint32_t kVersionOfPrefixRules  = 5;  // Rules for all repositories below a prefix.
+inline constexpr std::uint32_t kVersionOfClientIds    = 5;  // The client id with which a user was bound to a provider.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.

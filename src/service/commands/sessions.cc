@@ -49,7 +49,7 @@ Result<access::StagedPerson> CommitPerson(const Services& services, access::Pers
     QUORATE_TRY(node.RequireVersion(cluster::kVersionOfProviders));
   }
   // An earlier release would drop the client, and a sign-in must not raise the version for it.
-  if (node.version_in_use() < cluster::kVersionOfFiveReplicas) {
+  if (node.version_in_use() < cluster::kVersionOfClientIds) {
     person.client_id.clear();
   }
   access::StagedPerson staged;

@@ -169,11 +169,11 @@ std::string ExplainDenial(const AccessTable& table, const access::Caller& caller
   const RequestContext user{.caller = {.user = caller.user, .on_socket = caller.on_socket},
                             .actor = "user " + caller.user};
   const Status for_user = Decide(table, user, action, scope);
-  if (for_user && caller.is_job) {
+  if (caller.is_job && (action == Action::kManageMirrors || action >= Action::kManageWebhooks)) {
     return fmt::format(
         "{} is a job: it may not change what outlives its token, or administer the server. Use a "
-        "stored token of user {}",
-        caller.ToString(), caller.user);
+        "stored token of {}",
+        caller.ToString(), for_user ? user.actor : "a user who has this right");
   }
   if (for_user) {
     return AdviseOnLimits(caller, LevelFor(action));

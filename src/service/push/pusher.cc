@@ -39,7 +39,7 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
                         return table.IsAmong(context.caller, holders);
                       }};
   pusher.table = &table;
-  pusher.now = services.deps.clock.WallUnix();
+  pusher.now = services.deps.node.wall_clock().Now();
   if (!context.is_gitlab) {
     pusher.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
       return IsLockOwner(table, context.caller, owner);

@@ -77,7 +77,7 @@ TEST_F(FirstPushTest, TagsLeaveTheChoiceToTheFirstBranch) {
   EXPECT_EQ(Head(), "refs/heads/topic");
 
   Push({Creation("refs/heads/main")}, one_.pack);
-  EXPECT_EQ(Head(), "refs/heads/topic");
+  EXPECT_EQ(Head(), "refs/heads/main");  // The first branch was only a guess.
 }
 
 TEST_F(FirstPushTest, AChosenDefaultBranchStays) {

@@ -294,6 +294,8 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
         - {name: filter, in: query, description: 'A part of the name after the prefix, in any letter case', schema: {type: string}}
+        - {name: names, in: query, description: 'Only these full names, separated by colons', schema: {type: string}}
+        - {name: details, in: query, description: Add commit and tag, schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -309,7 +311,13 @@ paths:
                     type: array
                     items:
                       type: object
-                      properties: {ref: {type: string}, ref_escaped: {type: string}, id: {type: string}, peeled: {type: string, nullable: true}}
+                      properties:
+                        ref: {type: string}
+                        ref_escaped: {type: string}
+                        id: {type: string}
+                        peeled: {type: string, nullable: true}
+                        commit: {type: object, nullable: true, description: Without message and message_cut, allOf: [{$ref: '#/components/schemas/Commit'}]}
+                        tag: {type: object, nullable: true, properties: {tagger: {$ref: '#/components/schemas/Person'}, message: {type: string}, message_cut: {type: boolean}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: moveRefs
@@ -458,6 +466,7 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Leave out the history of this revision, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+        - {name: refs, in: query, description: Add the branches and tags of each commit, schema: {type: boolean, default: false}}
         - {name: follow, in: query, description: Follow a file past its renames, schema: {type: boolean, default: false}}
       responses:
         '200':
@@ -1766,6 +1775,8 @@ components:
         head: {$ref: '#/components/schemas/RefValue'}
         ref_version: {type: integer}
         applied: {type: integer}
+        description: {type: string, description: 'The variable gitweb.description, or empty'}
+        may_configure: {type: boolean, description: Whether the caller may change the configuration}
         forked_from: {type: string}
         former_names: {type: array, items: {type: string}}
         storage: {$ref: '#/components/schemas/Storage'}
@@ -2001,6 +2012,8 @@ components:
         message_cut: {type: boolean}
         path: {type: string, description: With follow. The name of the file in this commit}
         path_escaped: {type: string}
+        refs: {type: array, description: With refs. The first 10, items: {type: object, properties: {ref: {type: string}, ref_escaped: {type: string}}}}
+        ref_count: {type: integer}
     CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
     FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, enum: [utf-16le, utf-16be]}}}
     FileChange:

@@ -36,6 +36,14 @@ for format in sha1 sha256; do
     same "$(pages "refs?limit=1" "(r[\"id\"] + chr(9) + r[\"ref\"] for r in j[\"refs\"])")" "$(git ls-remote --refs "$url/$name.git")" &&
     same "$(get "refs?prefix=refs/tags/" | each "[j[\"head\"], j[\"refs\"][0][\"peeled\"]]" | xargs)" "refs/heads/main $(git -C "$w" rev-parse "v1^{}")"'
 
+  test_expect_success "$format: named references have their commit and tag, and commits their references" '
+    same "$(pages "refs?limit=1&details=true&names=refs/tags/v1:refs/heads/none:refs/heads/main" \
+      "((r[\"commit\"][\"id\"] + chr(9) + str(r[\"tag\"] and r[\"tag\"][\"message\"])) for r in j[\"refs\"])" | xargs)" \
+      "$(git -C "$w" rev-parse main) None $(git -C "$w" rev-parse "v1^{}") one" &&
+    same "$(get "refs?prefix=refs/tags/&names=refs/heads/main" | each "j[\"refs\"]")" "" &&
+    same "$(get "commits?rev=v1&refs=true" | each "(c[\"subject\"] + r[\"ref\"] for c in j[\"commits\"] for r in c[\"refs\"])" | xargs)" \
+      "secondrefs/heads/side secondrefs/tags/v1"'
+
   test_expect_success "$format: a folder has its entries with their last commits" '
     same "$(pages "tree?limit=2" "(e[\"type\"] for e in j[\"entries\"])" | xargs)" "folder file link file" &&
     same "$(get "tree?path=src/&last_commits=true" | each "(j[\"commits\"][e[\"last_commit\"]][\"subject\"] + str(e[\"size\"]) for e in j[\"entries\"])" | xargs)" \

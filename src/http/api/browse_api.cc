@@ -6,7 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -89,15 +91,20 @@ Result<query::Patch> PatchOf(query::Repo& repo, query::Attributes& attributes,
   return whole;
 }
 
+Result<Json> BriefCommitJson(query::Repo& repo, const git::ObjectId& id) {
+  Json commit = QUORATE_TRY(CommitJson(repo, id));
+  commit.erase("message");
+  commit.erase("message_cut");
+  return commit;
+}
+
 // Sets `member` to the id, and describes the commit once in `commits`.
 Status NameCommit(Browser& browser, const git::ObjectId& id, Json& member,
                   nlohmann::json& commits) {
   const std::string hex = id.ToHex();
   member = hex;
   if (!commits.contains(hex)) {
-    Json commit = QUORATE_TRY(CommitJson(browser.repo(), id));
-    commit.erase("message");
-    commit.erase("message_cut");
+    Json commit = QUORATE_TRY(BriefCommitJson(browser.repo(), id));
     QUORATE_TRY(ChargeJson(browser, commit));
     commits[hex] = commit;
   }
@@ -197,6 +204,52 @@ void AddPatch(const query::Patch& patch, Json& file) {
   }
 }
 
+// No reference has a colon in its name.
+Result<std::set<std::string>> NamedRefsOf(const Browser& browser) {
+  const std::string text = QUORATE_TRY(browser.Parameter("names"));
+  std::set<std::string> names;
+  for (std::string_view rest = text; !rest.empty();) {
+    names.emplace(query::TakeLine(rest, ':'));
+  }
+  return names;
+}
+
+Result<Json> ListedRefJson(query::Repo& repo, const query::Ref& ref, bool with_details) {
+  Json item;
+  SetName(item, "ref", ref.name);
+  item["id"] = ref.id.ToHex();
+  item["peeled"] = ref.peeled ? Json(ref.peeled->ToHex()) : Json();
+  if (with_details) {
+    const auto commit = QUORATE_TRY(repo.Peel(ref.id, git::ObjectType::kCommit));
+    item["commit"] = commit ? QUORATE_TRY(BriefCommitJson(repo, *commit)) : Json();
+    item["tag"] = ref.peeled ? QUORATE_TRY(TagJson(repo, ref.id)) : Json();
+  }
+  return item;
+}
+
+// Unlike query::FindDecorations(), it needs memory only for the commits of one page.
+Status AddRefsToCommits(Browser& browser, Json& commits) {
+  constexpr std::size_t kRefsOfCommitMax = 10;
+  std::map<std::string, Json*> by_id;
+  for (Json& commit : commits) {
+    commit.update({{"refs", Json::array()}, {"ref_count", 0}});
+    by_id[commit["id"].get<std::string>()] = &commit;
+  }
+  const auto add = [&](const query::Ref& ref) -> Status {
+    if (const auto found = by_id.find(ref.peeled.value_or(ref.id).ToHex()); found != by_id.end()) {
+      Json& commit = *found->second;
+      commit["ref_count"] = commit["ref_count"].get<std::uint64_t>() + 1;
+      if (Json& refs = commit["refs"]; refs.size() < kRefsOfCommitMax) {
+        SetName(refs.emplace_back(), "ref", ref.name);
+        QUORATE_TRY(ChargeJson(browser, refs.back()));
+      }
+    }
+    return browser.repo().Step();
+  };
+  QUORATE_TRY(browser.repo().host().ForEachRef("refs/heads/", "", add));
+  return browser.repo().host().ForEachRef("refs/tags/", "", add);
+}
+
 }  // namespace
 
 Status ShowRefs(Browser& browser) {
@@ -209,24 +262,26 @@ Status ShowRefs(Browser& browser) {
   const std::string filter = QUORATE_TRY(browser.Parameter("filter"));
   const query::TextFinder finder =
       QUORATE_TRY(query::TextFinder::For(filter, /*match_case=*/false));
-  query::Host& host = browser.repo().host();
+  const std::set<std::string> names = QUORATE_TRY(NamedRefsOf(browser));
+  const bool with_details = QUORATE_TRY(browser.Flag("details"));
   Json refs = Json::array();
   Json next;
-  QUORATE_TRY(
-      query::UntilEnough(host.ForEachRef(prefix, *first, [&](const query::Ref& ref) -> Status {
-        if (!filter.empty() && !finder.FindIn(std::string_view(ref.name).substr(prefix.size()))) {
-          return browser.repo().Step();
-        }
-        if (refs.size() == limit) {
-          next = HexEncode(ref.name);
-          return query::Enough();
-        }
-        Json& item = refs.emplace_back();
-        SetName(item, "ref", ref.name);
-        item["id"] = ref.id.ToHex();
-        item["peeled"] = ref.peeled ? Json(ref.peeled->ToHex()) : Json();
-        return ChargeJson(browser, item);
-      })));
+  const auto add = [&](const query::Ref& ref) -> Status {
+    if (!names.empty() && !names.contains(ref.name)) {
+      return ref.name > *names.rbegin() ? query::Enough() : browser.repo().Step();
+    }
+    if (!filter.empty() && !finder.FindIn(std::string_view(ref.name).substr(prefix.size()))) {
+      return browser.repo().Step();
+    }
+    if (refs.size() == limit) {
+      next = HexEncode(ref.name);
+      return query::Enough();
+    }
+    refs.push_back(QUORATE_TRY(ListedRefJson(browser.repo(), ref, with_details)));
+    return ChargeJson(browser, refs.back());
+  };
+  const std::string from = names.empty() ? *first : std::max(*first, *names.begin());
+  QUORATE_TRY(query::UntilEnough(browser.repo().host().ForEachRef(prefix, from, add)));
   browser.Answer({{"refs", std::move(refs)}, {"next", std::move(next)}});
   return Ok();
 }
@@ -298,6 +353,9 @@ Status ShowCommits(Browser& browser) {
   };
   QUORATE_TRY(
       query::UntilEnough(query::PageCommits(repo, set, options, RangeOf(start, limit), add)));
+  if (QUORATE_TRY(browser.Flag("refs"))) {
+    QUORATE_TRY(AddRefsToCommits(browser, commits));
+  }
   Json page = PageAt(start, path);
   page["commits"] = std::move(commits);
   page["next"] = NextJson(start, limit, has_more);

@@ -32,6 +32,7 @@ namespace quorate::http {
 namespace {
 
 constexpr std::size_t kLineBytesMax = 1 << 10;
+constexpr std::size_t kShownMessageBytesMax = 32 << 10;
 
 // Cuts after the conversion, which needs whole letters.
 std::string TextOf(std::string_view bytes, std::string_view encoding, std::size_t bytes_max) {
@@ -234,22 +235,32 @@ void SetName(Json& object, const std::string& key, std::string_view bytes) {
 }
 
 Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id) {
-  constexpr std::size_t kMessageBytesMax = 32 << 10;
   constexpr std::size_t kParentsMax = 256;
   const std::shared_ptr<const query::Mailmap> mailmap = QUORATE_TRY(query::Mailmap::Of(repo));
   query::CommitText commit = QUORATE_TRY(query::ReadCommit(repo, id, mailmap.get()));
   commit.parents.resize(std::min(commit.parents.size(), kParentsMax));
   std::vector<std::string> parents(commit.parents.size());
   std::ranges::transform(commit.parents, parents.begin(), &git::ObjectId::ToHex);
-  const std::string message = TextOf(commit.message, commit.encoding, kMessageBytesMax + 1);
+  const std::string message = TextOf(commit.message, commit.encoding, kShownMessageBytesMax + 1);
   return Json{{"id", id.ToHex()},
               {"tree", commit.tree.ToHex()},
               {"parents", parents},
               {"author", PersonJson(commit.author, commit.encoding)},
               {"committer", PersonJson(commit.committer, commit.encoding)},
               {"subject", query::SubjectOf(message).substr(0, kLineBytesMax)},
-              {"message", message.substr(0, kMessageBytesMax)},
-              {"message_cut", message.size() > kMessageBytesMax}};
+              {"message", message.substr(0, kShownMessageBytesMax)},
+              {"message_cut", message.size() > kShownMessageBytesMax}};
+}
+
+Result<Json> TagJson(query::Repo& repo, const git::ObjectId& id) {
+  const std::shared_ptr<const query::Mailmap> mailmap = QUORATE_TRY(query::Mailmap::Of(repo));
+  const query::TagText tag = QUORATE_TRY(query::ReadTag(repo, id, mailmap.get()));
+  const query::Signed parts =
+      query::SplitSignedTag(tag.message.substr(0, 2 * kShownMessageBytesMax));
+  const std::string message = TextOf(parts.text, "", kShownMessageBytesMax + 1);
+  return Json{{"tagger", PersonJson(tag.tagger, "")},
+              {"message", message.substr(0, kShownMessageBytesMax)},
+              {"message_cut", message.size() > kShownMessageBytesMax}};
 }
 
 }  // namespace quorate::http

@@ -94,5 +94,7 @@ void SetName(Json& object, const std::string& key, std::string_view bytes);
 
 // The id, tree, parents, author, committer, subject and message, converted to UTF-8 and with the names of the mailmap.
 Result<Json> CommitJson(query::Repo& repo, const git::ObjectId& id);
+// The same for the tagger and the message of an annotated tag, without its signature.
+Result<Json> TagJson(query::Repo& repo, const git::ObjectId& id);
 
 }  // namespace quorate::http

@@ -100,6 +100,10 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   json["head"] = RefJson(view.info.head);
   json["ref_version"] = view.info.ref_version.value;
   json["applied"] = view.snapshot.lsn().value;
+  const auto description =
+      QUORATE_TRY(view.snapshot.FindConfig(view.info.id, "gitweb.description"));
+  json["description"] = description.empty() ? "" : description.back();
+  json["may_configure"] = request.Allows(service::Action::kConfigure, repository.name());
   if (const auto origin = request.node().FindOrigin(repository.name());
       origin && request.Allows(service::Action::kRead, *origin)) {
     json["forked_from"] = *origin;

@@ -23,11 +23,11 @@ function withVisibleCharacters(text) {
   return parts.map((part, i) => i % 2 ? visible(part) : part);
 }
 
-// The text of one line. `marked` is a range [begin, end) that stands out: a match, or what a diff changed.
+// The text of one line. `marked` has the ascending ranges [begin, end) that stand out: a match, or what a diff changed.
 class CodeText {
   node = document.createElement('span');
 
-  constructor(text, marked = null) {
+  constructor(text, marked = []) {
     this.text = text;
     this.marked = marked;
     this.paint([[text.length, '']]);
@@ -35,13 +35,14 @@ class CodeText {
 
   // tokens: pairs of a length and a class. They color the text, and cannot change it.
   paint(tokens) {
-    const [begin, end] = this.marked ?? [Infinity, Infinity];
     this.node.replaceChildren();
-    this.#appendRange(this.node, tokens, 0, begin);
-    if (begin < end) {
+    let painted = 0;
+    for (const [begin, end] of this.marked) {
+      this.#appendRange(this.node, tokens, painted, begin);
       this.#appendRange(this.node.appendChild(element('mark')), tokens, begin, end);
+      painted = end;
     }
-    this.#appendRange(this.node, tokens, end, Infinity);
+    this.#appendRange(this.node, tokens, painted, Infinity);
     this.node.append('\n');  // Without it, a copy would lose empty lines.
   }
 

@@ -38,33 +38,6 @@ function hideLineEnds(rows) {
   }
 }
 
-// Marks what lies between the words that both lines begin and end with.
-function markDifference(removed, added) {
-  const [a, b] = [removed, added].map(({text}) => text.match(/[\p{L}\p{M}\p{N}_]+|[^]/gu) ?? []);
-  const most = Math.min(a.length, b.length);
-  let [front, back] = [0, 0];
-  while (front < most && a[front] === b[front]) {
-    ++front;
-  }
-  while (front + back < most && a.at(-1 - back) === b.at(-1 - back)) {
-    ++back;
-  }
-  const [prefix, suffix] = [a.slice(0, front).join(''), a.slice(a.length - back).join('')];
-  if (/[\p{L}\p{N}]/u.test(prefix + suffix)) {
-    [removed, added].forEach((row) => row.marked = [prefix.length, row.text.length - suffix.length]);
-  }
-}
-
-// Pairs the lines wherever some were replaced by as many others.
-function markDifferences(rows) {
-  const signs = rows.map(({sign}) => sign ?? ' ').join('');
-  for (const {1: removed, 2: added, index} of signs.matchAll(/(-+)(\+*)/g)) {
-    for (let i = 0; removed.length === added.length && i < added.length; ++i) {
-      markDifference(rows[index + i], rows[index + removed.length + i]);
-    }
-  }
-}
-
 // The old and the new side of each hunk, for the highlighter.
 function hunkSides(rows) {
   const sides = [[], []];
@@ -86,7 +59,7 @@ function hunkSides(rows) {
 function patchBlock(file, oldLink, newLink) {
   const rows = parsePatch(file);
   hideLineEnds(rows);
-  markDifferences(rows);
+  markChangedWords(rows);
   rows.forEach((row) => row.code = new CodeText(row.text, row.marked));
   highlight(languageOfFile((file.new ?? file.old).path), hunkSides(rows));
   const line = (row) => codeLine(

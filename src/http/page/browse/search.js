@@ -24,7 +24,7 @@ function foundName(place, file, name = file.path) {
 // The whole line is a link.
 function foundLine(base, {number, before, match, after, cut}) {
   const text = new CodeText(
-      before + match + after.replace(/\r$/, '') + (cut ? ' …' : ''), [before.length, before.length + match.length]);
+      before + match + after.replace(/\r$/, '') + (cut ? ' …' : ''), [[before.length, before.length + match.length]]);
   return {text, node: codeLine('line', lineNumber(base, number), link(`${base}#L${number}`, text.node))};
 }
 

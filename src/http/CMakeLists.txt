@@ -82,6 +82,7 @@ quorate_module(http
     lfs/lock_routes.h
     lfs/transfer_routes.h
     page.h
+    page_address.h
     page_files.h
     route_match.h
     routes.h
@@ -162,6 +163,7 @@ quorate_module(http
     lfs/lock_routes.cc
     lfs/transfer_routes.cc
     page.cc
+    page_address.cc
     route_match.cc
     routes.cc
     server.cc

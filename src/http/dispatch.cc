@@ -178,6 +178,12 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (download && download->has_suffix) {
     co_return co_await RunDownload(path, *download);
   }
+  const bool is_of_go =
+      exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1";
+  const PageAddress page = is_of_go ? PageAddress::kNone : PageAddressOf(exchange_.head(), path);
+  if (page == PageAddress::kExplicit) {
+    co_return co_await SendPage(exchange_);
+  }
   if (path.find("/info/lfs/") != std::string_view::npos) {
     co_return co_await RunLfs(path);
   }
@@ -186,16 +192,14 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
     is_push_ = true;
     co_return co_await RefusePushTarget(std::move(refusal.message));
   }
-  if (exchange_.head().method() == "GET" && FindQueryValue(request_.query, "go-get") == "1") {
+  if (is_of_go) {
     co_return co_await SendGoImport(request_.frontend, exchange_, path);
   }
-  if (download && !path.ends_with(".git")) {  // Otherwise a browser means a repository.
-    co_return co_await RunDownload(path, *download);
-  }
-  const bool redirected = co_await RedirectBrowser(exchange_, path);
-  if (!redirected && download) {
+  if (download) {
     co_await RunDownload(path, *download);
-  } else if (!redirected) {
+  } else if (page == PageAddress::kBareName) {
+    co_await SendPage(exchange_);
+  } else {
     co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
   }
 }
@@ -220,7 +224,8 @@ Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath down
 // download from `source`, which is "a" here.
 Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const std::string& source) {
   const std::string name = PercentDecodeLeniently(path.substr(1));
-  if (!request_.node().KnowsRepository(name) || !exchange_.head().Find(kForwardedHeader).empty()) {
+  if (PageAddressOf(exchange_.head(), path) != PageAddress::kBareName ||
+      !request_.node().KnowsRepository(name) || !exchange_.head().Find(kForwardedHeader).empty()) {
     co_return false;
   }
   const Status identified = co_await IdentifyCaller(service::Action::kRead);
@@ -229,7 +234,8 @@ Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const st
        request_.Allows(service::Action::kRead, source))) {
     co_return false;
   }
-  co_return co_await RedirectBrowser(exchange_, path);
+  co_await RedirectToExplicitAddress(exchange_, path);
+  co_return true;
 }
 
 Awaitable<void> Dispatcher::RunLfs(std::string_view path) {

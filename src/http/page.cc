@@ -8,9 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "base/percent.h"
-#include "cluster/node.h"
 #include "git/pack/gzip_parts.h"
+#include "http/common/notice.h"
+#include "http/common/text_answers.h"
+#include "http/git/http_path.h"
 #include "http/page_files.h"
 #include "http/transport/uri.h"
 
@@ -58,8 +59,7 @@ std::string_view CompressedPageFile(const PageFile& file) {
   return compressed_files.at(file.path);
 }
 
-Awaitable<void> SendFile(Exchange& exchange, const PageFile& file) {
-  const bool compresses = AcceptsGzip(exchange.head().Find("accept-encoding"));
+Awaitable<void> SendFile(Exchange& exchange, const PageFile& file, bool compresses) {
   const std::string tag =
       fmt::format(R"("{}-{}{}")", service::kAgent, kPageDigest, compresses ? "-gzip" : "");
   const bool has_it = exchange.head().Find("if-none-match") == tag;
@@ -67,7 +67,7 @@ Awaitable<void> SendFile(Exchange& exchange, const PageFile& file) {
       .status = has_it ? 304U : 200U, .content_type = std::string(file.type), .headers = {}};
   head.headers.emplace_back("ETag", tag);
   head.headers.emplace_back("Cache-Control", "no-cache");  // A browser asks each time.
-  head.headers.emplace_back("Vary", "Accept-Encoding");
+  head.headers.emplace_back("Vary", "Accept, Accept-Encoding");
   if (compresses) {
     head.headers.emplace_back("Content-Encoding", "gzip");
   }
@@ -78,6 +78,20 @@ Awaitable<void> SendFile(Exchange& exchange, const PageFile& file) {
   static_cast<void>(sent);  // A client that left needs no answer.
 }
 
+// The links stay relative, because a proxy may serve the page below a path.
+std::string PageHtmlBelow(std::string_view root) {
+  constexpr std::string_view kLink = "\"-/";
+  std::string html(kPageHtml);
+  for (auto at = html.find(kLink); at != std::string::npos; at = html.find(kLink, at + 1)) {
+    html.insert(at + 1, root);
+  }
+  return html;
+}
+
+bool ComesFromGit(const RequestHead& head) {
+  return head.Find("User-Agent").starts_with("git/") || !head.Find("Git-Protocol").empty();
+}
+
 }  // namespace
 
 bool IsPageFile(std::string_view path) {
@@ -86,37 +100,34 @@ bool IsPageFile(std::string_view path) {
 
 Awaitable<void> ShowPageFile(Request& /*request*/, Exchange& exchange) {
   const std::string_view target = exchange.head().target();
-  return SendFile(exchange,
-                  *std::ranges::find(kFiles, target.substr(0, target.find('?')), &PageFile::path));
+  const PageFile& file =
+      *std::ranges::find(kFiles, target.substr(0, target.find('?')), &PageFile::path);
+  if (ComesFromGit(exchange.head())) {  // It has cut a link such as /#/repository/NAME.
+    const std::string hint(kCloneUrlHint);
+    co_return co_await SendText(exchange, 404, hint);
+  }
+  const bool compresses = AcceptsGzip(exchange.head().Find("accept-encoding"));
+  co_await SendFile(exchange, file, compresses);
 }
 
-Awaitable<bool> RedirectBrowser(Exchange& exchange, std::string_view path) {
-  // People paste the URL of a repository into the browser.
-  std::string_view name = path.substr(1);
-  if (name.ends_with(".git")) {
-    name.remove_suffix(4);
-  }
-  const bool browser = exchange.head().Find("accept").find("text/html") != std::string_view::npos;
-  const std::optional<std::string> decoded = PercentDecode(name);
-  if (exchange.head().method() != "GET" || !browser || !decoded || path.ends_with("/info/refs") ||
-      !cluster::Node::CheckRepositoryName(*decoded)) {
-    co_return false;
-  }
-  // Relative, because a proxy may serve the page below a path.
-  std::string place = "./";
-  for (auto depth = std::ranges::count(name, '/'); depth > 0; --depth) {
-    place += "../";
-  }
-  place += "#/repository/";
-  for (const char c : name) {  // What is escaped stays so.
-    place += c == '/' ? "%2F" : std::string(1, c);
-  }
+PageAddress PageAddressOf(const RequestHead& head, std::string_view path) {
+  const bool wants_html = head.Find("accept").find("text/html") != std::string_view::npos;
+  return head.method() == "GET" && wants_html ? ClassifyPageAddress(path) : PageAddress::kNone;
+}
+
+Awaitable<void> SendPage(Exchange& exchange) {
+  exchange.notes().service = "page";
+  const std::string html = PageHtmlBelow(RelativeRoot(exchange.head()));
+  PageFile file = kFiles.front();
+  file.bytes = html;
+  co_await SendFile(exchange, file, /*compresses=*/false);
+}
+
+Awaitable<void> RedirectToExplicitAddress(Exchange& exchange, std::string_view path) {
   exchange.notes().service = "page";
   ResponseHead head{.status = 302, .content_type = "", .headers = {}};
-  head.headers.emplace_back("Location", std::move(place));
-  const Status sent = co_await exchange.response().Send(std::move(head), "");
-  static_cast<void>(sent);
-  co_return true;
+  head.headers.emplace_back("Location", fmt::format(".{}.git", path.substr(path.rfind('/'))));
+  return SendWhole(exchange, std::move(head), "");
 }
 
 }  // namespace quorate::http

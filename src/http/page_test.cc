@@ -38,12 +38,32 @@ TEST_F(PageTest, IsCompressedOnlyForClientsThatAcceptIt) {
   EXPECT_LT(packed.size(), plain.size() / 2);
 }
 
-TEST_F(PageTest, ABrowserWithTheUrlOfARepositoryFindsItsPage) {
-  const std::string html = "Accept: text/html,*/*\r\n";
-  EXPECT_THAT(Request("GET", "/group/pro%20ject.git", html),
-              HasSubstr("Location: ./../#/repository/group%2Fpro%20ject\r\n"));
+TEST_F(PageTest, FindsItsFilesFromTheAddressOfEveryView) {
+  const auto links_from = [this](const std::string& target, const std::string& root) {
+    const std::string page = Request("GET", target, "Accept: text/html,*/*\r\n");
+    EXPECT_THAT(page, HasSubstr("Content-Security-Policy: default-src 'self'")) << target;
+    EXPECT_THAT(page, HasSubstr("src=\"" + root + "-/page.js\"")) << target;
+  };
+  links_from("/tool", "./");
+  links_from("/team/", "./../");
+  links_from("/-/account", "./../");
+  links_from("/team/my%20tool.git", "./../");
+  links_from("/team/tool/", "./../../");
+  links_from("/team/tool.git/", "./../../");
+  links_from("/team/tool.git/-/file?path=info/refs", "./../../../");
+  links_from("/a/info/lfs/locks.git", "./../../../");
+  links_from("/a/raw/b/c.git/-/tags", "./../../../../../");
+}
+
+TEST_F(PageTest, LeavesOtherAddressesAlone) {
   EXPECT_EQ(Status(Request("GET", "/group/project.git")), "404") << "for other clients";
-  EXPECT_NE(Status(Request("GET", "/a.git/info/refs?service=git-upload-pack", html)), "302");
+  for (const char* target : {"/a.git/info/refs?service=git-upload-pack", "/a/info/refs",
+                             "/a.git/HEAD", "/a/raw/main/file", "/a.git/raw/main/b.git/-/tags",
+                             "/a/archive/v1.zip", "/a/info/lfs/locks", "/a.git?go-get=1",
+                             "/api/v1/a.git/-/tags", "/-/other.js", "//a", "/%2Fa", "/.git"}) {
+    EXPECT_THAT(Request("GET", target, "Accept: text/html\r\n"), Not(HasSubstr("page.js")))
+        << target;
+  }
 }
 
 }  // namespace

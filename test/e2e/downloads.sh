@@ -88,7 +88,8 @@ test_expect_success 'repositories with raw or archive in their names work, and t
   get team/archive/archive/main.tar | tar -xO | cmp - other/run && get team/archive/old/archive/main.tar | tar -xO | cmp - other/run &&
   same "$(status_of a/raw/b/c/raw/main/run)" 404 && grep "write .git" body &&
   get team/tool/raw/v1/run --header "Accept: text/html" | cmp - w/run && same "$(status_of a/raw/b/c --header "Accept: text/html")" 302 &&
-  same "$(status_of team/tool/raw/v1/run.git --header "Accept: text/html")" 302'
+  get a/raw/b/c --location --header "Accept: text/html" | grep page.js &&
+  get team/tool/raw/v1/run.git --header "Accept: text/html" | grep page.js'
 
 test_expect_success 'a rename changes no byte at the old URLs' '
   get "$api/archive?rev=v1" >before && quorate repo rename team/tool team/kit &&

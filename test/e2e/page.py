@@ -5,78 +5,17 @@ usage: page.py URL TOKEN [SCENARIO...]
 """
 
 import base64
-import os
 import sys
-import tempfile
-from pathlib import Path
 
-from browser import DOWN, ENTER, ESCAPE, TAB, Browser
+from browser import DOWN, ENTER, ESCAPE, TAB
+from page_driver import Page, run_scenarios
 
 URL, TOKEN = sys.argv[1:3]
 
-# Runs before the page. It records errors, and lets a test hold requests back (`held`) or answer them (`fake`).
-PROBE = """{
-  const fail = (what) => sessionStorage.failures = `${sessionStorage.failures ?? ''} ${what}`;
-  addEventListener('error', (event) => fail(event.error?.stack ?? event.message));
-  addEventListener('unhandledrejection', (event) => fail(event.reason.stack));
-  addEventListener('securitypolicyviolation', ({violatedDirective: rule, blockedURI}) =>
-      (window.parsesInlineCode && rule.endsWith('-attr')) || fail(`${rule} ${blockedURI}`));
-  const real = fetch;
-  const send = async (to, how) => {
-    window.credentials = new Request(to, how).credentials;
-    const answer = window.fake?.(to) ?? await real(to, how);
-    const json = await answer.clone().json().catch(() => ({}));
-    return Object.assign(answer, {json: async () => json});
-  };
-  window.fetch = (to, how) => !window.held ? send(to, how) : new Promise((resolve) => held.push(async () => resolve(await send(to, how))));
-}"""
 
-
-class Page(Browser):
-    def settle(self) -> None:
-        self.wait("visit.shownAddress === currentAddress().base")
-
-    def go(self, view: str, query: str = "", repository: str = "platform%2Fbilling") -> None:
-        self.run("location.hash = arguments[0]", f"#/{view}/{repository}?{query}")
-        self.settle()
-
-    def follow(self, label: str) -> None:
-        self.click(label)
-        self.settle()
-
-    def back(self) -> None:
-        self.run("return new Promise((resolve) => { addEventListener('hashchange', () => resolve()); history.back(); })")
-        self.settle()
-
-    def texts(self, selector: str) -> list[str]:
-        return list(self.value("all(arguments[0]).map((it) => it.textContent)", selector))
-
-    def wait_in_window(self, element: str) -> None:
-        self.wait("((box) => box?.bottom > 0 && box.top < innerHeight)(document.getElementById(arguments[0])?.getBoundingClientRect())", element)
-
-    def enter(self, text: str) -> None:
-        self.paste(text)
-        self.press(ENTER)
-
-    def check_widths(self) -> None:
-        for width in (360, 1100):
-            self.resize(width, 760)
-            self.wait("innerWidth === arguments[0]", width)
-            overflow = self.value("document.documentElement.scrollWidth - document.documentElement.clientWidth")
-            assert overflow <= 0, f"{self.value('location.hash')} is wider than {width} pixels"
-            assert self.value("all('.id, time').every((it) => it.getClientRects().length < 2)"), "ids and dates take one line"
-
-    def download(self, name: str) -> bytes:
-        with tempfile.TemporaryDirectory() as folder:
-            saved = Path(folder, name)
-            self.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
-            self.click("Download")
-            self.until(lambda: os.listdir(folder) == [name] and saved.stat().st_size > 0, "the download")
-            return saved.read_bytes()
-
-    def check_download(self) -> None:
-        self.go("file", "path=src/tax.py")
-        assert b"RATES" in self.download("tax.py")
+def check_download(page: Page) -> None:
+    page.go("file", "path=src/tax.py")
+    assert b"RATES" in page.download("tax.py")
 
 
 def sign_in(page: Page) -> None:
@@ -87,7 +26,7 @@ def sign_in(page: Page) -> None:
     page.run("AbortSignal.timeout = () => undefined")  # A slow disk must not make the page give up on the session.
     page.enter(TOKEN)
     page.wait_for("3 of 3 repositories")
-    page.wait_for(" objects")
+    page.wait_for("no push yet")
     assert page.value("document.cookie") == "" and TOKEN not in page.value("JSON.stringify([sessionStorage, localStorage])")
 
 
@@ -104,7 +43,7 @@ def keyboard_leads_to_a_file(page: Page) -> None:
     page.wait("document.title === 'src/tax.py at main - platform/billing - Quorate'")
     page.run("one('.skip').focus()")
     page.press(ENTER)
-    assert page.value("document.activeElement.id + location.hash").startswith("main#/file/"), "skipping stays here"
+    assert page.value("document.activeElement.id + location.hash") == "main", "skipping stays here"
     page.press("?")
     page.wait_for("Make the address permanent")
     page.press(ENTER)
@@ -119,7 +58,7 @@ def overview_has_a_readme_whose_links_work(page: Page) -> None:
     page.wait("one('.markdown img')?.naturalWidth === 80 && one('.markdown .hljs-keyword')")
     page.follow("the rates")
     page.wait_in_window("user-content-france")
-    page.run("location.hash = fragmentLink('top')")
+    page.run("location.hash = 'top'")
     page.wait("document.activeElement === main && main.getBoundingClientRect().top > -1")
     page.back()
     page.back()
@@ -142,7 +81,7 @@ def lfs_files_show_their_content(page: Page) -> None:
 
 
 def missing_places_lead_on(page: Page) -> None:
-    page.go("file-history", "path=src/vat.py", "Platform%2FBilling")
+    page.go("file-history", "path=src/vat.py", "Platform/Billing")
     page.follow("platform/billing")
     page.run("one('.commits .button').click()")
     page.follow("Show its last version")
@@ -204,7 +143,7 @@ def lines_have_links(page: Page) -> None:
     assert copied.startswith('"""Taxes."""\n\nRATES = {"de": 19, "fr": 20}\n\n\ndef tax(amount, country):\n    return'), copied
     page.run("one('#L6 a').click(); one('#L3 a').dispatchEvent(new MouseEvent('click', {shiftKey: true, bubbles: true, cancelable: true}))")
     page.press("y")
-    page.wait("/rev=[0-9a-f]{40}&path=src.tax.py#L3-L6$/.test(location.hash)")
+    page.wait("/rev=[0-9a-f]{40}&path=src.tax.py#L3-L6$/.test(location.href)")
     page.settle()
     page.follow("Blame")
     assert page.value("all('.selected').map((it) => it.id)") == ["L3", "L4", "L5", "L6"]
@@ -213,7 +152,7 @@ def lines_have_links(page: Page) -> None:
     page.wait("one('.selected')?.id === 'L3'")
     page.follow("Preview")
     assert page.texts(".markdown h1") == ["Billing"]
-    page.check_download()
+    check_download(page)
 
 
 def long_file_is_usable_before_it_has_colors(page: Page) -> None:
@@ -271,6 +210,37 @@ def history_leads_to_diffs(page: Page) -> None:
     page.wait_for("3 changed files")
 
 
+def changed_words_are_marked(page: Page) -> None:
+    page.go("commit", "rev=main")
+    assert page.texts(".added mark") == ["round(", ", 2)"] and not page.texts(".removed mark")
+    patch = "@@ -1 +1,2 @@\n-a = sum(b, c) + d\n\\ No newline at end of file\n+# Something else\n+x = sum(b, c) + y z\n"
+    page.run("fill(main, patchBlock({patch: arguments[0], new: {path: 'f'}}))", patch)
+    assert page.texts("mark") == ["a", "d", "x", "y z"]
+
+
+def references_have_their_own_dates_and_messages(page: Page) -> None:
+    page.go("tags", repository="website")
+    page.wait("/tagged Mar \\d+, 2021/.test(main.innerText)")
+    assert "First release" in page.text() and "<b>Faster" not in page.text()
+    page.run("one('.story summary').click()")
+    page.wait_for("<b>Faster")
+    page.resize(390, 800)
+    page.go("branches")
+    page.wait("/committed Nov \\d+, 2023/.test(main.innerText)")
+    page.go("history", repository="website")
+    assert page.texts(".commits .badge") == ["main", "first"]
+    page.go("history")
+    assert page.texts(".commits .badge") == ["main", "v1.1", "v1.10", "v1.100", "+1,197"]
+    page.check_widths()
+
+
+def code_begins_high_on_a_phone(page: Page) -> None:
+    page.resize(390, 800)
+    page.go("file", "path=src/tax.py")
+    assert page.value("one('#L1').getBoundingClientRect().top") < 350
+    page.check_widths()
+
+
 def search_leads_to_a_line(page: Page) -> None:
     page.go("pushes")
     page.press("/")
@@ -295,14 +265,15 @@ def views_take_two_rounds_and_fit_a_phone(page: Page) -> None:
         "branches?",
         "tags?",
         "pushes?",
-        "account?",
-        "cluster?",
+        "settings?",
+        "/platform/",
+        "/-/new",
+        "/-/account",
+        "/-/cluster",
     ]
     titles = set()
     for view in views:
-        page.run("window.held = []; addEventListener('hashchange', () => window.left = location.hash, {once: true})")
-        page.run("location.hash = arguments[0]", "#/" + view.replace("?", "/platform%2Fbilling?"))
-        page.wait("window.left === location.hash")
+        page.run("window.held = []; navigate(arguments[0])", view if view.startswith("/") else f"/platform/billing.git/-/{view}")
         for _ in range(2):
             page.run("return Promise.allSettled(held.splice(0).map((send) => send())).then(() => null)")
         assert page.value("held.length") == 0 and not page.texts("main[aria-busy], .tabs ~ .warning, .results .warning:not(:empty)"), view
@@ -313,7 +284,10 @@ def views_take_two_rounds_and_fit_a_phone(page: Page) -> None:
 
 
 def empty_repository_shows_how_to_push(page: Page) -> None:
-    page.go("repository", repository="tools%2Fold")
+    page.run("window.fake = (to) => to.endsWith('/server') ? Response.json({ssh_base: 'ssh://code@127.0.0.1:2222/'}) : null")
+    page.go("repository", repository="tools/old")
+    page.run("window.fake = null")
+    assert page.value("all('.clone input')[1].value") == "ssh://code@127.0.0.1:2222/tools/empty.git"
     page.wait_for(f"git remote add origin {URL}/tools/empty.git")
     assert "tools/old was renamed to tools/empty." in page.text()
     page.check_widths()
@@ -329,7 +303,7 @@ def credentials_can_be_managed(page: Page) -> None:
     page.check_widths()
     page.run("one('#key-name').value = 'desk'; one('#key').focus()")
     page.enter("nonsense")
-    page.wait("one('form:last-child .warning').textContent")
+    page.wait("one('form:last-child .warning')")
     page.run("one('#key').value = ''")
     page.enter("ssh-ed25519 " + base64.b64encode(b"\0\0\0\x0bssh-ed25519\0\0\0\x20" + b"k" * 32).decode())
     page.wait_for("The key desk was added.")
@@ -344,7 +318,7 @@ def cluster_is_shown_in_the_dark(page: Page) -> None:
     page.scheme("dark")
     page.wait("getComputedStyle(document.body).backgroundColor !== arguments[0]", light)
     page.follow("Cluster")
-    for text in ("Short of replicas", "Replicas behind", "Pushes that wait"):
+    for text in ("Short of replicas", "Replicas behind", "Pushes that wait", "No node reports a backup"):
         page.wait_for(text)
     assert page.value("window.credentials") == "same-origin", "a proxy gets its cookie"
 
@@ -367,14 +341,14 @@ def tabs_share_the_session(page: Page) -> None:
 def token_stays_in_the_tab_without_a_majority(page: Page) -> None:
     """Begins at the form for signing in."""
     page.run("""window.fake = (to) => ({
-        'api/v1/session': new Response('', {status: 503}),
-        'api/v1/repositories': Response.json({repositories: []}, {headers: {'Quorate-Stale': 90}}),
+        '/api/v1/session': new Response('', {status: 503}),
+        '/api/v1/repositories': Response.json({repositories: []}, {headers: {'Quorate-Stale': 90}}),
     })[to]""")
     page.enter(TOKEN)
     page.wait_for("Sign out")
     page.follow("Repositories")
     page.wait_for("This data may be stale")
-    page.check_download()
+    check_download(page)
     assert "stale" not in page.text()
     page.click("Sign out")
     page.wait("one('#token') && !sessionStorage.token")
@@ -391,6 +365,9 @@ SCENARIOS = [
     long_file_is_usable_before_it_has_colors,
     thousands_of_references_can_be_reached,
     history_leads_to_diffs,
+    changed_words_are_marked,
+    references_have_their_own_dates_and_messages,
+    code_begins_high_on_a_phone,
     search_leads_to_a_line,
     views_take_two_rounds_and_fit_a_phone,
     empty_repository_shows_how_to_push,
@@ -400,27 +377,5 @@ SCENARIOS = [
     token_stays_in_the_tab_without_a_majority,
 ]
 
-
-def run_scenarios(page: Page, names: list[str]) -> None:
-    page.command("Page.addScriptToEvaluateOnNewDocument", source=PROBE)
-    page.call("/timeouts", {"script": 100_000})  # Some scripts wait for the server, and the default is 30 seconds.
-    page.resize(1100, 760)
-    page.scheme("light")
-    by_name = {scenario.__name__: scenario for scenario in SCENARIOS}
-    for scenario in [sign_in, *(by_name[name] for name in names or by_name)]:
-        scenario(page)
-        assert not (failures := page.value("sessionStorage.failures")), f"{scenario.__name__}: {failures}"
-        hosts = page.value("performance.getEntriesByType('resource').map((entry) => new URL(entry.name).origin)")
-        assert set(hosts) <= {URL}, f"a request went to another host: {set(hosts)}"
-
-
-def main() -> None:
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
-        page = Page(profile)
-        try:
-            run_scenarios(page, sys.argv[3:])
-        finally:
-            page.close()
-
-
-main()
+BY_NAME = {scenario.__name__: scenario for scenario in SCENARIOS}
+run_scenarios([sign_in, *(BY_NAME[name] for name in sys.argv[3:] or BY_NAME)])

@@ -17,6 +17,8 @@ webhook_fails() { "$QUORATE" webhook list website --server "$url" | grep failed 
 git -C "$work/b" push --quiet "$url/website.git" main~3:refs/heads/main && eventually webhook_fails || exit 1
 "$QUORATE" repo create tools/old --server "$url" >/dev/null && "$QUORATE" repo rename tools/old tools/empty --server "$url" >/dev/null || exit 1
 git -C "$work/b" push --quiet "$url/platform/billing.git" main main:feature/search 'refs/tags/*' 'refs/pull/*' || exit 1
+GIT_COMMITTER_DATE='2021-03-15T12:00:00Z' git -C "$work/b" tag --message 'First release' --message '<b>Faster' first main~3 || exit 1
+git -C "$work/b" push --quiet "$url/website.git" first || exit 1
 
 # add_lfs_file PATH CONTENT: uploads the content and writes its pointer.
 add_lfs_file() {

@@ -92,6 +92,9 @@ std::variant<GitTarget, TargetRefusal> ParseGitTarget(std::string_view target) {
   if (!path) {
     return MalformedPath();
   }
+  if (*path == "/info/refs" || path->find(".git/-/") != std::string::npos) {
+    return TargetRefusal{TargetRefusal::Kind::kNotFound, std::string(kCloneUrlHint)};
+  }
   if (const auto name = FindNameBefore(*path, "/info/refs")) {
     return MakeInfoRefs(*name, query);
   }

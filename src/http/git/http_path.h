@@ -11,6 +11,11 @@
 
 namespace quorate::http {
 
+// For Git, if it was given the address of the server or of a view of the page.
+inline constexpr std::string_view kCloneUrlHint =
+    "this address is for browsers. The URL to clone is SERVER/NAME.git, as the page of the "
+    "repository shows it";
+
 struct GitTarget {
   enum class Endpoint : std::uint8_t {
     kInfoRefs,       // GET  NAME[.git]/info/refs?service=...

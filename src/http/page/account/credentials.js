@@ -32,9 +32,9 @@ function removalButton(caller, label, kind, name) {
 }
 
 function tokenForm(caller) {
-  const name = element('input', {id: 'token-name', required: true});
-  const level =
-      element('select', {id: 'token-level'}, ['read', 'write', 'admin'].map((one) => element('option', {}, one)));
+  const name = nameField('token-name', {required: true, placeholder: 'my-laptop'});
+  const option = (value) => element('option', {value, selected: value === 'write'}, tokenLevelName(value));
+  const level = element('select', {id: 'token-level'}, ['read', 'write', 'admin'].map(option));
   const scope = element('input', {id: 'token-scope', value: '*', required: true});
   const days = element('input', {id: 'token-days', type: 'number', min: 1, max: 36500, value: 90});
   const fields = [
@@ -54,7 +54,7 @@ function tokenForm(caller) {
 }
 
 function keyForm(caller) {
-  const name = element('input', {id: 'key-name', required: true});
+  const name = nameField('key-name', {required: true, placeholder: 'my-laptop'});
   const key = element('input', {id: 'key', required: true, size: 50, placeholder: 'ssh-ed25519 AAAA...'});
   return submitting('Add key', [labelled('Name', name), labelled('Public key', key)], async () => {
     const body = {name: name.value.trim(), key: key.value.trim()};
@@ -64,7 +64,7 @@ function keyForm(caller) {
 }
 
 function tokenRow(caller, {name, level, scope, expires_unix: expires, last_used_unix: used}) {
-  return [name, level, scope, day(expires), day(used), removalButton(caller, 'Revoke', 'token', name)];
+  return [name, tokenLevelName(level), scope, day(expires), day(used), removalButton(caller, 'Revoke', 'token', name)];
 }
 
 function tokenTable(caller, tokens) {
@@ -86,6 +86,11 @@ async function credentialsView(place, outcome) {
   if (!caller?.user) {
     return caller === null ? signInView() : repositoriesView();
   }
+  if (caller.token_limits) {
+    const advice =
+        ' To manage tokens and keys, sign in with a token that has all your rights, or ask an administrator.';
+    return titled('Tokens and keys', notice(tokenLimits(caller), advice));
+  }
   const [{tokens}, {keys}] = await Promise.all(['token', 'key'].map((kind) => ask(credentialsPath(caller, kind))));
   return titled(
       'Tokens and keys',
@@ -94,6 +99,8 @@ async function credentialsView(place, outcome) {
       tokens.length > 0 ? tokenTable(caller, tokens) :
                           box(null, placeholder('You have no token. Git takes one as the password.')),
       tokenForm(caller),
+      hint(
+          'A token never has more rights than you. Only one with all your rights and the scope * manages tokens and keys.'),
       heading('SSH keys'),
       keys.length > 0 ? keyTable(caller, keys) : box(null, placeholder('You have no key.')),
       keyForm(caller));

@@ -2,7 +2,7 @@
 'use strict';
 
 function providerButton({name}) {
-  const href = `api/v1/session/provider?view=${encodeURIComponent(location.hash.slice(1))}`;
+  const href = apiUrl(`session/provider?view=${encodeURIComponent(addressAsFragment())}`);
   return buttonLink(href, span('cut', `Sign in with ${name}`), {class: 'button primary', 'data-focus': true});
 }
 
@@ -19,6 +19,9 @@ async function signInView() {
       'Sign in',
       provider && [providerButton(provider), element('p', {class: 'faint or'}, 'or')],
       byToken,
-      div('faint', 'Use the token that Git takes as the password.'));
-  return {title, content: div('box sign-in', content)};
+      hint(
+          'Use the token that Git takes as the password. ',
+          provider ? `To make one, sign in with ${provider.name}, or ask an administrator of this server.` :
+                     'An administrator of this server gives you the first one.'));
+  return {title, content: div('box lone-form', content)};
 }

@@ -29,10 +29,10 @@ async function saveDownload(url) {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
-// A plain link cannot carry the token. Only the page's own links to downloads begin with "./".
+// A plain link cannot carry the token.
 function downloadWithTabToken(event) {
-  const anchor = event.target.closest('a[href^="./"]');
-  if (anchor && tabToken()) {
+  const anchor = event.target.closest('a[href]');
+  if (anchor && tabToken() && isDownloadLink(anchor.getAttribute('href'))) {
     event.preventDefault();
     saveDownload(anchor.href).catch((error) => main.prepend(warning(error.message)));
   }

@@ -12,8 +12,7 @@ function compareBar(place, isDirect) {
       revisionChooser({...place, rev: place.base}, (base) => linkWith({base}), 'from'),
       buttonLink(linkWith({base: place.rev, rev: place.base}), icon('compare'), iconOnly('Swap')),
       revisionChooser(place, (rev) => linkWith({rev}), 'to'),
-      div('controls',
-          checkbox('Since the merge base', !isDirect, () => location.assign(compareLink(place, !isDirect)))));
+      div('controls', checkbox('Since the merge base', !isDirect, () => navigate(compareLink(place, !isDirect)))));
 }
 
 function comparison(place, commitsPath, first, diff) {
@@ -31,7 +30,7 @@ function comparison(place, commitsPath, first, diff) {
 async function compareView(asked) {
   const base = asked.base || 'HEAD';
   const isDirect = asked.options.has('direct');
-  const commitsPath = placeRoute('commits', asked, `&base=${base}&limit=20`);
+  const commitsPath = placeRoute('commits', asked, `&base=${base}&refs=true&limit=20`);
   // Without a merge base there is no diff, but the choosers and the commits are still of use.
   const [first, diff] = await Promise.all([
     read(commitsPath).catch(nullIfEmpty(asked)),

@@ -107,8 +107,7 @@ function downloadNote(place, {commit, lfs, problem}) {
 
 // A link to lines of a document means its source.
 function redirectToSource(place) {
-  location.replace(placeLink('file', place, `&source=true#${currentAddress().fragment}`));
-  return never();
+  return redirect(placeLink('file', place, `&source=true#${currentAddress().fragment}`));
 }
 
 // Returns null for a file that is shown as code.
@@ -162,7 +161,7 @@ async function fileView(asked) {
       place,
       {tab: 'Files', title: placeTitle(place)},
       placeBar('file', place, fileHistoryButton(place), permalink('file', place, file.commit, source)),
-      div('box padded', lastCommit),
+      div('box padded file-commit', lastCommit),
       file.type === 'file' && rendered?.problem && warning(rendered.problem),
       fileBox(place, file, fileBody(place, file, rendered, wantsSource)));
 }

@@ -6,7 +6,8 @@ function tabLink(href, label, isCurrent, attributes) {
 }
 
 function repositoryTabs({name, rev}, current) {
-  const tab = (label, symbol, href, attributes) => tabLink(href, [icon(symbol), label], label === current, attributes);
+  const tab = (label, symbol, href, attributes) =>
+      tabLink(href, [icon(symbol), span('label', label)], label === current, attributes);
   return element(
       'nav',
       {class: 'tabs', 'aria-label': 'Repository'},
@@ -15,14 +16,23 @@ function repositoryTabs({name, rev}, current) {
       tab('Branches', 'branch', repositoryLink(name, 'branches')),
       tab('Tags', 'tag', repositoryLink(name, 'tags')),
       tab('Compare', 'compare', placeLink('compare', {name, rev})),
-      tab('Pushes', 'push', repositoryLink(name, 'pushes')));
+      tab('Pushes', 'push', repositoryLink(name, 'pushes')),
+      tab('Settings', 'settings', repositoryLink(name, 'settings'), {class: 'to-settings', 'aria-label': 'Settings'}));
 }
 
 function quickSearch({name, rev}) {
   const field = searchField('Search code', {'data-key': '/'});
-  const submit = () => location.assign(searchLink({name, rev}, {q: field.value}));
+  const submit = () => navigate(searchLink({name, rev}, {q: field.value}));
   const toFile = buttonLink(searchLink({name, rev}, {in : 'names'}), 'Go to file', {'data-key': 't'});
-  return form({class: 'quick-search', role: 'search'}, submit, field, toFile);
+  const toSearch =
+      buttonLink(searchLink({name, rev}, {}), icon('search'), {class: 'button narrow-only', 'aria-label': 'Search'});
+  return [form({class: 'quick-search wide-only', role: 'search'}, submit, field, toFile), toSearch];
+}
+
+function repositoryHeading(name) {
+  const prefix = name.slice(0, name.lastIndexOf('/') + 1);
+  return element(
+      'h1', {}, prefix && span('prefix', scopeLink(prefix)), link(repositoryLink(name), name.slice(prefix.length)));
 }
 
 // Returns a view. `place` comes from located(), and `tab` is the label of the current tab.
@@ -31,9 +41,7 @@ function framed(place, {tab, title}, ...content) {
   return {
     title: title ? `${title} - ${name}` : name,
     content: [
-      div('repository-head',
-          element('h1', {}, link(repositoryLink(name), name)),
-          tab !== 'Search' && quickSearch(place)),
+      div('repository-head', repositoryHeading(name), tab !== 'Search' && quickSearch(place)),
       repositoryTabs(place, tab),
       formerName && notice(`${formerName} was renamed to `, link(repositoryLink(name), name), '.'),
       content,

@@ -7,7 +7,7 @@ const kHighlightMillis = 10_000;
 const kPaintMillis = 8;
 const kTokensOfLineMax = 2000;
 
-const kWorkerUrl = '-/highlight.js';
+const kWorkerUrl = new URL('highlight.js', document.currentScript.src).href;
 const workerPolicy = globalThis.trustedTypes?.createPolicy('worker', {createScriptURL: () => kWorkerUrl});
 
 let highlightWorker = null;

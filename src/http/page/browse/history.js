@@ -1,6 +1,18 @@
 // Lists of commits. The history of a file continues past its renames.
 'use strict';
 
+const kLabelsOfCommit = 4;
+
+function referenceLabels(name, {refs = [], ref_count: count}) {
+  const label = ({ref, ref_escaped: rev}) => element(
+      'a',
+      {class: 'badge', href: topLink({name, rev}), title: ref},
+      revisionIcon(ref),
+      span('cut', shortReference(ref)));
+  const more = count > kLabelsOfCommit && span('badge', `+${(count - kLabelsOfCommit).toLocaleString('en')}`);
+  return [refs.slice(0, kLabelsOfCommit).map(label), more];
+}
+
 function commitRow(place, commit) {
   const {name} = place;
   const path = commit.path_escaped || place.path;
@@ -10,7 +22,7 @@ function commitRow(place, commit) {
   const byline =
       div('byline', commit.author?.name, ' · ', timeOf(commit.author), wasRenamed && [' · as ', code(commit.path)]);
   return listRow(
-      div('grow', subject, byline),
+      div('grow', div('labelled', subject, referenceLabels(name, commit)), byline),
       commitLink(name, commit.id),
       buttonLink(then, icon('files'), iconOnly('Browse at this commit')));
 }
@@ -30,14 +42,14 @@ function nullIfEmpty({rev, base}) {
 
 async function historyView(asked, isFile) {
   const follows = isFile && asked.options.get('follow') !== 'false';
-  const path = placeRoute('commits', asked, follows ? '&follow=true' : '');
+  const path = placeRoute('commits', asked, `&refs=true&follow=${follows}`);
   const first = await read(path).catch(nullIfEmpty(asked));
   if (!first) {
     return overviewView({...asked, path: ''});
   }
   const place = located(asked, first);
   const view = isFile ? 'file-history' : 'history';
-  const toggle = () => location.assign(placeLink(view, place, follows ? '&follow=false' : ''));
+  const toggle = () => navigate(placeLink(view, place, follows ? '&follow=false' : ''));
   return framed(
       place,
       {tab: 'Commits', title: `History of ${placeTitle(place)}`},

@@ -75,7 +75,7 @@ class LineSelection {
       this.#line(number).classList.add('selected');
     }
     for (const anchor of main.querySelectorAll('[data-keeps-lines]')) {
-      anchor.setAttribute('href', `#${anchor.hash.split('#')[1]}${range ? `#${linesFragment(range)}` : ''}`);
+      anchor.setAttribute('href', `${anchor.pathname}${anchor.search}${range ? `#${linesFragment(range)}` : ''}`);
     }
   }
 }

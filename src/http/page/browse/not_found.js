@@ -26,13 +26,20 @@ async function missingPathView(asked, view) {
 }
 
 async function missingRepositoryView(error, {name, view, query, fragment}) {
+  if (view === 'repository' && await isKnownPrefix(name)) {
+    return redirect(repositoryLink(name, 'prefix'));
+  }
   const {repositories} = await read('repositories');
   const similar =
       repositories.filter((other) => other.name !== name && other.name.toLowerCase() === name.toLowerCase());
   const rest = (query && `?${query}`) + (fragment && `#${encodeURIComponent(fragment)}`);
   const offer = (other) => notice('Did you mean ', link(repositoryLink(other.name, view) + rest, other.name), '?');
+  const create = similar.length === 0 && mayCreate(await visit.caller, name) && creationButton('Create it', name);
   return titled(
-      'Not found', warning(error.message), similar.map(offer), failureControls(buttonLink('#/', 'All repositories')));
+      'Not found',
+      warning(error.message),
+      similar.map(offer),
+      failureControls([buttonLink(kRoot, 'All repositories'), create]));
 }
 
 // Returns null if it has nothing to add to the server's message.

@@ -5,8 +5,10 @@ const kSummaryRows = 5;
 
 function cloneUrls(name, server) {
   const path = `${escapedPath(name)}.git`;
-  const http = new URL(`./${path}`, server.url ? `${server.url}/` : location).href;
-  return {http, ssh: server.ssh && `ssh://git@${location.hostname}/${path}`};
+  const http = new URL(`./${path}`, server.url ? `${server.url}/` : location.origin + kRoot).href;
+  const base = 'ssh_base' in server ? server.ssh_base : server.ssh && `ssh://git@${location.hostname}/`;
+  // Git decodes escapes only in a URL, not in the form HOST:PATH.
+  return {http, ssh: base ? base + (base.includes('://') ? path : `${name}.git`) : null};
 }
 
 function cloneFields({http, ssh}) {
@@ -24,9 +26,10 @@ function aboutSection({head}, {storage, forked_from: origin, former_names: forme
   return element('section', {}, heading('About'), about);
 }
 
-async function referenceSummary({name, head}, kind) {
-  const {first} = await referencePages(name, kind, {count: kSummaryRows});
-  const row = (reference) => listRow(referenceChoice(topLink({name, rev: reference.ref_escaped}), reference, head));
+async function referenceSummary({name, head}, kind, rulesRead) {
+  const [{first}, rules] = await Promise.all([referencePages(name, kind, {count: kSummaryRows}), rulesRead]);
+  const row = (reference) => listRow(append(
+      referenceChoice(topLink({name, rev: reference.ref_escaped}), reference, head), protectionMark(rules, reference)));
   return first.refs.length > 0 && [
     heading(link(repositoryLink(name, kind.view), kind.title), ' ', referenceCount(first.answer)),
     rowList('plain', first.refs.map(row)),
@@ -42,7 +45,9 @@ async function pushSummary({name}) {
 }
 
 function sidebar(place, repository, urls) {
-  const summaries = [referenceSummary(place, kBranches), referenceSummary(place, kTags), pushSummary(place)];
+  const rules = readRulesForMarks(place.name);
+  const summaries =
+      [referenceSummary(place, kBranches, rules), referenceSummary(place, kTags, rules), pushSummary(place)];
   return element(
       'aside',
       {},
@@ -94,11 +99,12 @@ async function overviewView(asked) {
     read(repositoryPath(asked.name)),
     read('server'),
   ]);
-  const place = located(asked, {repository: repository.name, head: repository.head.replace(/^ref: /, '')});
+  const place = locatedIn(asked, repository);
   const urls = cloneUrls(place.name, server);
   const files = folder ? folderParts(place, folder, readme) : later(div('results'), withoutFiles(place, urls));
   return framed(
       place,
       {tab: 'Files', title: place.rev !== 'HEAD' && revisionName(place)},
+      Boolean(repository.description) && element('p', {class: 'description'}, repository.description),
       div('overview', div('files', files), sidebar(place, repository, urls)));
 }

@@ -18,17 +18,17 @@ function located(place, {repository = place.name, head}) {
   return {...place, name: repository, head, formerName: repository === place.name ? null : place.name};
 }
 
+// The same for the answer that describes the repository.
+function locatedIn(place, {name, head}) {
+  return located(place, {repository: name, head: head.replace(/^ref: /, '')});
+}
+
 function escapedPath(text) {
   return text.split('/').map(encodeURIComponent).join('/');
 }
 
-function repositoryLink(name, view = 'repository') {
-  return `#/${view}/${encodeURIComponent(name)}`;
-}
-
 function placeLink(view, {name, rev, path}, more = '') {
-  // A name that ends like a link to a line must not be taken for one.
-  return `${repositoryLink(name, view)}?rev=${rev}${path ? `&path=${path}` : ''}${more}`.replace(/%23L/g, '%23%4C');
+  return `${repositoryLink(name, view)}?rev=${rev}${path ? `&path=${path}` : ''}${more}`;
 }
 
 function topLink({name, rev}) {
@@ -59,14 +59,14 @@ function forDownload(place, commit) {
 }
 
 function rawUrl({name, rev, path}) {
-  return `./${escapedPath(name)}.git/raw/${rev}/${path}`;
+  return `${namePath(name)}.git/raw/${rev}/${path}`;
 }
 
 function archiveUrl(place, format) {
   if (place.path) {
-    return `./api/v1/${placeRoute('archive', place, `&format=${format}&lfs=true`)}`;
+    return apiUrl(placeRoute('archive', place, `&format=${format}&lfs=true`));
   }
-  return `./${escapedPath(place.name)}.git/archive/${place.rev}.${format}`;
+  return `${namePath(place.name)}.git/archive/${place.rev}.${format}`;
 }
 
 function shortReference(reference) {

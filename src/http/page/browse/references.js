@@ -18,7 +18,6 @@ const kAllReferences = {
 };
 
 const kReferencesAsked = 5000;
-const kReferencesWithPushes = 200;
 const kNaturalOrder = new Intl.Collator('en', {numeric: true});
 
 // The highest version is the first tag, and v2.0 stands before v2.0-rc1. The default branch is the first branch.
@@ -59,32 +58,13 @@ function referenceChoice(href, {ref}, head) {
       ref === head && span('badge', 'default'));
 }
 
-// Returns a map from the first references to their last push. That can take seconds, and the list is useful without it.
-async function lastPushes(name) {
-  const {refs} = await read(`${repositoryPath(name)}?refs=${kReferencesWithPushes}`).catch(() => ({refs: []}));
-  return new Map(refs.filter((one) => one.time_unix_micros).map((one) => [one.ref, one]));
-}
-
-function referenceRow({name, head}, reference, pushes) {
-  const pushed = span('faint wide-only');
-  const describe = (push) => push && ['pushed ', time(push.time_unix_micros), push.actor && ` by ${push.actor}`];
-  pushes.then((byName) => fill(pushed, describe(byName.get(reference.ref))));
-  const place = {name, rev: reference.ref_escaped};
-  const downloads = () => kArchiveFormats.map((format) => link(archiveUrl(place, format), format));
-  return listRow(
-      referenceChoice(topLink(place), reference, head),
-      pushed,
-      commitLink(name, reference.peeled ?? reference.id),
-      reference.ref.startsWith(kTags.prefix) ? downloads() : link(placeLink('compare', place), 'Compare'));
-}
-
 async function referencesView(asked, kind) {
   const field = searchField(`Filter ${kind.view}`, {class: 'grow', value: visit.notes.filter, 'data-key': '/'});
   const load = (signal) => referencePages(asked.name, kind, {count: 100, filter: field.value.trim(), signal});
   const pushes = lastPushes(asked.name);
-  const {first} = await load();
+  const [{first}, rules] = await Promise.all([load(), readRulesForMarks(asked.name)]);
   const place = located(asked, first.answer);
-  const render = ({refs}) => refs.map((reference) => referenceRow(place, reference, pushes));
+  const render = ({refs}) => referenceRows(place, refs, rules, pushes);
   const results = new LiveResults(async (signal) => {
     visit.notes.filter = field.value;
     const pages = await load(signal);

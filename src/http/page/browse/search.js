@@ -80,7 +80,7 @@ function searchForm(place, query, results) {
   const inNames = query.in === 'names';
   const label = inNames ? 'Find a file by name' : 'Search code';
   const field = searchField(label, {class: 'grow', value: query.q, 'data-key': '/', 'data-focus': inNames || !query.q});
-  const go = (change) => location.assign(searchLink(place, {...query, q: field.value, ...change}));
+  const go = (change) => navigate(searchLink(place, {...query, q: field.value, ...change}));
   field.addEventListener('input', () => {
     if (inNames) {
       query.q = field.value;

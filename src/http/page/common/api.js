@@ -1,4 +1,4 @@
-// Requests to the JSON API. All URLs are relative, because a proxy may serve the page below a path.
+// Requests to the JSON API.
 'use strict';
 
 class Refused extends Error {
@@ -6,6 +6,10 @@ class Refused extends Error {
     super(message);
     this.status = status;
   }
+}
+
+function apiUrl(path) {
+  return `${kRoot}api/v1/${path}`;
 }
 
 // The function that awaits this does not continue.
@@ -30,9 +34,11 @@ async function ask(path, {method, body, headers, parse, signal = method ? undefi
     },
     credentials: 'same-origin',
   };
-  const answer = await fetch(`api/v1/${path}`, options).catch(() => null);
+  const answer = await fetch(apiUrl(path), options).catch(() => null);
   const content = await (parse && answer?.ok ? parse(answer) : answer?.json())?.catch(() => null);
-  if (!method && signal?.aborted) {
+  if (method) {
+    forgetAnswers();
+  } else if (signal?.aborted) {
     return never();
   }
   if (answer?.ok === false) {

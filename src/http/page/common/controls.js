@@ -1,6 +1,12 @@
 // Buttons, fields and menus.
 'use strict';
 
+const kVerbatim = {
+  autocomplete: 'off',
+  autocapitalize: 'off',
+  spellcheck: 'false'
+};
+
 function button(label, onclick, attributes) {
   return element('button', {type: 'button', onclick, ...attributes}, label);
 }
@@ -38,20 +44,31 @@ function labelled(label, field) {
   return div('field', element('label', {'for': field.id}, label), field);
 }
 
-// A form whose failure is shown below it.
+// A form that shows below it what send() returns, or its failure. It sends one request at a time.
 function submitting(label, fields, send) {
-  const failure = element('p', {class: 'warning', role: 'alert'});
-  const submit = () => send().catch((error) => fill(failure, error.message));
-  return form({class: 'fields'}, submit, fields, element('button', {class: 'primary'}, label), failure);
+  const outcome = div('outcome');
+  const control = element('button', {class: 'primary'}, label);
+  const submit = async () => {
+    if (!control.ariaBusy) {
+      control.ariaBusy = 'true';
+      fill(outcome);
+      fill(outcome, await send().catch((error) => warning(withCode(error.message))));
+      control.ariaBusy = null;
+    }
+  };
+  return form({class: 'fields'}, submit, fields, control, outcome);
 }
 
 function checkbox(label, checked, onchange) {
   return element('label', {class: 'checkbox'}, element('input', {type: 'checkbox', checked, onchange}), label);
 }
 
+function nameField(id, attributes) {
+  return element('input', {id, ...kVerbatim, ...attributes});
+}
+
 function searchField(label, attributes) {
-  const verbatim = {autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false'};
-  return element('input', {type: 'search', placeholder: label, 'aria-label': label, ...verbatim, ...attributes});
+  return element('input', {type: 'search', placeholder: label, 'aria-label': label, ...kVerbatim, ...attributes});
 }
 
 // Browsers offer navigator.clipboard only with HTTPS and on loopback.

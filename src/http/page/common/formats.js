@@ -44,7 +44,7 @@ function counted(count, noun) {
 
 // Small pushes stay in the log for a while, and only packs are counted.
 function packedSize({bytes, objects}) {
-  return bytes === 0 ? 'no objects packed yet' : `${size(bytes)}, ${counted(objects, 'object')}`;
+  return bytes > 0 && `${size(bytes)}, ${counted(objects, 'object')}`;
 }
 
 function shortId(id) {

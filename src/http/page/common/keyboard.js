@@ -48,7 +48,7 @@ function listenToKeys() {
   document.body.addEventListener('keydown', onShortcut);
   document.getElementById('show-keys').addEventListener('click', () => document.getElementById('keys').showModal());
   document.querySelector('.skip').addEventListener('click', (event) => {
-    event.preventDefault();  // The fragment of the address says which view is shown.
+    event.preventDefault();  // The fragment of the address belongs to the view.
     main.focus();
   });
 }

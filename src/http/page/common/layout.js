@@ -9,6 +9,19 @@ function heading(...text) {
   return element('h2', {}, text);
 }
 
+function paragraph(...text) {
+  return element('p', {}, text);
+}
+
+function hint(...text) {
+  return element('p', {class: 'faint'}, text);
+}
+
+// The server's messages name commands between backticks.
+function withCode(text) {
+  return text.split('`').map((part, i) => i % 2 ? code(part) : part);
+}
+
 function notice(...text) {
   return element('p', {class: 'notice', role: 'status'}, text);
 }

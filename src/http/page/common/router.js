@@ -1,40 +1,53 @@
-// Shows the view that the address names: #/VIEW/REPOSITORY?QUERY#FRAGMENT.
+// Shows the view that the address names (addresses.js).
 //
 // A view is an async function of the place (browse/places.js) that returns {title, content}.
 'use strict';
 
-const kViews = new Map([
+const kServerViews = new Map([
+  ['', () => repositoriesView()],
   ['account', credentialsView],
+  ['cluster', clusterView],
+  ['new', newRepositoryView],
+]);
+
+const kRepositoryViews = new Map([
   ['blame', blameView],
   ['branches', (place) => referencesView(place, kBranches)],
-  ['cluster', clusterView],
   ['commit', commitView],
   ['compare', compareView],
   ['file', fileView],
   ['file-history', (place) => historyView(place, true)],
   ['history', (place) => historyView(place, false)],
+  ['prefix', prefixView],
   ['pushes', pushesView],
   ['references', (place) => referencesView(place, kAllReferences)],
   ['repository', folderView],
   ['search', searchView],
+  ['settings', settingsView],
   ['tags', (place) => referencesView(place, kTags)],
   ['tree', folderView],
 ]);
 
-function currentAddress() {
-  // Some chat programs escape the second "#" of a link.
-  const [, target = '', fragment = ''] = location.hash.replace(/%23(L\d+(-L?\d+)?)$/, '#$1').split('#');
-  const [, view, name, query] = target.match(/^\/?([^/?]*)\/?([^?]*?)\/?(?:\?(.*))?$/);
-  return {base: `#${target || '/'}`, view, name: unescaped(name), query: query ?? '', fragment: unescaped(fragment)};
+// Follows a link to a view. A link to the present address loads the view again, or scrolls to its fragment.
+function navigate(href) {
+  if (new URL(href, location).href !== location.href) {
+    history.pushState(null, '', href);
+    return onAddressChange();
+  }
+  const {fragment} = currentAddress();
+  return fragment ? visit.reveal?.(fragment) : redirect(href);
 }
 
-function fragmentLink(fragment) {
-  return `${currentAddress().base}#${encodeURIComponent(fragment)}`;
+// Shows another view in the present entry of the history. A view returns this in place of its content.
+function redirect(href) {
+  history.replaceState(null, '', href);
+  route();
+  return never();
 }
 
 // For a view that has changed by itself. Adds no entry to the history.
-function replaceAddress(hash) {
-  history.replaceState(history.state, '', hash);
+function replaceAddress(href) {
+  history.replaceState(history.state, '', href);
   visit.shownAddress &&= currentAddress().base;
 }
 
@@ -58,6 +71,10 @@ function failureControls(exit) {
   return div('toolbar', button('Try again', () => route()), exit);
 }
 
+async function unknownView() {
+  return titled('Not found', warning('The page has no such view.'), buttonLink(kRoot, 'All repositories'));
+}
+
 async function failureView(error, address) {
   const {name, view} = address;
   if (error.status === 401) {
@@ -67,16 +84,17 @@ async function failureView(error, address) {
   if (explained) {
     return explained;
   }
-  const hasRepository = name !== '' && view !== 'repository';
-  const exit = hasRepository ? buttonLink(repositoryLink(name), `Go to ${name}`) : buttonLink('#/', 'All repositories');
+  const hasRepository = name !== '' && view !== 'repository' && view !== 'prefix';
+  const exit =
+      hasRepository ? buttonLink(repositoryLink(name), `Go to ${name}`) : buttonLink(kRoot, 'All repositories');
   return titled(
       error.status === 404 ? 'Not found' : 'This did not work', warning(error.message), failureControls(exit));
 }
 
 function markCurrentPage(view) {
-  const current = view === 'cluster' || view === 'account' ? `#/${view}` : '#/';
+  const current = view === 'cluster' || view === 'account' ? view : '';
   for (const item of document.querySelectorAll('header nav a')) {
-    item.ariaCurrent = item.hash === current ? 'page' : null;
+    item.ariaCurrent = item.dataset.view === current ? 'page' : null;
   }
 }
 
@@ -111,7 +129,7 @@ async function route(view) {
   const address = currentAddress();
   main.setAttribute('aria-busy', 'true');
   identifyCaller();
-  const build = view ?? kViews.get(address.view) ?? repositoriesView;
+  const build = view ?? (address.name ? kRepositoryViews : kServerViews).get(address.view) ?? unknownView;
   const built = await build(parsePlace(address)).catch((error) => failureView(error, address));
   if (signal.aborted) {
     return;
@@ -125,37 +143,35 @@ async function route(view) {
   }
 }
 
-function onAddressChange() {
+async function onAddressChange() {
   notePosition();
-  if (visit.shownAddress === currentAddress().base) {
+  const meant = linkInFragment();
+  if (meant) {
+    history.replaceState(null, '', meant);
+  }
+  if (visit?.shownAddress === currentAddress().base) {
     continueVisit();
     scrollToPlace();
   } else {
-    route();
+    await route();
   }
 }
 
-// The browser reports no change for a link to the present address. Such a link loads the view again.
-function onLinkToHere(event) {
-  if (event.target.closest('a')?.href !== location.href || event.defaultPrevented || hasModifier(event)) {
-    return;
-  }
-  event.preventDefault();
-  const {fragment} = currentAddress();
-  if (fragment) {
-    visit.reveal?.(fragment);
-  } else {
-    history.replaceState(null, '');
-    route();
+function onLinkClick(event) {
+  const href = event.target.closest('a')?.getAttribute('href');
+  if (href && isViewLink(href) && !event.defaultPrevented && !hasModifier(event) && !event.shiftKey) {
+    event.preventDefault();
+    navigate(href);
   }
 }
 
 document.addEventListener('DOMContentLoaded', () => {
   history.scrollRestoration = 'manual';
-  addEventListener('hashchange', onAddressChange);
-  addEventListener('click', onLinkToHere);
+  document.querySelectorAll('[data-view]').forEach((anchor) => anchor.href = serverLink(anchor.dataset.view));
+  addEventListener('popstate', onAddressChange);
+  addEventListener('click', onLinkClick);
   addEventListener('pagehide', storeNotes);
   listenToKeys();
   listenToSession();
-  route();
+  onAddressChange();
 });

@@ -62,6 +62,11 @@ function storeNotes() {
   sessionStorage.setItem('visits', JSON.stringify([...notesOfVisits]));
 }
 
+// After a write, Back must not show the state before it.
+function forgetAnswers() {
+  cachesOfVisits.forEach(({answers}) => answers.clear());
+}
+
 // Back must not show one user's data to the next.
 function forgetVisits() {
   cachesOfVisits.clear();

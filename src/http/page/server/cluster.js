@@ -3,11 +3,6 @@
 
 const kTroubles = 100;
 
-// Advice names commands between backticks.
-function withCode(text) {
-  return text.split('`').map((part, i) => i % 2 ? code(part) : part);
-}
-
 function troubleOf({available, leader, replicas_missing: missing, fenced}) {
   return !available ? 'no majority' :
       leader === 0  ? 'no leader' :
@@ -82,6 +77,8 @@ async function clusterView() {
           figure('Damaged here', fenced, fenced > 0),
           figure('Being copied', cluster.transfers.length)),
       troubles(cluster.partitions),
+      heading('Backup'),
+      backupFacts(cluster.archive),
       heading('Failing webhooks'),
       webhooks);
 }

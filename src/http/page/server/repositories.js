@@ -5,15 +5,15 @@ const kRepositoriesShown = 500;
 // A node opens a repository to answer for it, so the page asks for few of them by itself.
 const kRepositoriesDetailed = 20;
 
-// The cells for the size and the last push. They stay empty without an answer.
+// The cells for the description and the last push. They stay empty without an answer.
 function repositoryDetails(name) {
-  const [packed, pushed] = [span('faint wide-only'), span('when')];
+  const [about, pushed] = [span('faint cut description'), span('when')];
   Promise.all([read(`${repositoryPath(name)}/log?limit=1`), read(repositoryPath(name))])
-      .then(([{events}, {storage}]) => {
-        fill(packed, packedSize(storage));
+      .then(([{events}, {description}]) => {
+        fill(about, description || null);
         fill(pushed, events.length > 0 ? time(events[0].time_unix_micros) : 'no push yet');
       }, () => {});
-  return [packed, pushed];
+  return [about, pushed];
 }
 
 // details: the cells that were asked for so far, by name.
@@ -24,7 +24,7 @@ function repositoryList(repositories, filter, details) {
     details.set(name, details.get(name) ?? repositoryDetails(name));
   }
   const row = ({name}) =>
-      listRow(element('a', {class: 'choice grow cut', href: repositoryLink(name)}, name), details.get(name));
+      listRow(element('a', {class: 'choice cut', href: repositoryLink(name)}, name), details.get(name));
   const count = span(
       'grow',
       `${found.length} of ${repositories.length} repositories`,
@@ -34,13 +34,7 @@ function repositoryList(repositories, filter, details) {
       shown.length > 0 ? rowList('repositories', shown.map(row)) : placeholder('No name matches.'));
 }
 
-async function repositoriesView() {
-  const [{repositories}, caller] = await Promise.all([read('repositories'), visit.caller]);
-  if (repositories.length === 0) {
-    const advice =
-        placeholder('There is no repository that you may read. ', code('quorate repo create NAME'), ' makes one.');
-    return caller === null ? signInView() : titled('Repositories', box(null, advice));
-  }
+function searchableList(repositories) {
   const list = div('results');
   const details = new Map();
   const update = () => {
@@ -51,5 +45,38 @@ async function repositoriesView() {
       'Search by name', {id: 'search', class: 'grow', value: visit.notes.filter, 'data-key': '/', oninput: update});
   update();
   const search = form({class: 'toolbar'}, () => list.querySelector('a')?.click(), field);
-  return titled('Repositories', element('div', {onkeydown: moveWithArrows}, search, list));
+  return element('div', {onkeydown: moveWithArrows}, search, list);
+}
+
+// `prefix` is empty, or ends with a slash.
+async function repositoriesView(prefix = '') {
+  const [{repositories}, caller] = await Promise.all([read('repositories'), visit.caller]);
+  if (repositories.length === 0 && caller === null) {
+    return signInView();
+  }
+  const below = repositories.filter(({name}) => `${name}/`.startsWith(prefix));
+  const list =
+      below.length > 0 ? searchableList(below) : box(null, placeholder('There is no repository that you may read.'));
+  const title = prefix || 'Repositories';
+  const creates = prefix ? mayCreate(caller, prefix) : scopesToCreateIn(caller).length > 0;
+  return {
+    title,
+    content: [
+      div('list-head', element('h1', {}, title), creates && creationButton('New repository', prefix)),
+      caller?.user && caller.grants ? div('overview', list, element('aside', {}, rightsSection(caller))) : list,
+    ],
+  };
+}
+
+// Whether the caller knows of repositories or rights below this name.
+async function isKnownPrefix(name) {
+  const [{repositories}, caller] = await Promise.all([read('repositories'), visit.caller]);
+  const known = [...repositories.map((one) => one.name), ...(caller?.grants ?? []).map(({scope}) => scope)];
+  return known.some((one) => one.startsWith(`${name}/`));
+}
+
+// People and Git also write the address of a repository with a final slash.
+async function prefixView({name}) {
+  return await isKnownPrefix(name) ? repositoriesView(`${name}/`) :
+                                     redirect(repositoryLink(name) + location.search + location.hash);
 }

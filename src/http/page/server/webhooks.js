@@ -8,10 +8,7 @@ const kWebhookChecks = 50;
 async function followedRepositories() {
   const [{webhooks}, {hooks}, {repositories}] = await Promise.all([ask('webhooks'), ask('hooks'), ask('repositories')]);
   const targets = [...webhooks, ...hooks.filter(({event}) => event === 'post-receive')];
-  return repositories.map(({name}) => name)
-      .filter(
-          (name) => targets.some(
-              ({scope}) => scope === '*' || scope === name || (scope.endsWith('/') && name.startsWith(scope))));
+  return repositories.map(({name}) => name).filter((name) => targets.some(({scope}) => scopeCovers(scope, name)));
 }
 
 function webhookFailures(name) {

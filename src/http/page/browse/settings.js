@@ -1,0 +1,149 @@
+// The description, the default branch and the protection of a repository. Only its administrators get the forms.
+'use strict';
+
+const kDeedLabels = {
+  push: 'May push',
+  force: 'May force-push',
+  delete: 'May delete'
+};
+
+// Sets all variables or none. config: [{name, values}]
+function configure(name, config) {
+  return ask(`${repositoryPath(name)}/config`, {method: 'PATCH', body: {config}});
+}
+
+function confirmation(text, answer) {
+  return answer.warning ? warning(text, ' Warning: ', withCode(answer.warning)) : notice(text);
+}
+
+function descriptionForm({name, description}) {
+  const field = element('input', {id: 'description', value: description});
+  return submitting('Save description', labelled('Description', field), async () => {
+    const values = [field.value.trim()].filter(Boolean);
+    return confirmation('The description is saved.', await configure(name, [{name: 'gitweb.description', values}]));
+  });
+}
+
+// The name must be typed if there are no branches yet, or too many to list.
+function defaultBranchForm({name, head}, {refs, next}) {
+  const option = (ref) => element('option', {value: ref, selected: ref === head}, shortReference(ref));
+  const field = refs.length === 0 || next ?
+      nameField('default-branch', {value: shortReference(head), required: true}) :
+      element('select', {id: 'default-branch'}, [...new Set([head, ...refs.map(({ref}) => ref)])].map(option));
+  return submitting('Set default branch', labelled('Default branch', field), async () => {
+    const branch = field.value.trim();
+    const answer = await ask(repositoryPath(name), {method: 'PATCH', body: {default_branch: branch}});
+    return confirmation(`The default branch is ${shortReference(branch)}.`, answer);
+  });
+}
+
+// A pattern as people type it.
+function shortPattern(pattern) {
+  return pattern.replace(/^refs\/heads\/(?!refs\/)/, '');
+}
+
+// controls(rule) returns the buttons for one of the repository's own rules.
+function ruleTable(rules, controls) {
+  const holders = (rule, deed) =>
+      rule[deed].map((one) => rule.unknown.includes(one) ? `${one} (unknown)` : one).join(', ');
+  const row = (rule) =>
+      [code(shortPattern(rule.pattern)),
+       ...Object.keys(kDeedLabels).map((deed) => holders(rule, deed)),
+       rule.scope ? scopeLink(rule.scope) : 'this repository',
+       ...controls ? [!rule.scope && controls(rule)] : [],
+  ];
+  const heads = ['Pattern', ...Object.values(kDeedLabels), 'Set for', ...controls ? ['Action'] : []];
+  return [
+    rules.length > 0 ? table(heads, rules.map(row)) :
+                       box(null, placeholder('No rule protects a branch from force-pushes and deletion.')),
+    rules.some(({scope}) => scope) &&
+        hint(
+            'A push must satisfy every matching rule. An administrator of a prefix changes its rules with ',
+            code('quorate repo protect'),
+            '.'),
+  ];
+}
+
+// The table of rules, and a form that adds or replaces one.
+class RuleEditor {
+  #name;
+  #list = div('rules');
+  #pattern = nameField('rule-pattern', {required: true});
+  // An empty list would mean the default, which for pushes is all writers.
+  #holders = new Map(Object.keys(kDeedLabels)
+                         .map((deed) => [deed, nameField(`rule-${deed}`, {required: true, pattern: '.*[^,\\s].*'})]));
+
+  constructor({name, head}, rules) {
+    this.#name = name;
+    this.#show(rules);
+    this.#preset({pattern: rules.length === 0 ? head : '', ...kDefaultHolders});
+    const holders = [...this.#holders].map(([deed, field]) => labelled(kDeedLabels[deed], field));
+    this.content = [
+      this.#list,
+      submitting('Save rule', [labelled('Branch or pattern', this.#pattern), holders], () => this.#save()),
+      hint(withCode(
+          'Write `release/*` for several branches, and `refs/tags/v*` for tags. ' +
+          'List users and groups with commas, or write `writers` or `nobody`.')),
+    ];
+  }
+
+  #show(rules, outcome) {
+    const edit = (rule) => {
+      this.#preset(rule);
+      this.#holders.get('push').focus();
+    };
+    const controls = (rule) => [button('Edit', () => edit(rule)), ' ', action('Remove', () => this.#remove(rule))];
+    fill(this.#list, ruleTable(rules, controls), outcome);
+  }
+
+  #preset(rule) {
+    this.#pattern.value = shortPattern(rule.pattern);
+    this.#holders.forEach((field, deed) => field.value = rule[deed].join(', '));
+  }
+
+  async #save() {
+    const typed = this.#pattern.value.trim();
+    const pattern = typed.startsWith('refs/') ? typed : kBranches.prefix + typed;
+    await this.#write(pattern, (deed) => this.#holders.get(deed).value.match(/[^,\s]+/g), 'saved');
+    this.#preset({pattern: '', ...kDefaultHolders});
+  }
+
+  async #remove({pattern}) {
+    if (confirm(`Remove the rule for ${shortPattern(pattern)}?`)) {
+      await this.#write(pattern, () => [], 'removed');
+    }
+  }
+
+  async #write(pattern, valuesOf, result) {
+    this.#list.querySelector('.notice')?.remove();
+    const variables =
+        Object.keys(kDeedLabels).map((deed) => ({name: `protect.${pattern}.${deed}`, values: valuesOf(deed)}));
+    const outcome =
+        confirmation(`The rule for ${shortPattern(pattern)} is ${result}.`, await configure(this.#name, variables));
+    await readRules(this.#name)
+        .then((rules) => this.#show(rules, outcome), (error) => fill(this.#list, outcome, warning(error.message)));
+  }
+}
+
+function settingsForReaders({name, head}, {description}, caller) {
+  return [
+    notice(`Changing these needs the level admin on ${name}. `, caller?.token_limits && tokenLimits(caller)),
+    facts({'Description': description || 'none', 'Default branch': shortReference(head)}),
+  ];
+}
+
+async function settingsView(asked) {
+  const path = repositoryPath(asked.name);
+  const [repository, rules, branches, caller] = await Promise.all(
+      [read(path), readRules(asked.name), read(`${path}.git/refs?prefix=${kBranches.prefix}`), visit.caller]);
+  const place = locatedIn(asked, repository);
+  const mayChange = repository.may_configure ?? true;  // A node of 0.2 does not report it.
+  return framed(
+      place,
+      {tab: 'Settings', title: 'Settings'},
+      div('settings',
+          mayChange ? [descriptionForm(repository), defaultBranchForm(place, branches)] :
+                      settingsForReaders(place, repository, caller),
+          heading('Protected branches and tags'),
+          mayChange ? new RuleEditor(place, rules).content : ruleTable(rules)));
+}

@@ -30,13 +30,32 @@ Json PersonJson(const CommitSummary::Person& person) {
   return {{"name", person.name}, {"email", person.email}};
 }
 
+std::string CommitUrl(const std::string& page, const git::ObjectId& id) {
+  return fmt::format("{}.git/-/commit?rev={}", page, id.ToHex());
+}
+
+// A new reference is compared with the default branch, if it has commits of its own.
+std::string CompareUrl(const std::string& page, const PushedRef& push, const NewCommits& found) {
+  if (!push.after || (!found.head && !found.truncated)) {  // It names no commit.
+    return page;
+  }
+  const std::string compare = fmt::format("{}.git/-/compare?rev={}", page, push.after->ToHex());
+  if (push.before) {
+    return fmt::format("{}&base={}&direct=true", compare, push.before->ToHex());
+  }
+  if (push.default_tip && push.ref != push.default_branch && !found.commits.empty()) {
+    return fmt::format("{}&base={}", compare, push.default_tip->ToHex());
+  }
+  return CommitUrl(page, *push.after);
+}
+
 Json CommitJson(const CommitSummary& commit, const std::string& page) {
   return {{"id", commit.id.ToHex()},
           {"tree_id", commit.tree.ToHex()},
           {"distinct", commit.distinct},
           {"message", commit.message},
           {"timestamp", TimestampOf(commit.date_unix)},
-          {"url", page},
+          {"url", CommitUrl(page, commit.id)},
           {"author", PersonJson(commit.author)},
           {"committer", PersonJson(commit.committer)},
           {"added", commit.added},
@@ -106,7 +125,7 @@ std::string RenderPushEvent(const PushedRef& push, const FindObject& find,
                       {"deleted", !push.after.has_value()},
                       {"forced", tag_moved || found.rewritten},
                       {"base_ref", on_default ? Json(push.default_branch) : Json()},
-                      {"compare", page},
+                      {"compare", CompareUrl(page, push, found)},
                       {"repository", RepositoryJson(push, page)},
                       {"pusher", PersonJson({.name = push.actor, .email = ""})},
                       {"sender", AccountJson(user, "User", push.server_url)},

@@ -247,6 +247,23 @@ TEST_F(PushEventTest, LinksAreEscaped) {
 }
 
 // The members that the Rust client octocrab does not declare optional.
+TEST_F(PushEventTest, LinksLeadToTheChange) {
+  const std::string page = "https://git.example.org/team/tool";
+  const ObjectId first = Commit("a");
+  const ObjectId second = CommitOf(TreeWith("b"), {first}, "second");
+  const std::string compare =
+      page + ".git/-/compare?rev=" + second.ToHex() + "&base=" + first.ToHex();
+  EXPECT_EQ(Event(first, second)["commits"][0]["url"],
+            page + ".git/-/commit?rev=" + second.ToHex());
+  EXPECT_EQ(Event(first, second)["compare"], compare + "&direct=true");
+  EXPECT_EQ(Event(first, {})["compare"], page);
+  EXPECT_EQ(Event({}, TreeWith("a"))["compare"], page);
+  push_.ref = "refs/heads/other";
+  push_.default_tip = first;
+  EXPECT_EQ(Event({}, second)["compare"], compare);
+  EXPECT_EQ(Event({}, first)["compare"], page + ".git/-/commit?rev=" + first.ToHex());
+}
+
 TEST_F(PushEventTest, HasWhatTypedClientsRequire) {
   const ObjectId tree = TreeWith("a");
   const nlohmann::json event = Event(
@@ -256,7 +273,6 @@ TEST_F(PushEventTest, HasWhatTypedClientsRequire) {
   EXPECT_EQ(event["head_commit"]["tree_id"], tree.ToHex());
   EXPECT_EQ(event["head_commit"]["author"]["name"], "Ann");
   EXPECT_EQ(event["head_commit"]["committer"]["email"], "b@x");
-  EXPECT_EQ(event["compare"], "https://git.example.org/team/tool");
   EXPECT_EQ(event["repository"]["url"], "https://git.example.org/team/tool");
   EXPECT_EQ(event["repository"]["id"], 7);
   EXPECT_EQ(event["repository"]["owner"]["login"], "team");

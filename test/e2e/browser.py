@@ -27,7 +27,8 @@ class Browser:
         # Root usually means a container, whose /dev/shm has only 64 MB.
         root = ["--no-sandbox", "--disable-dev-shm-usage"] if os.geteuid() == 0 else []
         options = {"args": ["--headless=new", "--disable-gpu", f"--user-data-dir={profile}", *quiet, *local, *root]}
-        session = self.call("", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})
+        # The tests make their own certificates.
+        session = self.call("", {"capabilities": {"alwaysMatch": {"acceptInsecureCerts": True, "goog:chromeOptions": options}}})
         self.base += "/" + session["sessionId"]
 
     def call(self, path: str, body: object = None, method: str | None = None) -> Any:

@@ -94,6 +94,15 @@ def administrator_protects_branches(page: Page) -> None:
     assert page.texts(".references .choice")[:2] == ["nextdefault", "mainprotected"]
 
 
+def rules_of_the_prefix_and_warnings_are_shown(page: Page) -> None:
+    page.go("branches", repository="team/tool")
+    assert page.value("one('.references li:last-child .badge').title").startswith("From team/: writers may push")
+    page.follow("Settings")
+    assert page.texts("tbody tr:first-child td") == ["release/*", "writers", "nobody", "nobody", "team/", ""]
+    page.submit("Save rule", {"Branch or pattern": "main,next"})
+    page.wait_for("The rule for main,next is saved. Warning: ")
+
+
 def marks_match_as_the_server_does(page: Page) -> None:
     patterns = ["a", "a*", "*/*b", "a?b", "a.b", "[a-c]*", "[!a]", "[^a]*", "v[[:digit:]]*", "[]a]", "a[", "\\a", "a+", "[a-]"]
     patterns += ["[:alpha:]", "*a" * 30 + "b"]
@@ -109,6 +118,7 @@ run_scenarios(
         new_token_writes_and_explains_its_limit,
         administrator_describes_the_repository,
         administrator_protects_branches,
+        rules_of_the_prefix_and_warnings_are_shown,
         marks_match_as_the_server_does,
     ]
 )

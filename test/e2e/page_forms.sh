@@ -11,7 +11,7 @@ git init --quiet w && test_commit w one && test_commit w two && git -C w push --
 {
   quorate user create ann --admin && bob=$(token_of user create bob) && cat=$(token_of user create cat) &&
     quorate group create developers && quorate group add developers bob &&
-    quorate grant set developers write team/ && quorate grant set cat admin team/tool
+    quorate grant set developers write team/ && quorate grant set cat admin team/tool && quorate repo protect team/ 'release/*'
 } >/dev/null || exit 1
 
 test_expect_success 'the forms work in a browser' '

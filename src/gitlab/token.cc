@@ -10,12 +10,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/hmac.h"
-#include "git/object/parsed_object.h"
 #include "query/common/repo.h"
 
 namespace quorate::gitlab {
@@ -52,19 +50,6 @@ Status CheckToken(std::string_view header, const std::vector<std::string>& secre
                     kSecondsOffMax));
   }
   return Ok();
-}
-
-std::vector<std::string> ParseSecrets(std::string_view text) {
-  git::TakePrefix(text, "\xef\xbb\xbf");
-  std::vector<std::string> secrets;
-  while (!text.empty()) {
-    std::string line(query::TakeLine(text));
-    absl::StripAsciiWhitespace(&line);
-    if (!line.empty()) {
-      secrets.push_back(std::move(line));
-    }
-  }
-  return secrets;
 }
 
 }  // namespace quorate::gitlab

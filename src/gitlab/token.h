@@ -17,7 +17,4 @@ std::string MakeToken(std::string_view secret, std::int64_t now_unix);
 Status CheckToken(std::string_view header, const std::vector<std::string>& secrets,
                   std::int64_t now_unix);
 
-// The secrets of a file, one in each line. Blanks, a byte order mark and carriage returns do not count.
-std::vector<std::string> ParseSecrets(std::string_view text);
-
 }  // namespace quorate::gitlab

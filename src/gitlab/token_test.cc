@@ -46,11 +46,5 @@ TEST(TokenTest, RefusesAMalformedHeader) {
   }
 }
 
-TEST(TokenTest, AFileHasOneSecretInEachLine) {
-  EXPECT_EQ(ParseSecrets("\xef\xbb\xbfold \r\n\n\t\n new"),
-            (std::vector<std::string>{"old", "new"}));
-  EXPECT_TRUE(ParseSecrets(" \n").empty());
-}
-
 }  // namespace
 }  // namespace quorate::gitlab

@@ -9,6 +9,7 @@
 
 #include "access/ssh_keys.h"
 #include "base/bytes.h"
+#include "base/secret_text.h"
 #include "query/common/repo.h"
 
 namespace quorate::mirror {
@@ -61,8 +62,8 @@ Result<KeyPair> MakeKeyPair() {
 Result<std::string> KnownHostsOf(std::string_view text) {
   std::string known;
   while (!text.empty()) {
-    const std::string_view line = query::TakeLine(text);
-    if (line.find_first_not_of(" \r") == std::string_view::npos || line.starts_with('#')) {
+    const std::string_view line = TrimSecret(query::TakeLine(text));
+    if (line.empty() || line.starts_with('#')) {
       continue;
     }
     Result<access::PublicKey> key = access::ParsePublicKey(line);

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/secret_text.h"
 
 namespace quorate::peer {
 namespace {
@@ -78,10 +79,10 @@ std::chrono::sys_seconds ExpiryOf(SSL_CTX* context) {
 Result<bool> Certificates::Load() {
   std::string ca;
   if (!files_.ca.empty()) {
-    ca = QUORATE_TRY(file_system_.ReadFile(files_.ca));
+    ca = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.ca)));
   }
-  const std::string cert = QUORATE_TRY(file_system_.ReadFile(files_.cert));
-  const std::string key = QUORATE_TRY(file_system_.ReadFile(files_.key));
+  const std::string cert = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.cert)));
+  const std::string key = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.key)));
   std::string contents = ca + '\0' + cert + '\0' + key;
   if (contents == loaded_) {
     return false;

@@ -1,6 +1,7 @@
 #include "archive/storage/bucket_credentials.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -13,6 +14,7 @@
 #include "archive/format/words.h"
 #include "base/bytes.h"
 #include "base/percent.h"
+#include "base/secret_text.h"
 #include "http_client/url.h"
 
 namespace quorate::archive {
@@ -25,9 +27,19 @@ constexpr std::string_view kEcsAgent = "169.254.170.2";
 
 std::string_view Trimmed(std::string_view text) {
   constexpr std::string_view kSpace = " \t\r\n\"";
+  text = TrimSecret(text);
   const std::size_t begin = std::min(text.find_first_not_of(kSpace), text.size());
   const std::size_t end = text.find_last_not_of(kSpace);
   return end == std::string_view::npos ? "" : text.substr(begin, end + 1 - begin);
+}
+
+// Removes a comment that follows one word of at least `word_bytes_min`.
+std::string WithoutTrailingComment(std::string_view value, std::size_t word_bytes_min) {
+  const std::string_view before = value.substr(0, value.find_first_of("#;"));
+  const std::string_view word = Trimmed(before);
+  const bool is_comment = TrimSecret(before) != before && word.size() >= word_bytes_min &&
+                          word.find(' ') == std::string_view::npos;
+  return std::string(is_comment ? word : value);
 }
 
 // "2026-01-31T12:00:00Z". Credentials with another text are renewed for each request.
@@ -100,12 +112,13 @@ Result<Credentials> BucketCredentials::ReadFile() const {
     if (line.starts_with('[')) {
       profile = Trimmed(line.substr(1, line.find(']') - 1));
     } else if (key == "aws_access_key_id") {
-      profiles[profile].id = value;
+      profiles[profile].id = WithoutTrailingComment(value, 1);
       first = first.value_or(profile);
     } else if (key == "aws_secret_access_key") {
-      profiles[profile].secret = value;
+      constexpr std::size_t kGeneratedBytesMin = 30;  // A chosen password may contain " #".
+      profiles[profile].secret = WithoutTrailingComment(value, kGeneratedBytesMin);
     } else if (key == "aws_session_token") {
-      profiles[profile].token = value;
+      profiles[profile].token = WithoutTrailingComment(value, 1);
     }
   }
   const std::string named = options_.environment("AWS_PROFILE");
@@ -220,7 +233,7 @@ Result<std::string> BucketCredentials::ReadToken(const std::string& path) const 
   if (!text) {
     return Error(Code::kInvalidArgument, text.error().message());
   }
-  return std::string(Trimmed(*text));
+  return std::string(Trimmed(fmt::format("{}", fmt::join(SecretLines(*text), "\n"))));
 }
 
 }  // namespace quorate::archive

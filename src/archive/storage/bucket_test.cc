@@ -153,6 +153,19 @@ TEST_F(BucketTest, TheDefaultProfileCountsUnlessAnotherIsNamed) {
   EXPECT_EQ(BucketCredentials(With({{"AWS_PROFILE", "other"}}, file), files_).Find()->id, "o");
 }
 
+TEST_F(BucketTest, AMarkBlanksAndCommentsAreNoPartOfAKey) {
+  const auto read = [this](const std::string& secret) {
+    const std::string file = Put(
+        "edited", "\ufeffaws_access_key_id =\u00a0id ; ours\naws_secret_access_key = " + secret);
+    const Credentials found = BucketCredentials(With({}, file), files_).Find().value();
+    return found.id + ":" + found.secret;
+  };
+  const std::string generated(40, 'k');
+  EXPECT_EQ(read(generated + "  # since May\n"), "id:" + generated);
+  EXPECT_EQ(read(generated + "#1\u00a0\n"), "id:" + generated + "#1");
+  EXPECT_EQ(read("password #1\n"), "id:password #1");
+}
+
 TEST_F(BucketTest, AWebIdentityIsExchangedAgainWhenItsCredentialsExpire) {
   const auto assumed = [](const char* id, int year) -> Reply {
     return {

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hmac.h"
+#include "base/secret_text.h"
 
 namespace quorate::archive {
 namespace {
@@ -53,10 +54,7 @@ Error Tampered(const std::string& name) {
 }  // namespace
 
 Result<Cipher> Cipher::FromText(std::string_view text) {
-  while (!text.empty() && (text.back() == '\n' || text.back() == '\r' || text.back() == ' ')) {
-    text.remove_suffix(1);
-  }
-  std::optional<std::string> key = HexDecode(text);
+  std::optional<std::string> key = HexDecode(TrimSecret(KeyFileText(text)));
   if (!key || key->size() != kKeyBytes) {
     return Error(Code::kInvalidArgument,
                  "a key must have 64 hexadecimal digits; `openssl rand -hex 32` makes one");

@@ -8,7 +8,9 @@
 #include <fstream>
 #include <system_error>
 
+#include "base/secret_text.h"
 #include "base/time_span.h"
+#include "base/to_utf8.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -29,6 +31,27 @@ Result<std::string> ReadMirrorFile(const std::string& path) {
                  fmt::format("{} cannot be read, is empty, or is too long", path));
   }
   return text;
+}
+
+Result<std::string> ReadMirrorCredential(const std::string& path) {
+  const std::string file = QUORATE_TRY(ReadMirrorFile(path));
+  const bool has_password = file.find(':') != std::string::npos;
+  const std::vector<std::string> lines =
+      SecretLines(file, has_password ? Blanks::kAscii : Blanks::kUnicode);
+  if (lines.size() != 1 || !Transcode(lines.front(), "UTF-8", "UTF-8")) {
+    return Error(Code::kInvalidArgument,
+                 path + " must have one line with USER:PASSWORD or a token, in UTF-8 or UTF-16");
+  }
+  return lines.front();
+}
+
+// A key is ASCII. Its comment may be in any encoding, and must only fit into JSON.
+Result<std::string> ReadHostKeys(const std::string& key_or_path) {
+  std::error_code absent;
+  const std::string text = std::filesystem::exists(key_or_path, absent)
+                               ? QUORATE_TRY(ReadMirrorFile(key_or_path))
+                               : key_or_path;
+  return ToUtf8(KeyFileText(text), "latin-1");
 }
 
 std::string MirrorAgeText(const Json& object, const char* member) {
@@ -74,16 +97,15 @@ Result<Json> RequestForMirror(const MirrorArguments& arguments) {
   Json request = {{"name", arguments.name},
                   {"direction", pushes ? "push" : "pull"},
                   {"url", pushes ? arguments.to : arguments.from},
-                  {"refs", arguments.refs},
-                  {"host_key", arguments.host_key}};
+                  {"refs", arguments.refs}};
   if (!arguments.every.empty()) {
     request["every_seconds"] = QUORATE_TRY(ParseShortTimeSpan(arguments.every)).count();
   }
   if (!arguments.credential_file.empty()) {
-    request["credential"] = QUORATE_TRY(ReadMirrorFile(arguments.credential_file));
+    request["credential"] = QUORATE_TRY(ReadMirrorCredential(arguments.credential_file));
   }
-  if (std::error_code absent; std::filesystem::exists(arguments.host_key, absent)) {
-    request["host_key"] = QUORATE_TRY(ReadMirrorFile(arguments.host_key));
+  if (!arguments.host_key.empty()) {
+    request["host_key"] = QUORATE_TRY(ReadHostKeys(arguments.host_key));
   }
   return request;
 }

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/secret_text.h"
 #include "env/posix/file_descriptor.h"
 #include "env/posix/file_system.h"
 #include "peer/make_certificates.h"
@@ -52,8 +53,8 @@ Result<peer::KeyPair> Authority(const std::string& directory, std::vector<NewFil
   const std::string key = directory + "/ca.key";
   env::PosixFileSystem disk;
   if (disk.Exists(certificate) || disk.Exists(key)) {
-    return peer::KeyPair{.certificate = QUORATE_TRY(disk.ReadFile(certificate)),
-                         .key = QUORATE_TRY(disk.ReadFile(key))};
+    return peer::KeyPair{.certificate = KeyFileText(QUORATE_TRY(disk.ReadFile(certificate))),
+                         .key = KeyFileText(QUORATE_TRY(disk.ReadFile(key)))};
   }
   peer::KeyPair made = QUORATE_TRY(peer::MakeAuthority("Quorate cluster", kAuthorityLifetime));
   files.push_back({certificate, made.certificate});

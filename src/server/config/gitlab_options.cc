@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/secret_text.h"
 #include "gitlab/names.h"
 #include "gitlab/rails_route.h"
 #include "gitlab/signing/signing_key.h"
@@ -59,7 +60,7 @@ Result<std::shared_ptr<const gitlab::SigningKey>> ReadSigningKey(env::FileSystem
   if (!text) {
     return std::move(text).error().Wrap("gitlab.signing_key_file");
   }
-  auto key = gitlab::LoadSigningKey(*text, children, path_variable);
+  auto key = gitlab::LoadSigningKey(KeyFileText(*text), children, path_variable);
   if (!key) {
     return Error(Code::kInvalidArgument,
                  fmt::format("gitlab.signing_key_file {}: {}", path, key.error().message()));
@@ -131,11 +132,12 @@ Result<gitlab::GitLabOptions> GitLabOptionsOf(const Config& config, env::FileSys
       .connections_max = static_cast<std::size_t>(config.connections),
       .limits = {.timeout = std::chrono::milliseconds(config.slow_client_ms),
                  .stall_max = std::chrono::milliseconds(config.body_ms)}};
-  options.tokens =
-      QUORATE_TRY(ReadSecrets(files, "gitlab.token_file", config.gitlab_token_file, 2));
+  options.tokens = QUORATE_TRY(
+      ReadSecrets(files, "gitlab.token_file", config.gitlab_token_file, 2, Blanks::kAscii));
   if (!config.gitlab_secret_file.empty()) {
-    options.rails.secret =
-        QUORATE_TRY(ReadSecrets(files, "gitlab.secret_file", config.gitlab_secret_file, 1)).front();
+    options.rails.secret = QUORATE_TRY(ReadSecrets(files, "gitlab.secret_file",
+                                                   config.gitlab_secret_file, 1, Blanks::kAscii))
+                               .front();
   }
   if (!config.gitlab_signing_key_file.empty()) {
     options.signing_key =

@@ -2,23 +2,26 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
-
-#include "gitlab/token.h"
 
 namespace quorate::server {
 
 Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string_view key,
-                                             const std::string& path, std::size_t count_max) {
+                                             const std::string& path, std::size_t count_max,
+                                             Blanks blanks) {
   Result<std::string> text = files.ReadFile(path);
   if (!text) {
     return std::move(text).error().Wrap(key);
   }
-  if (text->find('\0') != std::string::npos) {
+  std::vector<std::string> secrets = SecretLines(*text, blanks);
+  const auto is_binary = [](const std::string& line) {
+    return line.find('\0') != std::string::npos;
+  };
+  if (std::ranges::any_of(secrets, is_binary)) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("{}: {} is not plain text; save it as UTF-8, not UTF-16", key, path));
+                 fmt::format("{}: {} is not plain text; save it as UTF-8", key, path));
   }
-  std::vector<std::string> secrets = gitlab::ParseSecrets(*text);
   if (secrets.empty() || secrets.size() > count_max) {
     return Error(
         Code::kInvalidArgument,

@@ -91,7 +91,8 @@ Status CheckSignInConfig(const Config& config) {
 Result<oidc::ProviderOptions> ProviderOptionsOf(const Config& config, env::FileSystem& files) {
   oidc::ProviderOptions options = QUORATE_TRY(ProviderWithoutSecret(config));
   if (const std::string& path = config.sign_in_client_secret_file; !path.empty()) {
-    const auto secrets = QUORATE_TRY(ReadSecrets(files, "sign_in.client_secret_file", path, 1));
+    const auto secrets =
+        QUORATE_TRY(ReadSecrets(files, "sign_in.client_secret_file", path, 1, Blanks::kUnicode));
     options.client_secret = secrets.front();
   }
   return options;

@@ -1,0 +1,105 @@
+#include "base/secret_text.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+
+#include "base/to_utf8.h"
+#include "base/utf8.h"
+
+namespace quorate {
+namespace {
+
+// Empty unless the file is in UTF-16. Without a mark, its first character must be ASCII.
+std::string_view WideEncodingOf(std::string_view file) {
+  if (file.size() < 2 || file.find('\0') == std::string_view::npos) {
+    return "";
+  }
+  if (file.starts_with("\xfe\xff") || file[0] == '\0') {
+    return "UTF-16BE";
+  }
+  const bool begins_with_ascii = static_cast<unsigned char>(file[0]) < 0x80 && file[1] == '\0';
+  return file.starts_with("\xff\xfe") || begins_with_ascii ? "UTF-16LE" : "";
+}
+
+std::string DecodeSecretFile(std::string_view file) {
+  constexpr std::string_view kMark = "\xef\xbb\xbf";
+  const std::string text = ToUtf8(file, WideEncodingOf(file));
+  return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
+}
+
+// A byte that is not UTF-8 counts as Latin-1.
+char32_t TakeSecretCharacter(std::string_view& text) {
+  if (const std::optional<char32_t> point = TakeCodePoint(text)) {
+    return *point;
+  }
+  const auto byte = static_cast<unsigned char>(text.front());
+  text.remove_prefix(1);
+  return byte;
+}
+
+bool IsAmongBlanks(char32_t point, Blanks blanks) {
+  constexpr std::u32string_view kOfUnicode = U"\u00a0\u2007\u2009\u200b\u202f\u2060\u3000\ufeff";
+  return point == ' ' || (point >= '\t' && point <= '\r') ||
+         (blanks == Blanks::kUnicode && kOfUnicode.find(point) != std::u32string_view::npos);
+}
+
+// A carriage return ends a line only in a file that ends with one and has no line feed.
+char LineEndOf(std::string_view text) {
+  return text.ends_with('\r') && text.find('\n') == std::string_view::npos ? '\r' : '\n';
+}
+
+}  // namespace
+
+std::string_view TrimSecret(std::string_view text, Blanks blanks) {
+  std::size_t begin = text.size();
+  std::size_t end = text.size();
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t at = text.size() - rest.size();
+    if (!IsAmongBlanks(TakeSecretCharacter(rest), blanks)) {
+      begin = std::min(begin, at);
+      end = text.size() - rest.size();
+    }
+  }
+  return text.substr(begin, end - begin);
+}
+
+std::vector<std::string> SecretLines(std::string_view file, Blanks blanks) {
+  const std::string text = DecodeSecretFile(file);
+  const char line_end = LineEndOf(text);
+  std::vector<std::string> lines;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find(line_end));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    if (const std::string_view trimmed = TrimSecret(line, blanks); !trimmed.empty()) {
+      lines.emplace_back(trimmed);
+    }
+  }
+  return lines;
+}
+
+std::string KeyFileText(std::string_view file) {
+  const std::string text = DecodeSecretFile(file);
+  if (std::ranges::any_of(text, [](unsigned char c) { return c < '\t'; })) {
+    return std::string(file);
+  }
+  const bool ends_with_returns = LineEndOf(text) == '\r';
+  std::string plain;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view before = rest;
+    const char32_t point = TakeSecretCharacter(rest);
+    if (point == U'\ufeff') {  // A chain of certificates may have the mark of each of its files.
+      continue;
+    }
+    if (point == '\r') {
+      plain += ends_with_returns ? "\n" : "";
+    } else if (point > ' ' && IsAmongBlanks(point, Blanks::kUnicode)) {
+      plain += ' ';
+    } else {
+      plain += before.substr(0, before.size() - rest.size());
+    }
+  }
+  return plain;
+}
+
+}  // namespace quorate

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "access/ssh_keys.h"
+#include "base/secret_text.h"
 #include "base/time_span.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
@@ -323,7 +324,7 @@ Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
     return Error(Code::kNotFound, "cannot read " + arguments.key_file);
   }
   // A private key must not leave this machine.
-  const access::PublicKey parsed = QUORATE_TRY(access::ParsePublicKey(key));
+  const access::PublicKey parsed = QUORATE_TRY(access::ParsePublicKey(KeyFileText(key)));
   const std::string user = QUORATE_TRY(OwnName(client, arguments));
   const Json request = {{"name", arguments.key}, {"key", parsed.type + " " + parsed.blob}};
   QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));

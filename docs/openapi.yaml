@@ -1067,6 +1067,7 @@ paths:
                   deleted: {type: string}
                   nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
                   webhooks: {type: array, items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
+                  mirrors: {type: array, items: {type: object, properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/tokens:
     parameters: [{$ref: '#/components/parameters/user'}]

@@ -199,6 +199,13 @@ Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
         "remove {0}\n",
         Text(webhook, "name"), arguments.user, Text(webhook, "scope"));
   }
+  for (const Json& mirror : answer.value("mirrors", Json::array())) {
+    Print(
+        "mirror {0} of {1}, which {2} added, still {3} {4}. To end that: quorate mirror remove {1} "
+        "{0}\n",
+        Text(mirror, "name"), Text(mirror, "repository"), arguments.user,
+        Text(mirror, "direction") == "push" ? "pushes to" : "pulls from", Text(mirror, "url"));
+  }
   WarnOfOthers(answer);
   return Ok();
 }

@@ -11,6 +11,7 @@
 
 #include "access/access_changes.h"
 #include "access/own_rights.h"
+#include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
 #include "service/commands/guard_warnings.h"
@@ -159,10 +160,11 @@ Result<Json> ChangeUser(Request& request) {
       {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
-// The user's webhooks continue, because others may depend on them. The answer names them.
+// The user's webhooks and mirrors continue, because others may depend on them. The answer names them.
 Result<Json> DeleteUser(Request& request) {
   const std::string user = QUORATE_TRY(access::ParseName(request.arguments[0]));
   Json webhooks = Json::array();
+  Json mirrors;
   const auto make = [&](AccessChanges& changes) -> Status {
     QUORATE_TRY(txn::AwaitSnapshot(request.node().meta()));
     for (const auto& [name, webhook] : request.node().access().Webhooks()) {
@@ -170,10 +172,12 @@ Result<Json> DeleteUser(Request& request) {
         webhooks.push_back({{"name", name}, {"scope", webhook.scope}});
       }
     }
+    mirrors = MirrorsAddedBy(request, user);
     return changes.DeleteUser(user);
   };
   Json answer = QUORATE_TRY(Remove(request, "deleted", OfUsers("delete user " + user), make));
   answer["webhooks"] = std::move(webhooks);
+  answer["mirrors"] = std::move(mirrors);
   return answer;
 }
 

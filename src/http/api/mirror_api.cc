@@ -113,6 +113,21 @@ Result<Job> SyncMirror(Request& request) {
              .work_class = service::WorkClass::kMirrorJob};
 }
 
+Json MirrorsAddedBy(Request& request, std::string_view user) {
+  Json list = Json::array();
+  for (const auto& [repository, mirrors] : request.node().access().Mirrors()) {
+    for (const access::Mirror& one : *mirrors) {
+      if (one.added_by == user) {
+        list.push_back({{"repository", repository},
+                        {"name", one.name},
+                        {"direction", one.pushes ? "push" : "pull"},
+                        {"url", one.url}});
+      }
+    }
+  }
+  return list;
+}
+
 Json SummarizeMirrors(const Request& request) {
   const std::vector<mirror::Description> all =
       mirror::ListMirrors(request.services, request.context, access::kEverything);

@@ -1,6 +1,8 @@
 // The mirrors of repositories, at /api/v1/mirrors (docs/operating/api.md).
 #pragma once
 
+#include <string_view>
+
 #include "http/api/job.h"
 #include "http/common/request.h"
 
@@ -10,6 +12,9 @@ Result<Json> ListMirrors(Request& request);
 Result<Json> PostMirror(Request& request);
 Result<Json> DeleteMirror(Request& request);
 Result<Job> SyncMirror(Request& request);
+
+// For the answer to the deletion of a user.
+Json MirrorsAddedBy(Request& request, std::string_view user);
 
 // For the status of the cluster. Null if there is no mirror.
 Json SummarizeMirrors(const Request& request);

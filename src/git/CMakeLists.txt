@@ -38,6 +38,7 @@ quorate_module(git
     object/object_id.h
     object/parsed_object.h
     object/small_blobs.h
+    object/source_faults.h
     object/tree_diff.h
     object/tree_iterator.h
     pack/bit_set.h
@@ -102,6 +103,7 @@ quorate_module(git
     object/object_id.cc
     object/parsed_object.cc
     object/small_blobs.cc
+    object/source_faults.cc
     object/tree_diff.cc
     object/tree_iterator.cc
     pack/bitmap_file.cc

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstddef>
 #include <iterator>
 #include <utility>
@@ -43,6 +44,21 @@ std::string WithoutUrlQueries(std::string_view line) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
+// git-lfs writes an HTTP status as "[404]", or in words. 0: the complaint has none.
+int StatusInComplaint(std::string_view complaint) {
+  for (const std::string_view word : Pieces(complaint, ' ')) {
+    int status = 0;
+    if (word.size() == 5 && word.front() == '[' && word.back() == ']' &&
+        std::from_chars(&word[1], &word[4], status).ptr == &word[4]) {
+      return status;
+    }
+  }
+  if (complaint.find("object not found") != std::string_view::npos) {
+    return 404;
+  }
+  return complaint.find("Not Implemented") != std::string_view::npos ? 501 : 0;
+}
+
 }  // namespace
 
 // git-lfs writes its summary only if it has got as far as the transfers.
@@ -50,7 +66,7 @@ LfsComplaints::LfsComplaints(std::string_view errors)
     : is_general_(!errors.empty() && errors.find(kLfsFetchSummary) == std::string_view::npos) {
   constexpr std::size_t kLinesMax = 2000;
   for (const std::string_view line : Pieces(errors)) {
-    is_general_ = is_general_ || (line.starts_with(kLfsBatchFailure) && !DeniesHavingIt(line));
+    is_general_ = is_general_ || JudgeLfsComplaint(line) == git::LfsFault::kServerFails;
     std::string shown = WithoutUrlQueries(line);
     std::vector<std::string>& kept = NamesAnLfsFile(shown) ? of_files_ : others_;
     if (!IsLfsChatter(line) && kept.size() < kLinesMax && std::ranges::count(kept, shown) == 0) {
@@ -72,13 +88,10 @@ std::string LfsComplaints::About(std::string_view id) const {
                        : fmt::format("{}", fmt::join(lines, "; ")).substr(0, kComplaintBytesMax);
 }
 
-// A Git server without LFS also answers with 404.
-bool DeniesHavingIt(std::string_view complaint) {
-  constexpr std::array<std::string_view, 4> kDenials = {"[404]", "[410]", "object not found",
-                                                        "Not Implemented"};
-  return std::ranges::any_of(kDenials, [complaint](std::string_view denial) {
-    return complaint.find(denial) != std::string_view::npos;
-  });
+git::LfsFault JudgeLfsComplaint(std::string_view complaint) {
+  const int status = StatusInComplaint(complaint);
+  return complaint.starts_with(kLfsBatchFailure) ? git::JudgeLfsBatch(status)
+                                                 : git::JudgeLfsFile(status);
 }
 
 }  // namespace quorate::cli

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "git/object/source_faults.h"
+
 namespace quorate::cli {
 
 class LfsComplaints {
@@ -23,7 +25,6 @@ class LfsComplaints {
   bool is_general_ = false;
 };
 
-// Whether a complaint says that the server does not have the file.
-bool DeniesHavingIt(std::string_view complaint);
+git::LfsFault JudgeLfsComplaint(std::string_view complaint);
 
 }  // namespace quorate::cli

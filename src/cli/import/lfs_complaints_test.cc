@@ -35,5 +35,11 @@ TEST(LfsComplaintsTest, AServerWithoutLfsHasNotFailed) {
   EXPECT_FALSE(LfsComplaints("").is_general());
 }
 
+TEST(LfsComplaintsTest, TheStatusOfAFileDecides) {
+  EXPECT_EQ(JudgeLfsComplaint("[ab] gone: [410] gone"), git::LfsFault::kFileLost);
+  EXPECT_EQ(JudgeLfsComplaint("expected OID ab, got cd"), git::LfsFault::kFileNotIntact);
+  EXPECT_TRUE(FailedFetch("[ab] slow down: [429] slow down").is_general());
+}
+
 }  // namespace
 }  // namespace quorate::cli

@@ -144,9 +144,9 @@ Status LfsSender::SendFromServers(const std::vector<LfsFile>& files) {
       done = Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
                                                 file.path, lost->second));
     } else if (lost != outcome.reasons.end()) {
-      NoteMissing(file, fmt::format("the source does not {}: {}",
-                                    DeniesHavingIt(lost->second) ? "have it" : "send it intact",
-                                    lost->second));
+      NoteMissing(file,
+                  fmt::format("{}: {}", git::DescribeLfsFault(JudgeLfsComplaint(lost->second)),
+                              lost->second));
     } else if (fs::file_size(download.PathOf(file), absent) != file.size) {
       NoteMissing(file, "its pointer has a wrong size");
     } else {

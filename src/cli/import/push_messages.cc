@@ -14,8 +14,8 @@
 
 #include "cli/common/git_process.h"
 #include "git/config/import_marks.h"
-#include "git/object/fsck_levels.h"
 #include "git/object/object_id.h"
+#include "git/object/source_faults.h"
 #include "git/protocol/pkt_line.h"
 
 namespace quorate::cli {
@@ -62,11 +62,8 @@ Error RefusalOfPack(std::string_view reason) {
   const bool is_too_large = reason.find("pack is larger than") != std::string_view::npos ||
                             reason.find("pack exceeds maximum") != std::string_view::npos;
   std::string message = fmt::format("the server refuses the objects: {}", reason);
-  for (const git::FsckMessage& flaw : git::kFsckMessages) {
-    if (flaw.kind != git::FsckKind::kUnreadable &&
-        reason.find(fmt::format(" {}: ", flaw.id)) != std::string_view::npos) {
-      message += fmt::format("; --fsck {}=warn admits that", flaw.id);
-    }
+  for (const std::string_view flaw : git::AdmissibleFlawsIn(reason)) {
+    message += fmt::format("; --fsck {}=warn admits that", flaw);
   }
   return {is_too_large ? Code::kResourceExhausted : Code::kInvalidArgument, std::move(message)};
 }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
 #include "service/import/import_pack.h"
 #include "service/read/repository_reader.h"
@@ -38,17 +39,13 @@ service::RemoteFetchOptions FetchOptionsOf(const access::Mirror& mirror, const L
   return options;
 }
 
-// The flaws that the repository admits in a push.
-service::RemoteAccess::Config FsckConfigOf(const git::RepositorySettings& settings) {
-  const bool checks =
-      settings.receive_fsck_objects.value_or(settings.transfer_fsck_objects.value_or(true));
-  service::RemoteAccess::Config config = {{"fetch.fsckObjects", checks ? "true" : "false"}};
-  for (const auto& [id, severity] : settings.fsck) {
-    if (id != "skiplist") {  // It names a file.
-      config.emplace_back("fetch.fsck." + id, severity);
-    }
+Error WithAdviceOnFlaws(const Error& refusal, const std::string& repository) {
+  std::string advice;
+  for (const std::string_view flaw : git::AdmissibleFlawsIn(refusal.message())) {
+    advice += fmt::format("; `quorate repo config set {} receive.fsck.{} warn` admits that",
+                          repository, flaw);
   }
-  return config;
+  return advice.empty() ? refusal : Error(refusal.code(), refusal.message() + advice);
 }
 
 // Whether one of `names` is a directory of `name`, or the other way round.
@@ -91,8 +88,9 @@ class Puller {
 };
 
 Result<Outcome> Puller::Finish() {
-  const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
-  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, FsckConfigOf(*settings)));
+  // Commit() validates the objects, with the receiver of pushes and imports.
+  const service::RemoteAccess::Config config = {{"fetch.fsckObjects", "false"}};
+  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, config));
   service::RefWalk before = QUORATE_TRY(Prepare());
   if (theirs_.refs.empty() && !ours_.empty() && !run_.is_forced()) {
     outcome_.stop = "the source is empty";
@@ -227,7 +225,10 @@ Status Puller::Commit(const ScratchResults& results) {
     QUORATE_TRY(run_.CheckStillWanted());
     return service::RefPlan{.moves = results.moves(), .head = new_head_};
   };
-  return service::ImportPack(run_.worker(), run_.context(), repository_, send, plan);
+  const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
+  const Status imported = service::ImportPack(run_.worker(), run_.context(), repository_, send,
+                                              plan, git::FsckRulesOf(*settings));
+  return imported ? Ok() : WithAdviceOnFlaws(imported.error(), repository_->name());
 }
 
 }  // namespace

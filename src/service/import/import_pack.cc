@@ -5,7 +5,6 @@
 #include <optional>
 #include <string_view>
 
-#include "git/config/repository_settings.h"
 #include "service/admission/admission.h"
 #include "service/authorize.h"
 #include "service/quota_guard.h"
@@ -13,18 +12,16 @@
 namespace quorate::service {
 
 Status ImportPack(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
-                  const PackSender& send,
-                  const std::function<Result<RefPlan>(query::Repo&)>& plan) {
+                  const PackSender& send, const std::function<Result<RefPlan>(query::Repo&)>& plan,
+                  const git::FsckRules& rules) {
   const Services& services = worker.services();
   QUORATE_TRY(
       Authorize(services.deps.node.access(), context, Action::kConfigure, repository->name()));
   QUORATE_TRY(services.deps.node.CheckWritable(*repository));
   // The pack may build on the objects of earlier writes.
   QUORATE_TRY(worker.CurrentSnapshot(repository->transactions()));
-  git::RepositorySettings lenient;
-  lenient.receive_fsck_objects = false;
   const std::unique_ptr<objects::PackReceiver> receiver =
-      repository->objects().NewReceiver(worker.cancelled(), git::FsckRulesOf(lenient));
+      repository->objects().NewReceiver(worker.cancelled(), rules);
   std::optional<Admission::Grant> permit;
   QuotaGuard quota;
   std::uint64_t received = 0;

@@ -13,6 +13,7 @@
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
 #include "service/import/import_pack.h"
+#include "service/quota_guard.h"
 #include "service/read/repository_reader.h"
 #include "service/remote/fetch_remote.h"
 #include "service/repository_settings.h"
@@ -70,6 +71,7 @@ class Puller {
  private:
   Result<git::SharedSettings> CurrentSettings();
   Result<service::RefWalk> Prepare();
+  Status CheckQuota();
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
   Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
@@ -84,13 +86,14 @@ class Puller {
   RefValues ours_;
   std::optional<std::string> new_head_;
   std::string basis_;
+  std::optional<service::QuotaGuard> quota_;  // During the download.
   std::unique_ptr<service::ScratchRepository> scratch_;
 };
 
 Result<Outcome> Puller::Finish() {
   // Commit() validates the objects, with the receiver of pushes and imports.
   const service::RemoteAccess::Config config = {{"fetch.fsckObjects", "false"}};
-  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, config));
+  scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, config, [this] { return CheckQuota(); }));
   service::RefWalk before = QUORATE_TRY(Prepare());
   if (theirs_.refs.empty() && !ours_.empty() && !run_.is_forced()) {
     outcome_.stop = "the source is empty";
@@ -102,8 +105,10 @@ Result<Outcome> Puller::Finish() {
         Code::kInvalidArgument,
         "the source has another object format; create the repository with --object-format");
   }
+  quota_.emplace();
   ScratchResults results = QUORATE_TRY(service::FetchIntoScratch(
       *scratch_, *repository_, std::move(before), FetchOptionsOf(run_.mirror(), theirs_)));
+  quota_.reset();
   results.DropMoves([this](const RefMove& move) { return !run_.mirror().Covers(move.name); });
   QUORATE_TRY(CheckDelivered(results));
   QUORATE_TRY(Guard(results));
@@ -133,6 +138,24 @@ Result<service::RefWalk> Puller::Prepare() {
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   QUORATE_TRY(service::PrepareScratchFetch(*scratch_, reader->repo()));
   return service::CopyRefsOf(reader->repo());
+}
+
+Status Puller::CheckQuota() {
+  if (!quota_) {
+    return Ok();
+  }
+  env::FileSystem& files = run_.worker().services().deps.files;
+  const std::string folder = scratch_->PathOf(service::kFetched) + "/objects/pack/";
+  const std::vector<std::string> names = QUORATE_TRY(files.List(folder));
+  std::uint64_t bytes = 0;
+  for (const std::string& name : names) {
+    // Git renames the pack at its end. Commit() checks the exact size.
+    if (name.starts_with("tmp_pack_") || name.ends_with(".pack.temp")) {
+      const Result<std::uint64_t> size = files.FileSize(folder + name);
+      bytes += size ? *size : 0;
+    }
+  }
+  return quota_->CheckPack(repository_->transactions(), bytes);
 }
 
 // Git only warns of a reference whose history is cut off.

@@ -168,12 +168,17 @@ Result<service::RepositoryView> Run::ReadCurrent(cluster::Repository& repository
 }
 
 Result<std::unique_ptr<service::ScratchRepository>> Run::OpenScratch(
-    cluster::Repository& repository, service::RemoteAccess::Config config) {
+    cluster::Repository& repository, service::RemoteAccess::Config config,
+    std::function<Status()> check) {
+  const auto check_all = [this, check = std::move(check)]() -> Status {
+    QUORATE_TRY(CheckNothingRemoved());
+    return check ? check() : Ok();
+  };
   return Connect({.closing = repository.closing(),
                   .time_max = std::chrono::hours(6),
                   .makes_objects = !mirror_.pushes,
                   .config = std::move(config),
-                  .check = [this] { return CheckNothingRemoved(); }},
+                  .check = check_all},
                  /*silent_seconds=*/300);
 }
 

@@ -2,6 +2,7 @@
 // A run holds no snapshot while it waits for the other server, because every purge on the node would wait too.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -70,8 +71,10 @@ class Run {
 
   Result<service::RepositoryHandle> OpenRepository();
   Result<service::RepositoryView> ReadCurrent(cluster::Repository& repository);
+  // An error of `check` ends a running process.
   Result<std::unique_ptr<service::ScratchRepository>> OpenScratch(
-      cluster::Repository& repository, service::RemoteAccess::Config config = {});
+      cluster::Repository& repository, service::RemoteAccess::Config config = {},
+      std::function<Status()> check = {});
   // Before references move. kNotFound: a `mirror remove` has returned by now.
   Status CheckStillWanted();
 

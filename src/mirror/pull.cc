@@ -74,6 +74,7 @@ class Puller {
   Status CheckQuota();
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
+  Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
   Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
   Result<bool> DropsCommits(const RefMove& move);
   Status FeedRevisions(const ScratchResults& results, const query::Sink& input) const;
@@ -84,6 +85,7 @@ class Puller {
   const service::RepositoryHandle repository_;
   Outcome outcome_;
   RefValues ours_;
+  std::string head_;
   std::optional<std::string> new_head_;
   std::string basis_;
   std::optional<service::QuotaGuard> quota_;  // During the download.
@@ -132,6 +134,7 @@ Result<service::RefWalk> Puller::Prepare() {
   outcome_ = run_.Unchanged(view);
   outcome_.ref_warning = WarnOfUnmatched(run_.mirror(), theirs_.refs);
   ours_ = QUORATE_TRY(run_.ListOwn(view));
+  head_ = view.info.head.symref;
   new_head_ = NewHeadOf(theirs_, view);
   basis_ = Run::BasisOf(theirs_, view);
   const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
@@ -182,6 +185,7 @@ Status Puller::Guard(ScratchResults& results) {
   }
   const auto deletes = [](const RefMove& move) { return move.value.IsZero(); };
   const auto missing = static_cast<std::size_t>(std::ranges::count_if(results.moves(), deletes));
+  const bool loses_too_much = QUORATE_TRY(LosesTooMuch(results.moves()));
   std::set<std::string> held;
   for (const RefMove& move : results.moves()) {
     if (QUORATE_TRY(IsProtected(settings, move))) {
@@ -191,8 +195,7 @@ Status Puller::Guard(ScratchResults& results) {
   results.DropMoves([&held](const RefMove& move) {
     return held.contains(move.name) || CollidesWithAny(held, move.name);
   });
-  if (2 * missing > ours_.size() && std::ranges::any_of(results.moves(), deletes) &&
-      !run_.is_forced()) {
+  if (loses_too_much && std::ranges::any_of(results.moves(), deletes) && !run_.is_forced()) {
     outcome_.stop = fmt::format("the source lacks {} of {} references", missing, ours_.size());
   } else if (!held.empty()) {
     outcome_.left_out = "protected here, but rewritten or deleted at the source: " +
@@ -200,6 +203,27 @@ Status Puller::Guard(ScratchResults& results) {
     outcome_.basis = basis_;
   }
   return Ok();
+}
+
+// Merging deletes branches, so some do not count while the default branch keeps its commits.
+Result<bool> Puller::LosesTooMuch(const std::vector<RefMove>& moves) {
+  constexpr std::size_t kMergedMax = 10;
+  std::size_t deleted = 0;
+  std::size_t branches = 0;
+  for (const RefMove& move : moves) {
+    if (move.value.IsZero()) {
+      ++deleted;
+      branches += move.name.starts_with("refs/heads/") ? 1U : 0U;
+    }
+  }
+  if (2 * deleted <= ours_.size()) {
+    return false;
+  }
+  if (2 * (deleted - std::min(branches, kMergedMax)) > ours_.size() || !ours_.contains(head_)) {
+    return true;
+  }
+  const auto head = std::ranges::find(moves, head_, &RefMove::name);
+  return head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)));
 }
 
 Result<bool> Puller::IsProtected(const git::RepositorySettings& settings, const RefMove& move) {

@@ -51,7 +51,7 @@ test_expect_success 'a missing source changes nothing, and an empty one stops th
   is tool stopped && test "$(shown tool last_success_unix)" -gt 0 && fails_with stopped q mirror sync tool old && q mirror sync tool old --force'
 
 test_expect_success 'the loss of most references needs force' '
-  to_source :b :c/below :v1 && fails_with "lacks 3 of 4" q mirror sync tool old && test -n "$(remote_ref tool v1)" &&
+  to_source +trunk:trunk && q mirror sync tool old && to_source +trunk~:trunk :b :c/below :v1 && fails_with "lacks 3 of 4" q mirror sync tool old && test -n "$(remote_ref tool v1)" &&
   q mirror sync tool old --force && equal tool "$source_git" && is tool ok'
 
 test_expect_success 'a pull obeys quotas' '

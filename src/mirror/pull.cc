@@ -49,6 +49,25 @@ Error WithAdviceOnFlaws(const Error& refusal, const std::string& repository) {
   return advice.empty() ? refusal : Error(refusal.code(), refusal.message() + advice);
 }
 
+std::vector<std::string> DeletedBy(const ScratchResults& results) {
+  std::vector<std::string> names;
+  for (const RefMove& move : results.moves()) {
+    if (move.value.IsZero()) {
+      names.push_back(move.name);
+    }
+  }
+  return names;
+}
+
+std::string StopForEmptySource(const RefValues& ours) {
+  std::vector<std::string> names;
+  names.reserve(ours.size());
+  for (const auto& [name, id] : ours) {
+    names.push_back(name);
+  }
+  return "the source is empty, and so lacks " + NameDeleted(names);
+}
+
 // Whether one of `names` is a directory of `name`, or the other way round.
 bool CollidesWithAny(const std::set<std::string>& names, const std::string& name) {
   for (auto slash = name.find('/'); slash != std::string::npos; slash = name.find('/', slash + 1)) {
@@ -98,7 +117,7 @@ Result<Outcome> Puller::Finish() {
   scratch_ = QUORATE_TRY(run_.OpenScratch(*repository_, config, [this] { return CheckQuota(); }));
   service::RefWalk before = QUORATE_TRY(Prepare());
   if (theirs_.refs.empty() && !ours_.empty() && !run_.is_forced()) {
-    outcome_.stop = "the source is empty";
+    outcome_.stop = StopForEmptySource(ours_);
     return outcome_;
   }
   if (!theirs_.refs.empty() &&
@@ -183,8 +202,7 @@ Status Puller::Guard(ScratchResults& results) {
   for (git::RefProtection& rule : settings.protections) {
     rule.push = git::RefProtection().push;  // Only the mirror can advance these references.
   }
-  const auto deletes = [](const RefMove& move) { return move.value.IsZero(); };
-  const auto missing = static_cast<std::size_t>(std::ranges::count_if(results.moves(), deletes));
+  const std::size_t missing = DeletedBy(results).size();
   const bool loses_too_much = QUORATE_TRY(LosesTooMuch(results.moves()));
   std::set<std::string> held;
   for (const RefMove& move : results.moves()) {
@@ -195,8 +213,14 @@ Status Puller::Guard(ScratchResults& results) {
   results.DropMoves([&held](const RefMove& move) {
     return held.contains(move.name) || CollidesWithAny(held, move.name);
   });
-  if (loses_too_much && std::ranges::any_of(results.moves(), deletes) && !run_.is_forced()) {
-    outcome_.stop = fmt::format("the source lacks {} of {} references", missing, ours_.size());
+  const std::vector<std::string> deleted = DeletedBy(results);
+  if (run_.is_forced() && !deleted.empty()) {
+    outcome_.ref_warning =
+        JoinReasons(outcome_.ref_warning, "--force has deleted " + NameDeleted(deleted));
+  }
+  if (loses_too_much && !deleted.empty() && !run_.is_forced()) {
+    outcome_.stop = fmt::format("the source lacks {} of {} references ({})", missing, ours_.size(),
+                                NameDeleted(deleted));
   } else if (!held.empty()) {
     outcome_.left_out = "protected here, but rewritten or deleted at the source: " +
                         NameSome({held.begin(), held.end()});

@@ -113,6 +113,14 @@ Result<bool> IsForward(query::Repo& repo, const std::string& from, const std::st
   return query::IsAncestor(repo, *before, *after);
 }
 
+std::string DescribeDiverged(const PushPlan& plan) {
+  return fmt::format(
+      "others have changed {} at the target; `quorate mirror sync --force` overwrites that{}{}",
+      NameSome(plan.diverged),
+      plan.foreign.empty() ? "" : ", and deletes what only the target has: ",
+      NameDeleted({plan.foreign.begin(), plan.foreign.end()}));
+}
+
 // The part of a push that needs the open repository.
 class Pusher {
  public:
@@ -137,6 +145,7 @@ class Pusher {
   std::string head_;
   std::string basis_;
   std::string lfs_revisions_;  // ID and ^ID, one a line.
+  std::vector<std::string> deleted_;
   std::vector<std::string> refused_;
   std::string refusal_;    // The words of the target.
   Status failure_ = Ok();  // Of a push after which the others could continue.
@@ -155,11 +164,15 @@ Result<Outcome> Pusher::Finish() {
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
   }
   QUORATE_TRY(Send(std::move(plan.pushes)));
+  std::erase_if(deleted_,
+                [&plan](const std::string& name) { return !plan.foreign.contains(name); });
+  if (!deleted_.empty()) {
+    outcome_.ref_warning = JoinReasons(
+        outcome_.ref_warning, "--force has deleted " + NameDeleted(deleted_) + " at the target");
+  }
   if (!plan.diverged.empty()) {
-    outcome_.left_out = fmt::format(
-        "others have changed {} at the target; `quorate mirror sync --force` overwrites that",
-        NameSome(plan.diverged));
-    outcome_.basis = outcome_.refs == 0 ? basis_ : "";
+    outcome_.basis = outcome_.refs == 0 && outcome_.left_out.empty() ? basis_ : "";
+    outcome_.left_out = JoinReasons(DescribeDiverged(plan), outcome_.left_out);
   }
   if (!refused_.empty()) {
     outcome_.left_out = JoinReasons(
@@ -239,6 +252,11 @@ Status Pusher::SendTogether(std::span<const RefPush> pushes) {
                   [&report](const RefPush& push) { return !report.taken.contains(push.name); });
   }
   outcome_.refs += taken.size();
+  for (const RefPush& push : taken) {
+    if (push.ours.empty()) {
+      deleted_.push_back(push.name);
+    }
+  }
   QUORATE_TRY(Record(taken, &RefPush::ours));
   if (taken.size() + report.refused.size() < pushes.size()) {
     failure_ = service::ScratchRepository::FailureOf(

@@ -61,6 +61,9 @@ Result<PushPlan> PlanPush(const PushSides& sides, bool force,
                  .theirs = ValueIn(sides.theirs, name),
                  .ours = ValueIn(sides.ours, name),
                  .lease = ValueIn(sides.leases, name)};
+    if (push.ours.empty() && !QUORATE_TRY(MayPush(push, is_fast_forward))) {
+      plan.foreign.insert(name);
+    }
     if (push.theirs == push.ours) {
       if (push.lease != push.ours) {
         plan.settled.emplace(name, push.ours);

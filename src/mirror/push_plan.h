@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct PushPlan {
   std::vector<RefPush> pushes{};        // The deletions come first.
   RefValues settled{};                  // New leases of references that are equal on both sides.
   std::vector<std::string> diverged{};  // Others have changed them at the target.
+  std::set<std::string> foreign{};      // Only the target has them, and only force deletes them.
 };
 
 struct PushSides {

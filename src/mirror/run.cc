@@ -20,10 +20,15 @@
 
 namespace quorate::mirror {
 
-std::string NameSome(const std::vector<std::string>& names) {
-  const std::size_t shown = std::min<std::size_t>(names.size(), 3);
+std::string NameSome(const std::vector<std::string>& names, std::size_t shown_max) {
+  const std::size_t shown = std::min(names.size(), shown_max);
   const std::string first = fmt::format("{}", fmt::join(std::span(names).first(shown), ", "));
   return shown == names.size() ? first : fmt::format("{} and {} more", first, names.size() - shown);
+}
+
+std::string NameDeleted(const std::vector<std::string>& names) {
+  constexpr std::size_t kShownMax = 20;
+  return NameSome(names, kShownMax);
 }
 
 Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repository,

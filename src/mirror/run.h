@@ -33,7 +33,9 @@ struct Listing {
 };
 
 // "refs/heads/a, refs/heads/b, refs/heads/c and 5 more"
-std::string NameSome(const std::vector<std::string>& names);
+std::string NameSome(const std::vector<std::string>& names, std::size_t shown_max = 3);
+// The same for references that `--force` deletes, of which it shows more.
+std::string NameDeleted(const std::vector<std::string>& names);
 
 Result<std::optional<txn::LfsFile>> FindStoredLfsFile(cluster::Repository& repository,
                                                       const Sha256Digest& id);

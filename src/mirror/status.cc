@@ -15,7 +15,7 @@ namespace {
 
 // The other server may repeat the credential in its message.
 std::string WithoutCredential(std::string text, std::string_view credential) {
-  constexpr std::size_t kBytesMax = 600;
+  constexpr std::size_t kBytesMax = 2000;
   const std::size_t colon = credential.find(':');
   service::Conceal(text, Base64Encode(credential), "[hidden]");
   service::Conceal(

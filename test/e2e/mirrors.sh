@@ -51,8 +51,8 @@ test_expect_success 'a missing source changes nothing, and an empty one stops th
   is tool stopped && test "$(shown tool last_success_unix)" -gt 0 && fails_with stopped q mirror sync tool old && q mirror sync tool old --force'
 
 test_expect_success 'the loss of most references needs force' '
-  to_source +trunk:trunk && q mirror sync tool old && to_source +trunk~:trunk :b :c/below :v1 && fails_with "lacks 3 of 4" q mirror sync tool old && test -n "$(remote_ref tool v1)" &&
-  q mirror sync tool old --force && equal tool "$source_git" && is tool ok'
+  to_source +trunk:trunk && q mirror sync tool old && to_source +trunk~:trunk :b :c/below :v1 && fails_with "lacks 3 of 4 references (refs/heads/b, refs/heads/c/below, refs/tags/v1)" q mirror sync tool old && test -n "$(remote_ref tool v1)" &&
+  q mirror sync tool old --force >said && grep "has deleted refs/heads/b, " said && equal tool "$source_git" && is tool ok'
 
 test_expect_success 'a pull obeys quotas' '
   to_source trunk && test_commit w three && q quota set tool --each 1 && to_source trunk && fails_with "quota exceeded" q mirror sync tool old &&
@@ -87,7 +87,8 @@ test_expect_success 'only force overwrites what others have put at the target' '
   foreign=$(git -C w commit-tree -p trunk -m foreign "trunk^{tree}") && to_source "$foreign:new" "$foreign:refs/heads/theirs" &&
   test_commit w five && to_server trunk trunk:new && fails_with refs/heads/new q mirror sync tool back && is tool partial &&
   same "$(git -C "$source_git" rev-parse trunk new theirs)" "$(git -C w rev-parse trunk "$foreign" "$foreign")" &&
-  q mirror sync tool back --force && equal tool "$source_git"'
+  grep "deletes what only the target has: refs/heads/theirs$" said &&
+  q mirror sync tool back --force >said && grep "has deleted refs/heads/theirs at" said && equal tool "$source_git"'
 
 test_expect_success 'hidden references are not pushed' '
   q repo config set tool uploadpack.hideRefs refs/heads/embargo && to_server trunk:embargo && q mirror sync tool back &&

@@ -2185,6 +2185,7 @@ components:
             success_age_seconds: {type: integer}
             next_unix: {type: integer, nullable: true}
             warning: {type: string}
+            lacks_lfs_files: {type: boolean}
             refs_changed: {type: integer, description: Only after a sync.}
             lfs_files_copied: {type: integer, description: Only after a sync.}
     Quota:
@@ -2219,7 +2220,7 @@ components:
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
         mirrors:
           type: object
-          properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
+          properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, lacking_lfs_files: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
         transfers:
           type: array
           items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}

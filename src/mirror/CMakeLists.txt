@@ -14,6 +14,7 @@ quorate_module(mirror COLD
     lfs_client.h
     lfs_files.h
     mirrors.h
+    missing_files.h
     pull.h
     push.h
     push_follower.h
@@ -35,6 +36,7 @@ quorate_module(mirror COLD
     lfs_client.cc
     lfs_files.cc
     mirrors.cc
+    missing_files.cc
     pull.cc
     push.cc
     push_follower.cc
@@ -45,7 +47,7 @@ quorate_module(mirror COLD
     schedule.cc
     ssh_keys.cc
     status.cc
-  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc push_plan_test.cc schedule_test.cc status_test.cc
+  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc missing_files_test.cc push_plan_test.cc schedule_test.cc status_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client net git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

@@ -12,6 +12,7 @@
 #include "mirror/calls.h"
 #include "mirror/host_rule.h"
 #include "mirror/leases.h"
+#include "mirror/missing_files.h"
 #include "mirror/records.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
@@ -135,7 +136,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
                     }));
   Description added = DescriptionOf(subject.repository.name(), mirror);
   if (hooks::WarningFor(UrlOfEndpoint(endpoint), allowed)) {
-    added.status.outcome.warning =
+    added.status.outcome.ref_warning =
         "the mirror will fail: " + hooks::NotAllowedMessage(endpoint.host);
   }
   return added;
@@ -156,6 +157,7 @@ Status RemoveMirror(const Subject& subject, const std::string& name) {
     static_cast<void>(
         RemoveLeases(subject.repository, mirror.id));  // Nothing reads those that stay.
   }
+  static_cast<void>(ForgetMissingFiles(subject.repository, mirror.id));
   return Ok();
 }
 
@@ -201,6 +203,9 @@ std::vector<Description> ListMirrors(const service::Services& services,
       Collect(list.empty() ? Answers() : AskAll(node, question), board);
   for (Description& one : list) {
     one.status = board.Find(one.mirror.id);
+    if (one.status.ended_unix_micros == 0) {
+      one.status.outcome.warning = StoredWarningOf(node, one.repository, one.mirror);
+    }
     one.is_running = running.contains(one.mirror.id);
   }
   return list;

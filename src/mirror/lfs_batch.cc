@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "git/object/lfs_pointer.h"
+#include "git/object/source_faults.h"
 
 namespace quorate::mirror {
 namespace {
@@ -57,8 +58,8 @@ Result<LfsActions> ActionsIn(const Json& object, std::string_view operation) {
   const bool downloads = operation == "download";
   if (const Json& error = MemberIn(object, "error"); !error.is_null()) {
     const Json& code = MemberIn(error, "code");
-    // 422: the pointer has a wrong size.
-    if (downloads && (code == 404 || code == 410 || code == 422)) {
+    found.refusal = code.is_number_integer() ? code.get<int>() : 0;
+    if (downloads && git::JudgeLfsFile(found.refusal) != git::LfsFault::kServerFails) {
       return found;
     }
     return Error(Code::kUnavailable, fmt::format("the LFS server refuses the file {}: {}",

@@ -22,11 +22,12 @@ struct LfsLink {
 struct LfsActions {
   LfsLink transfer{};  // None: the source lacks the file, or the target has it.
   LfsLink verify{};
+  int refusal = 0;  // The status with which the source refuses this file.
 };
 
 // `operation` is "download" or "upload".
 std::string BatchRequest(std::string_view operation, const LfsSizes& files);
-// Has an entry for each of `files`. kUnavailable: the answer is malformed, or refuses one of them.
+// Has an entry for each of `files`. kUnavailable: the answer is malformed, refuses an upload, or reports a fault of the whole server.
 Result<std::map<Sha256Digest, LfsActions>> ParseBatchAnswer(std::string_view body,
                                                             std::string_view operation,
                                                             const LfsSizes& files);

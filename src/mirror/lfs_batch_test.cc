@@ -20,10 +20,11 @@ TEST(LfsBatchTest, ReadsLinksAndTheirHeaders) {
   EXPECT_EQ(actions->verify.url, "v");
 }
 
-TEST(LfsBatchTest, OnlyALostFileAndAStoredOneNeedNoTransfer) {
+TEST(LfsBatchTest, OnlyAMissingFileAndAStoredOneNeedNoTransfer) {
   EXPECT_EQ(ParseOneObject("download", R"("error":{"code":404})")->transfer.url, "");
   EXPECT_EQ(ParseOneObject("upload", R"("size":4)")->transfer.url, "");
-  EXPECT_FALSE(ParseOneObject("download", R"("error":{"code":403})"));
+  EXPECT_EQ(ParseOneObject("download", R"("error":{"code":403})")->refusal, 403);
+  EXPECT_FALSE(ParseOneObject("download", R"("error":{"code":429})"));
   EXPECT_FALSE(ParseOneObject("download", R"("size":4)"));
   EXPECT_FALSE(ParseOneObject("upload", R"("error":{"code":404})"));
 }

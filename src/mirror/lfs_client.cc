@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "git/object/source_faults.h"
+#include "http_client/cut_answer.h"
 #include "http_client/url.h"
 
 namespace quorate::mirror {
@@ -30,7 +32,7 @@ void AddMissingHeaders(const std::vector<std::string>& more, std::vector<std::st
 }
 
 Error RefusalOf(const http_client::Response& response, const HostPort& endpoint) {
-  const bool is_absent = response.status == 404 || response.status == 410 || response.status == 501;
+  const bool is_absent = git::JudgeLfsBatch(response.status) == git::LfsFault::kNoApi;
   const std::string message =
       response.status / 100 == 3 ? "a mirror follows no redirect" : LfsMessageOf(response.body);
   return {is_absent ? Code::kNotFound : Code::kUnavailable,
@@ -100,7 +102,8 @@ Status LfsClient::Connect(const HostPort& endpoint) {
   return Ok();
 }
 
-Result<std::string> LfsClient::Send(const LfsLink& link, http_client::Request request) {
+Result<http_client::Response> LfsClient::Exchange(const LfsLink& link,
+                                                  http_client::Request request) {
   const Result<HostPort> endpoint = http_client::EndpointOf(link.url);
   if (!endpoint) {
     return Error(Code::kUnavailable, "a link of the LFS server is not an http:// or https:// URL");
@@ -117,15 +120,31 @@ Result<std::string> LfsClient::Send(const LfsLink& link, http_client::Request re
     return run_.worker().cancelled().stop_requested() || !run_.CheckNothingRemoved();
   };
   Result<http_client::Response> response = client_->Send(request);
-  if (!response) {
-    return Error(Code::kUnavailable, response.error().code() == Code::kPermissionDenied
-                                         ? hooks::NotAllowedMessage(endpoint->host)
-                                         : response.error().message());
+  if (!response && response.error().code() == Code::kPermissionDenied) {
+    return Error(Code::kUnavailable, hooks::NotAllowedMessage(endpoint->host));
   }
-  if (!response->ok()) {
-    return RefusalOf(*response, *endpoint);
+  return response;
+}
+
+Result<std::string> LfsClient::Send(const LfsLink& link, http_client::Request request) {
+  http_client::Response response = QUORATE_TRY(Exchange(link, std::move(request)));
+  if (!response.ok()) {
+    return RefusalOf(response, QUORATE_TRY(http_client::EndpointOf(link.url)));
   }
-  return std::move(response->body);
+  return std::move(response.body);
+}
+
+Result<int> LfsClient::Download(const LfsLink& link, const query::Sink& sink) {
+  Result<http_client::Response> sent = Exchange(link, {.sink = sink});
+  // Gitea announces the recorded size of a file that is truncated on its disk.
+  if (!sent && dynamic_cast<const http_client::CutAnswer*>(sent.error().detail()) != nullptr) {
+    return 200;
+  }
+  const http_client::Response response = QUORATE_TRY(std::move(sent));
+  if (git::JudgeLfsFile(response.status) == git::LfsFault::kServerFails) {
+    return RefusalOf(response, QUORATE_TRY(http_client::EndpointOf(link.url)));
+  }
+  return response.status;
 }
 
 Result<std::string> LfsClient::Post(const LfsLink& link, std::string_view json) {

@@ -25,8 +25,11 @@ class LfsClient {
   // Sends `request` to a link of the last batch. Returns the body of a 2xx answer. kNotFound: the answer is 404 or the like.
   Result<std::string> Send(const LfsLink& link, http_client::Request request);
   Result<std::string> Post(const LfsLink& link, std::string_view json);
+  // Returns the status of the answer, unless the server fails as a whole. The body may be incomplete.
+  Result<int> Download(const LfsLink& link, const query::Sink& sink);
 
  private:
+  Result<http_client::Response> Exchange(const LfsLink& link, http_client::Request request);
   Result<LfsLink> FindServer(std::string_view operation);
   Result<LfsLink> AskOverSsh(std::string_view operation);
   Status Connect(const HostPort& endpoint);

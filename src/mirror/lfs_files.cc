@@ -11,6 +11,7 @@
 
 #include "git/object/lfs_pointer.h"
 #include "git/object/small_blobs.h"
+#include "git/object/source_faults.h"
 #include "mirror/lfs_client.h"
 #include "objects/lfs_store.h"
 #include "service/lfs/transfers.h"
@@ -22,6 +23,11 @@
 namespace quorate::mirror {
 namespace {
 
+void LeaveOutLfsFiles(const std::string& why, Outcome& outcome) {
+  outcome.left_out = JoinReasons(outcome.left_out, "cannot copy LFS files: " + why);
+  outcome.basis.clear();
+}
+
 class LfsCopier {
  public:
   LfsCopier(Run& run, cluster::Repository& repository, service::ScratchRepository& scratch,
@@ -32,12 +38,16 @@ class LfsCopier {
         client_(run, scratch),
         outcome_(outcome) {}
 
-  Status Add(const git::LfsPointer& pointer);
-  Status Flush();
+  // Returns the files that are missing from that part of the history.
+  Result<MissingFiles> Copy(const History& history, bool is_whole);
 
  private:
-  void NoteMissing(std::size_t files);
-  Status Download(const git::LfsPointer& file, const LfsLink& link);
+  Status Add(const git::LfsPointer& pointer);
+  Status Flush();
+  Status NoteMissing(const Sha256Digest& id, std::string_view reason);
+  void NoteApiFailure(const std::string& why);
+  Status NoteFault(const Sha256Digest& id, int status);
+  Status Download(const git::LfsPointer& file, const LfsActions& actions);
   Status Upload(const git::LfsPointer& file, const LfsActions& actions);
 
   Run& run_;
@@ -47,7 +57,7 @@ class LfsCopier {
   Outcome& outcome_;
   LfsSizes waiting_;
   std::uint64_t waiting_bytes_ = 0;
-  std::size_t missing_ = 0;
+  MissingFiles missing_;
 };
 
 Status LfsCopier::Add(const git::LfsPointer& pointer) {
@@ -59,16 +69,31 @@ Status LfsCopier::Add(const git::LfsPointer& pointer) {
     waiting_.emplace(pointer.id, stored ? stored->size : pointer.size);
     waiting_bytes_ += pointer.size;
   } else if (!stored) {
-    NoteMissing(1);
+    return NoteMissing(pointer.id, "it was not uploaded, or was removed");
   }
   return waiting_.size() < kBatchFiles && waiting_bytes_ < kBatchBytes ? Ok() : Flush();
 }
 
-void LfsCopier::NoteMissing(std::size_t files) {
-  missing_ += files;
-  outcome_.warning =
-      fmt::format("{} lacks {} of the LFS files; `quorate lfs list --missing` names them",
-                  run_.mirror().pushes ? "this server" : "the source", missing_);
+Status LfsCopier::NoteMissing(const Sha256Digest& id, std::string_view reason) {
+  if (++missing_.count == 1) {
+    missing_.example = fmt::format("{:.12} ({})", id.ToHex(), reason);
+  }
+  return Ok();
+}
+
+void LfsCopier::NoteApiFailure(const std::string& why) {
+  if (!std::exchange(missing_.api_fails, true)) {
+    LeaveOutLfsFiles(why, outcome_);
+  }
+}
+
+Status LfsCopier::NoteFault(const Sha256Digest& id, int status) {
+  if (git::JudgeLfsFile(status) == git::LfsFault::kFileRefused) {
+    NoteApiFailure(fmt::format("the LFS server answers {} for {}", status, id.ToHex()));
+  }
+  const std::string_view fault = git::DescribeLfsFault(git::JudgeLfsFile(status));
+  return NoteMissing(id,
+                     status < 300 ? std::string(fault) : fmt::format("{}: HTTP {}", fault, status));
 }
 
 Status LfsCopier::Flush() {
@@ -80,38 +105,51 @@ Status LfsCopier::Flush() {
   const bool pushes = run_.mirror().pushes;
   auto batch = client_.Batch(pushes ? "upload" : "download", files);
   if (!batch && !pushes && batch.error().code() == Code::kNotFound) {
-    NoteMissing(files.size());
+    NoteApiFailure(batch.error().message());
+    for (const auto& [id, size] : files) {
+      QUORATE_TRY(NoteMissing(id, "the source has no LFS API"));
+    }
     return Ok();
   }
   for (const auto& [id, actions] : QUORATE_TRY(std::move(batch))) {
     const git::LfsPointer file{.id = id, .size = files.at(id)};
-    if (Status copied = pushes ? Upload(file, actions) : Download(file, actions.transfer);
-        !copied) {
+    if (Status copied = pushes ? Upload(file, actions) : Download(file, actions); !copied) {
       return std::move(copied).error().Wrap("LFS file " + id.ToHex());
     }
   }
   return Ok();
 }
 
-Status LfsCopier::Download(const git::LfsPointer& file, const LfsLink& link) {
-  if (link.url.empty()) {
-    NoteMissing(1);
-    return Ok();
+Status LfsCopier::Download(const git::LfsPointer& file, const LfsActions& actions) {
+  if (actions.transfer.url.empty()) {
+    return NoteFault(file.id, actions.refusal);
   }
-  QUORATE_TRY(service::CheckLfsSize(services_, file.size));
+  if (const Status fits = service::CheckLfsSize(services_, file.size); !fits) {
+    return NoteMissing(file.id, fits.error().message());
+  }
   QUORATE_TRY(run_.node().CheckWritable(repository_));
   QUORATE_TRY(service::QuotaGuard().Check(repository_.transactions(), file.size));
   service::UploadSpace::Reservation space(services_.lfs_space);
   QUORATE_TRY(space.Ensure(file.size));
   const auto receiver = repository_.objects().lfs().NewReceiver(file.id, file.size);
+  std::uint64_t arrived = 0;
   const auto write = [&](std::string_view bytes) -> Status {
+    arrived += bytes.size();
     QUORATE_TRY(receiver->Write(bytes));
     space.Release(bytes.size());
     return Ok();
   };
-  QUORATE_TRY(client_.Send(link, {.sink = write}));
+  Result<int> answer = client_.Download(actions.transfer, write);
+  if (arrived > file.size) {
+    return NoteMissing(file.id, git::DescribeLfsFault(git::LfsFault::kFileNotIntact));
+  }
+  const int status = QUORATE_TRY(std::move(answer));
+  auto checked = receiver->Finish();
+  if (!checked && checked.error().code() == Code::kInvalidArgument) {
+    return NoteFault(file.id, status);
+  }
   std::vector<std::unique_ptr<objects::QuarantinedPack>> received;
-  received.push_back(QUORATE_TRY(receiver->Finish()));
+  received.push_back(QUORATE_TRY(std::move(checked)));
   ++outcome_.lfs_files;
   return txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(received),
                              run_.context().actor, services_.deps.node.wall_clock().Now().count());
@@ -152,22 +190,56 @@ Status LfsCopier::Upload(const git::LfsPointer& file, const LfsActions& actions)
   return Ok();
 }
 
+Result<MissingFiles> LfsCopier::Copy(const History& history, bool is_whole) {
+  git::SmallBlobReader reader([this](std::string_view /*path*/, std::string_view content) {
+    const std::optional<git::LfsPointer> pointer = git::ParseLfsPointer(content);
+    return pointer && pointer->size > 0 ? Add(*pointer) : Ok();
+  });
+  const service::ScratchRepository::Job search{.repository = history.name,
+                                               .arguments = git::SmallBlobReader::ListArguments(),
+                                               .feed = std::bind_front(history.feed, is_whole),
+                                               .then = git::SmallBlobReader::ReadArguments()};
+  QUORATE_TRY(history.scratch.Run(
+      search, [&reader](std::string_view piece) { return reader.Feed(piece); }));
+  QUORATE_TRY(Flush());
+  return missing_;
+}
+
+// Returns all files that the mirror misses afterwards.
+Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, const History& history,
+                                  Outcome& outcome) {
+  const auto copy = [&](bool is_whole) {
+    return LfsCopier(run, repository, history.scratch, outcome).Copy(history, is_whole);
+  };
+  MissingFiles all = run.missing();
+  if (run.searches_all()) {
+    Result<MissingFiles> found = copy(/*is_whole=*/true);
+    if (found || run.is_manual()) {
+      return found;
+    }
+    // A failed retry of old files must not hold back new commits.
+    LeaveOutLfsFiles(found.error().message(), outcome);
+    all.api_fails = true;
+  }
+  const MissingFiles added = QUORATE_TRY(copy(/*is_whole=*/false));
+  if (added.count > 0) {
+    all.count += added.count;
+    all.api_fails = all.api_fails || added.api_fails;
+    all.example = added.example;
+  }
+  return all;
+}
+
 }  // namespace
 
 Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& history,
                     Outcome& outcome) {
-  LfsCopier copier(run, repository, history.scratch, outcome);
-  git::SmallBlobReader reader([&copier](std::string_view /*path*/, std::string_view content) {
-    const std::optional<git::LfsPointer> pointer = git::ParseLfsPointer(content);
-    return pointer && pointer->size > 0 ? copier.Add(*pointer) : Ok();
-  });
-  const service::ScratchRepository::Job search{.repository = history.name,
-                                               .arguments = git::SmallBlobReader::ListArguments(),
-                                               .feed = history.feed,
-                                               .then = git::SmallBlobReader::ReadArguments()};
-  QUORATE_TRY(history.scratch.Run(
-      search, [&reader](std::string_view piece) { return reader.Feed(piece); }));
-  return copier.Flush();
+  const MissingFiles& before = run.missing();
+  MissingFiles after = QUORATE_TRY(CopyDueFiles(run, repository, history, outcome));
+  after.since_unix =
+      after.count > before.count ? run.node().wall_clock().NowSeconds() : before.since_unix;
+  outcome.warning = WarnOfMissing(run.mirror(), after);
+  return WriteMissingFiles(repository, run.mirror().id, before, after);
 }
 
 }  // namespace quorate::mirror

@@ -11,12 +11,13 @@ namespace quorate::mirror {
 
 struct History {
   service::ScratchRepository& scratch;
-  std::string_view name;                                 // Of a repository in `scratch`.
-  std::function<Status(const query::Sink& input)> feed;  // Writes ID and ^ID, one a line.
+  std::string_view name;  // Of a repository in `scratch`.
+  // Writes ID and ^ID, one a line: the whole mirrored history, or only what the run adds to it.
+  std::function<Status(bool is_whole, const query::Sink& input)> feed;
 };
 
-// Counts the files in `outcome`. A file that the sending side does not have is a warning there, not an error. The files
-// that were copied stay after an error, so the next run continues. Blocks.
+// Counts the files in `outcome`, and treats faults as git::LfsFault describes. It records the missing files, so call it
+// before references move. The files that were copied stay after an error, so the next run continues. Blocks.
 Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& history,
                     Outcome& outcome);
 

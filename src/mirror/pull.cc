@@ -49,6 +49,14 @@ Error WithAdviceOnFlaws(const Error& refusal, const std::string& repository) {
   return advice.empty() ? refusal : Error(refusal.code(), refusal.message() + advice);
 }
 
+std::set<std::string_view> MovedBy(const ScratchResults& results) {
+  std::set<std::string_view> moved;
+  for (const RefMove& move : results.moves()) {
+    moved.insert(move.name);
+  }
+  return moved;
+}
+
 std::vector<std::string> DeletedBy(const ScratchResults& results) {
   std::vector<std::string> names;
   for (const RefMove& move : results.moves()) {
@@ -96,7 +104,8 @@ class Puller {
   Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
   Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
   Result<bool> DropsCommits(const RefMove& move);
-  Status FeedRevisions(const ScratchResults& results, const query::Sink& input) const;
+  Status FeedRevisions(const ScratchResults& results, bool is_whole,
+                       const query::Sink& input) const;
   Status Commit(const ScratchResults& results);
 
   Run& run_;
@@ -134,7 +143,9 @@ Result<Outcome> Puller::Finish() {
   QUORATE_TRY(CheckDelivered(results));
   QUORATE_TRY(Guard(results));
   if (outcome_.stop.empty()) {
-    const auto feed = [&](const query::Sink& input) { return FeedRevisions(results, input); };
+    const auto feed = [&](bool is_whole, const query::Sink& input) {
+      return FeedRevisions(results, is_whole, input);
+    };
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, service::kFetched, feed}, outcome_));
     QUORATE_TRY(Commit(results));
   }
@@ -150,6 +161,7 @@ Result<git::SharedSettings> Puller::CurrentSettings() {
 Result<service::RefWalk> Puller::Prepare() {
   const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
   run_.WatchObjects(repository_, view.snapshot.lsn());
+  QUORATE_TRY(run_.RecallMissing(view));
   outcome_ = run_.Unchanged(view);
   outcome_.ref_warning = WarnOfUnmatched(run_.mirror(), theirs_.refs);
   ours_ = QUORATE_TRY(run_.ListOwn(view));
@@ -182,10 +194,7 @@ Status Puller::CheckQuota() {
 
 // Git only warns of a reference whose history is cut off.
 Status Puller::CheckDelivered(const ScratchResults& results) const {
-  std::set<std::string_view> moved;
-  for (const RefMove& move : results.moves()) {
-    moved.insert(move.name);
-  }
+  const std::set<std::string_view> moved = MovedBy(results);
   for (const auto& [name, id] : theirs_.refs) {
     if (ValueIn(ours_, name) != id && !moved.contains(name)) {
       return Error(
@@ -276,11 +285,14 @@ Result<bool> Puller::DropsCommits(const RefMove& move) {
   return QUORATE_TRY(scratch_->Try(job)).status != 0;
 }
 
-// A manual run also gets the files that the source lacked earlier.
-Status Puller::FeedRevisions(const ScratchResults& results, const query::Sink& input) const {
+Status Puller::FeedRevisions(const ScratchResults& results, bool is_whole,
+                             const query::Sink& input) const {
   QUORATE_TRY(results.FeedTips(/*excludes_old=*/false, input));
+  const std::set<std::string_view> moved = MovedBy(results);
   for (const auto& [name, id] : ours_) {
-    QUORATE_TRY(input(fmt::format("{}{}\n", run_.is_manual() ? "" : "^", id)));
+    if (!is_whole || !moved.contains(name)) {
+      QUORATE_TRY(input(fmt::format("{}{}\n", is_whole ? "" : "^", id)));
+    }
   }
   return Ok();
 }
@@ -306,7 +318,8 @@ Status Puller::Commit(const ScratchResults& results) {
 
 Result<Outcome> Pull(Run& run) {
   const Listing theirs = QUORATE_TRY(run.ListRemote());
-  if (const Result<service::RepositoryView> stored = run.ReadStored(); stored && !run.is_manual()) {
+  if (const Result<service::RepositoryView> stored = run.ReadStored();
+      stored && run.RecallMissing(*stored) && !run.searches_all()) {
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() ||
         (!NewHeadOf(theirs, *stored) && QUORATE_TRY(run.ListOwn(*stored)) == theirs.refs)) {

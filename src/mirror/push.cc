@@ -144,7 +144,8 @@ class Pusher {
   ComparedRefs refs_;
   std::string head_;
   std::string basis_;
-  std::string lfs_revisions_;  // ID and ^ID, one a line.
+  std::string new_history_;  // For the search of LFS files: ID and ^ID, one a line.
+  std::string whole_history_;
   std::vector<std::string> deleted_;
   std::vector<std::string> refused_;
   std::string refusal_;    // The words of the target.
@@ -159,8 +160,10 @@ Result<Outcome> Pusher::Finish() {
   PushPlan plan = QUORATE_TRY(Prepare());
   QUORATE_TRY(run_.CheckStillWanted());
   QUORATE_TRY(WriteLeases(*repository_, run_.mirror().id, plan.settled, refs_.leases));
-  if (!lfs_revisions_.empty()) {
-    const auto feed = [this](const query::Sink& input) { return input(lfs_revisions_); };
+  if (!whole_history_.empty() || run_.missing().count > 0) {
+    const auto feed = [this](bool is_whole, const query::Sink& input) {
+      return input(is_whole ? whole_history_ : new_history_);
+    };
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
   }
   QUORATE_TRY(Send(std::move(plan.pushes)));
@@ -186,6 +189,7 @@ Result<Outcome> Pusher::Finish() {
 Result<PushPlan> Pusher::Prepare() {
   const service::RepositoryView view = QUORATE_TRY(run_.ReadCurrent(*repository_));
   run_.WatchObjects(repository_, view.snapshot.lsn());
+  QUORATE_TRY(run_.RecallMissing(view));
   outcome_ = run_.Unchanged(view);
   head_ = view.info.head.symref;
   basis_ = Run::BasisOf(theirs_, view);
@@ -204,16 +208,15 @@ Result<PushPlan> Pusher::Prepare() {
   return plan;
 }
 
-// A manual run also offers the files of the history that the target has.
 Status Pusher::ListLfsRevisions(query::Repo& repo, const PushPlan& plan) {
   for (const RefPush& push : plan.pushes) {
-    lfs_revisions_ += push.ours.empty() ? "" : push.ours + "\n";
+    new_history_ += push.ours.empty() ? "" : push.ours + "\n";
   }
+  whole_history_ = new_history_;
   for (const auto& [name, id] : theirs_.refs) {
-    if (run_.is_manual()) {
-      lfs_revisions_ += ValueIn(refs_.ours, name) == id ? id + "\n" : "";
-    } else if (QUORATE_TRY(FindCommit(repo, id))) {
-      lfs_revisions_ += fmt::format("^{}\n", id);
+    whole_history_ += ValueIn(refs_.ours, name) == id ? id + "\n" : "";
+    if (QUORATE_TRY(FindCommit(repo, id))) {
+      new_history_ += fmt::format("^{}\n", id);
     }
   }
   return Ok();
@@ -305,7 +308,8 @@ Status Pusher::Record(std::span<const RefPush> pushes, std::string RefPush::*lea
 // the target refuses the push if it has got a newer one since.
 Result<Outcome> Push(Run& run) {
   const Listing theirs = QUORATE_TRY(run.ListRemote());
-  if (const Result<service::RepositoryView> stored = run.ReadStored(); stored && !run.is_manual()) {
+  if (const Result<service::RepositoryView> stored = run.ReadStored();
+      stored && run.RecallMissing(*stored) && !run.searches_all()) {
     const ComparedRefs refs = QUORATE_TRY(ReadCompared(run, theirs, *stored));
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() || refs.is_current()) {

@@ -130,10 +130,14 @@ Result<RefValues> Run::ListOwn(const service::RepositoryView& view) const {
   return refs;
 }
 
-// Only a manual run looks at all LFS pointers again, so only it ends a warning.
+Status Run::RecallMissing(const service::RepositoryView& view) {
+  missing_ = QUORATE_TRY(ReadMissingFiles(view.snapshot, mirror_.id));
+  is_retry_due_ = IsRetryDue(missing_, before_, node().wall_clock().NowSeconds());
+  return Ok();
+}
+
 Outcome Run::Unchanged(const service::RepositoryView& view) const {
-  return {.warning = is_manual() ? "" : before_.outcome.warning,
-          .ref_version = view.info.ref_version};
+  return {.warning = WarnOfMissing(mirror_, missing_), .ref_version = view.info.ref_version};
 }
 
 Outcome Run::Repeat(const Listing& theirs, const service::RepositoryView& view) const {

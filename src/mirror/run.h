@@ -15,6 +15,7 @@
 #include "base/result.h"
 #include "mirror/calls.h"
 #include "mirror/host_rule.h"
+#include "mirror/missing_files.h"
 #include "mirror/push_plan.h"
 #include "mirror/status.h"
 #include "service/read/worker.h"
@@ -65,6 +66,11 @@ class Run {
   // The mirrored references of the repository. A push leaves out the hidden ones.
   Result<RefValues> ListOwn(const service::RepositoryView& view) const;
 
+  // Reads the record for the next four functions.
+  Status RecallMissing(const service::RepositoryView& view);
+  const MissingFiles& missing() const { return missing_; }
+  // Whether the run searches the whole history for LFS files.
+  bool searches_all() const { return is_manual() || is_retry_due_; }
   // The outcome of a run that has nothing to do.
   Outcome Unchanged(const service::RepositoryView& view) const;
   // If neither side has changed since a run that left references out, returns its outcome. Otherwise `left_out` is empty.
@@ -98,6 +104,8 @@ class Run {
   const HostRule hosts_;
   const service::RequestContext context_;
   HostRule::GitRoute route_{};
+  MissingFiles missing_{};
+  bool is_retry_due_ = false;
   service::RepositoryHandle watched_{};
   Lsn watched_after_{};
   std::optional<Sha256Digest> watched_file_{};

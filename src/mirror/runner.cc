@@ -6,6 +6,7 @@
 
 #include "base/catch_exceptions.h"
 #include "env/wait.h"
+#include "mirror/missing_files.h"
 #include "mirror/pull.h"
 #include "mirror/push.h"
 #include "mirror/records.h"
@@ -84,6 +85,10 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   }
   RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
   after.node = node_.id();
+  if (!result && after.outcome.warning.empty()) {
+    after.outcome.warning =
+        StoredWarningOf(node_, node_.FindName(order.repository).value_or(""), mirror);
+  }
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
   board_.Merge({{mirror.id, after}});
   Report(order, mirror, before, after);

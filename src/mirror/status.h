@@ -18,9 +18,9 @@ namespace quorate::mirror {
 struct Outcome {
   std::uint64_t refs = 0;  // That it has moved.
   std::uint64_t lfs_files = 0;
-  std::string left_out{};  // Why some references still differ.
+  std::string left_out{};  // Why both sides still differ.
   std::string stop{};      // Why it has moved none, and the mirror must stop.
-  std::string warning{};   // Stays until a manual run.
+  std::string warning{};   // Of missing LFS files.
   Lsn ref_version{};       // Of the repository, as the run has read it.
   std::string basis{};  // With `left_out`: a digest of both sides, unless another run may do more.
   std::string ref_warning{};  // Each run finds it anew.

@@ -68,6 +68,7 @@ void AddMirrorCommands(CommandLine& line) {
   sync->add_flag("--force", arguments.force,
                  "Pull: follow a source that has lost its references. Push: overwrite or delete "
                  "what others have put at the target.");
+  sync->add_flag("--strict", arguments.strict, "Also fail if single LFS files are missing.");
   for (CLI::App* command : {add, list, sync, remove}) {
     command->add_flag("--json", arguments.json, "Print JSON.");
   }

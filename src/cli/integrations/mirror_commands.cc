@@ -156,6 +156,13 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
     PrintWarning(answer);
   }
   const std::string trouble = MirrorTroubleOf(answer);
+  // A node of 0.2.0 has only the warning.
+  const bool warns = Text(answer, "warning").find("of the LFS files") != std::string::npos;
+  if (trouble.empty() && arguments.strict && answer.value("lacks_lfs_files", warns)) {
+    return Error(Code::kConflict,
+                 fmt::format("LFS files are missing; `quorate lfs list {} --missing` names them",
+                             arguments.repository));
+  }
   return trouble.empty() ? Ok() : Error(Code::kConflict, trouble);
 }
 
@@ -172,8 +179,13 @@ Status MirrorRemove(ApiClient& client, const MirrorArguments& arguments) {
 void PrintMirrorSummary(const Json& summary) {
   constexpr std::size_t kShownMax = 10;
   const Json not_ok = summary.value("not_ok", Json::array());
+  const int lacking = summary.value("lacking_lfs_files", 0);
+  if (lacking > 0) {
+    Print("\n{} of {} mirrors lack LFS files; `quorate mirror list` shows them.\n", lacking,
+          Text(summary, "count"));
+  }
   if (not_ok.empty()) {
-    Print("\nAll mirrors work. The oldest success was {}.\n",
+    Print("{}The oldest success was {}.\n", lacking > 0 ? "" : "\nAll mirrors work. ",
           MirrorAgeText(summary, "success_age_seconds_max"));
     return;
   }

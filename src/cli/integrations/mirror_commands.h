@@ -23,6 +23,7 @@ struct MirrorArguments {
   std::string credential_file;
   std::string host_key;
   bool force = false;
+  bool strict = false;
   bool json = false;
 };
 

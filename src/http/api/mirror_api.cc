@@ -30,6 +30,7 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
                {"added_by", text(one.added_by)},
                {"state", mirror::StateOf(one, status, now)},
                {"running", description.is_running},
+               {"lacks_lfs_files", !status.outcome.warning.empty()},
                {"reason", text(one.stopped.empty() ? status.problem : one.stopped)},
                {"last_success_unix", success == 0 ? Json() : Json(success)},
                {"success_age_seconds", mirror::SecondsWithoutSuccess(one, status, now)},
@@ -136,15 +137,19 @@ Json SummarizeMirrors(const Request& request) {
   }
   Json not_ok = Json::array();
   std::int64_t age_max = 0;
+  std::size_t lacking = 0;
   for (const mirror::Description& one : all) {
     Json json = MirrorJson(request.services, one);
     age_max = std::max(age_max, json["success_age_seconds"].get<std::int64_t>());
+    lacking += one.status.outcome.warning.empty() ? 0U : 1U;
     if (json["state"] != "ok") {
       not_ok.push_back(std::move(json));
     }
   }
-  return {
-      {"count", all.size()}, {"success_age_seconds_max", age_max}, {"not_ok", std::move(not_ok)}};
+  return {{"count", all.size()},
+          {"success_age_seconds_max", age_max},
+          {"lacking_lfs_files", lacking},
+          {"not_ok", std::move(not_ok)}};
 }
 
 }  // namespace quorate::http

@@ -15,6 +15,7 @@
 #include "base/catch_exceptions.h"
 #include "base/stale_answer.h"
 #include "http_client/authorities.h"
+#include "http_client/cut_answer.h"
 #include "http_client/http_client.h"
 #include "http_client/internal/address_text.h"
 
@@ -51,9 +52,13 @@ class Transfer {
       return Error(Code::kPermissionDenied, "no address of the host may be called");
     }
     if (done != CURLE_OK) {
-      return Error(Code::kUnavailable,
-                   reason_[0] != '\0' ? reason_.data() : curl_easy_strerror(done))
-          .WithDetail(done == CURLE_COULDNT_CONNECT ? std::make_shared<ConnectFailure>() : nullptr);
+      Error error(Code::kUnavailable,
+                  reason_[0] != '\0' ? reason_.data() : curl_easy_strerror(done));
+      if (done == CURLE_PARTIAL_FILE || done == CURLE_HTTP2_STREAM) {
+        return std::move(error).WithDetail(std::make_shared<CutAnswer>());
+      }
+      return std::move(error).WithDetail(
+          done == CURLE_COULDNT_CONNECT ? std::make_shared<ConnectFailure>() : nullptr);
     }
     ReadStatus();
     ReadHeaders();

@@ -1,0 +1,39 @@
+// What a mirror remembers of the LFS files that it could not copy: one small key in the repository's partition.
+// It lists no files. A search of the whole history finds those that are still needed.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "access/mirrors.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+#include "cluster/node.h"
+#include "mirror/status.h"
+#include "txn/snapshot.h"
+
+namespace quorate::mirror {
+
+struct MissingFiles {
+  std::uint64_t count = 0;
+  std::int64_t since_unix = 0;  // When the count last rose.
+  bool api_fails = false;
+  std::string example{};  // One file and its reason. It has no words of the other server.
+};
+
+// Empty if none is missing.
+std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& missing);
+// The same from this node's replica, if it has one. Wakes no group.
+std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
+                            const access::Mirror& mirror);
+
+// Whether the run after `before` tries the files again. The pauses double, up to a day.
+bool IsRetryDue(const MissingFiles& missing, const RunStatus& before, std::int64_t now_unix);
+
+Result<MissingFiles> ReadMissingFiles(const txn::Snapshot& snapshot, std::uint64_t mirror);
+// Blocks. kConflict: the stored value is not `before`, because another node runs the mirror.
+Status WriteMissingFiles(cluster::Repository& repository, std::uint64_t mirror,
+                         const MissingFiles& before, const MissingFiles& after);
+Status ForgetMissingFiles(cluster::Repository& repository, std::uint64_t mirror);
+
+}  // namespace quorate::mirror

@@ -1370,6 +1370,26 @@ paths:
         default: {$ref: '#/components/responses/Error'}
   /api/v1/mirrors/{mirror}:
     parameters: [{name: mirror, in: path, required: true, schema: {type: string}}]
+    patch:
+      operationId: setMirror
+      tags: [mirrors]
+      summary: Change a mirror and keep its state
+      parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                url: {type: string}
+                refs: {type: array, minItems: 1, items: {type: string}}
+                every_seconds: {type: integer}
+                credential: {type: string, nullable: true, description: Null removes it.}
+                host_key: {type: string}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
+        default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeMirror
       tags: [mirrors]

@@ -158,6 +158,7 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/mirrors", kShowOwn, kWithoutMajority, &ListMirrors},
     {"POST",   "/api/v1/mirrors?repository={repository}", kManageMirrors, kAtReplica, &PostMirror, kJson, 201},
     {"POST",   "/api/v1/mirrors/{mirror}/sync?repository={repository}", kManageMirrors, kAtReplica, &SyncMirror, kJson},
+    {"PATCH",  "/api/v1/mirrors/{mirror}?repository={repository}", kManageMirrors, kAtReplica, &PatchMirror, kJson},
     {"DELETE", "/api/v1/mirrors/{mirror}?repository={repository}", kManageMirrors, kAtReplica, &DeleteMirror},
 
     {"GET",    "/api/v1/rules", kShowOwn, kWithoutMajority, &ListPrefixRules},

@@ -112,7 +112,7 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kUser, api, {"GET mirrors"});
   add(Need::kAdminButNoJob, api + "mirrors",
       {"POST ?repository={repository}", "POST /{mirror}/sync?repository={repository}",
-       "DELETE /{mirror}?repository={repository}"},
+       "PATCH /{mirror}?repository={repository}", "DELETE /{mirror}?repository={repository}"},
       R"({"unknown":0})");
   add(Need::kServer, api, {"GET quotas", "PUT quotas", "DELETE quotas"});
   add(Need::kRead, api, {"GET rules"});

@@ -14,6 +14,7 @@
 #include "mirror/leases.h"
 #include "mirror/missing_files.h"
 #include "mirror/records.h"
+#include "mirror/schedule.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
 
@@ -74,6 +75,33 @@ Status CheckMayHaveMirror(const access::AccessTable& table, const std::string& r
   return Ok();
 }
 
+// The caller has chosen the URL, so the mirror gets its name and its right to call hosts.
+Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
+  const hooks::AllowedHosts& allowed = subject.services.options.webhook_hosts;
+  mirror.added_by = subject.context.caller.user;
+  mirror.calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
+  const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
+  if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
+    return Error(Code::kPermissionDenied, endpoint.host +
+                                              " is not in [webhooks] allow, so only an "
+                                              "administrator of the server may add this mirror");
+  }
+  return Ok();
+}
+
+Description DescribeStored(const Subject& subject, const access::Mirror& mirror) {
+  Description stored = DescriptionOf(subject.repository.name(), mirror);
+  Outcome& outcome = stored.status.outcome;
+  outcome.warning = StoredWarningOf(subject.services.deps.node, stored.repository, mirror);
+  const Result<service::RemoteAccess> access = service::AccessOf({.url = mirror.url});
+  if (access &&
+      hooks::WarningFor(UrlOfEndpoint(access->endpoint), subject.services.options.webhook_hosts)) {
+    outcome.ref_warning =
+        "the mirror will fail: " + hooks::NotAllowedMessage(access->endpoint.host);
+  }
+  return stored;
+}
+
 // Repeats the order until it has run. It stays with one node while the mirror runs there.
 Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
                            const std::stop_token& cancelled) {
@@ -109,19 +137,11 @@ Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
 
 Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
   cluster::Node& node = subject.services.deps.node;
-  const hooks::AllowedHosts& allowed = subject.services.options.webhook_hosts;
   QUORATE_TRY(AuthorizeSubject(subject, Action::kManageMirrors));
   QUORATE_TRY(CheckMayHaveMirror(node.access(), subject.repository.name()));
   access::Mirror mirror = QUORATE_TRY(Define(wanted));
-  mirror.added_by = subject.context.caller.user;
   mirror.created_unix = subject.services.deps.node.wall_clock().NowSeconds();
-  mirror.calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
-  const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
-  if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
-    return Error(Code::kPermissionDenied, endpoint.host +
-                                              " is not in [webhooks] allow, so only an "
-                                              "administrator of the server may add this mirror");
-  }
+  QUORATE_TRY(ClaimUrl(subject, mirror));
   const auto add = [&mirror](std::vector<access::Mirror>& mirrors) -> Status {
     QUORATE_TRY(CheckFitsWith(mirrors, mirror));
     mirrors.push_back(mirror);
@@ -134,12 +154,45 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
                     [&](access::AccessChanges& changes) {
                       return EditMirrors(node, changes, subject.repository.partition(), add);
                     }));
-  Description added = DescriptionOf(subject.repository.name(), mirror);
-  if (hooks::WarningFor(UrlOfEndpoint(endpoint), allowed)) {
-    added.status.outcome.ref_warning =
-        "the mirror will fail: " + hooks::NotAllowedMessage(endpoint.host);
+  return DescribeStored(subject, mirror);
+}
+
+Result<Description> SetMirror(const Subject& subject, const std::string& name,
+                              const MirrorChange& change) {
+  cluster::Node& node = subject.services.deps.node;
+  const access::Mirror before = QUORATE_TRY(FindNamed(subject, name));
+  const bool is_privileged = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
+  access::Mirror mirror = QUORATE_TRY(Redefine(before, change, is_privileged));
+  const auto set = [&](std::vector<access::Mirror>& mirrors) -> Status {
+    const auto stored = std::ranges::find(mirrors, before.id, &access::Mirror::id);
+    // The caller's credential is meant for the URL that it has seen.
+    if (stored == mirrors.end() || (stored->url != before.url && stored->url != mirror.url)) {
+      return Error(Code::kConflict, "the mirror was changed or removed meanwhile");
+    }
+    mirror = QUORATE_TRY(Redefine(*stored, change, is_privileged));
+    QUORATE_TRY(mirror.url == stored->url ? Ok() : ClaimUrl(subject, mirror));
+    const auto place = mirrors.erase(stored);
+    QUORATE_TRY(CheckFitsWith(mirrors, mirror));
+    mirrors.insert(place, mirror);
+    return Ok();
+  };
+  const Order order{.repository = subject.repository.partition(), .mirror = before.id};
+  QUORATE_TRY(ChangeMirrors(subject, is_privileged ? Action::kCallAnyHost : Action::kManageMirrors,
+                            fmt::format("set mirror {} ({})", mirror.name, mirror.url),
+                            [&](access::AccessChanges& changes) {
+                              return EditMirrors(node, changes, order.repository, set);
+                            }));
+  // If the order is lost, the mirror runs when it is due.
+  const std::string repository = subject.repository.name();
+  const Answers answers = AskAll(node, {.repositories = {repository}});
+  const auto is_running = [&order](const auto& answer) {
+    return answer.second.running.contains(order.mirror);
+  };
+  if (const NodeId runs = ChooseNode(answers, repository);
+      runs != NodeId{} && std::ranges::none_of(answers, is_running)) {
+    Ask(node, {runs}, {.orders = {order}});
   }
-  return added;
+  return DescribeStored(subject, mirror);
 }
 
 Status RemoveMirror(const Subject& subject, const std::string& name) {

@@ -33,6 +33,9 @@ struct Subject {
 // Raises the cluster version. Also fails like Define() and CheckFitsWith(). The result has a warning if the
 // configuration does not allow the host yet.
 Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted);
+// Also starts a run, unless the mirror is halted. kNotFound. Fails like Redefine(), and for a new URL like AddMirror().
+Result<Description> SetMirror(const Subject& subject, const std::string& name,
+                              const MirrorChange& change);
 // kNotFound
 Status RemoveMirror(const Subject& subject, const std::string& name);
 // Ends a pause, has the repository's leader run the mirror, and waits for that. The status may be that of a failure.

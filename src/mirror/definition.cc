@@ -106,6 +106,34 @@ Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
   return Ok();
 }
 
+bool IsSameServer(const service::RemoteAccess& a, const service::RemoteAccess& b) {
+  return a.scheme == b.scheme && a.endpoint.host == b.endpoint.host &&
+         a.endpoint.port == b.endpoint.port;
+}
+
+// Returns NewMirror::credential for HTTP. `stored` is USER:PASSWORD, TOKEN: or empty.
+Result<std::string> CredentialAfter(const std::string& stored, const MirrorChange& change,
+                                    const service::RemoteAccess& access, bool may_keep) {
+  const std::string user = stored.substr(0, stored.find(':'));
+  const bool has_password = stored.size() > user.size() + 1;
+  const std::string in_url = PercentDecodeLeniently(access.user_info);
+  if (change.credential) {
+    const std::string& given = *change.credential;
+    const bool is_token = !given.empty() && given.find(':') == std::string::npos;
+    return is_token && may_keep && has_password && in_url.empty() ? user + ":" + given : given;
+  }
+  const bool url_has_new = !in_url.empty() && (in_url != user || !has_password);
+  if (stored.empty() || url_has_new) {
+    return std::string();
+  }
+  if (!may_keep) {
+    return BadMirror(
+        "the stored credential is not sent to this new URL; add --credential-file or "
+        "--no-credential");
+  }
+  return stored;
+}
+
 }  // namespace
 
 Result<access::Mirror> Define(const NewMirror& wanted) {
@@ -129,6 +157,44 @@ Result<access::Mirror> Define(const NewMirror& wanted) {
   QUORATE_TRY(access.scheme == "ssh" ? DefineSsh(wanted, access, mirror)
                                      : DefineHttp(wanted, access, mirror));
   return mirror;
+}
+
+Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& change,
+                                bool may_reuse_credential) {
+  NewMirror wanted{.name = mirror.name,
+                   .url = change.url.value_or(mirror.url),
+                   .refs = change.refs.value_or(mirror.refs),
+                   .every_seconds = change.every_seconds.value_or(mirror.every_seconds),
+                   .credential = change.credential.value_or("")};
+  const service::RemoteAccess before = QUORATE_TRY(ParseMirrorUrl(mirror.url));
+  const service::RemoteAccess after = QUORATE_TRY(ParseMirrorUrl(wanted.url));
+  const bool may_keep = may_reuse_credential || after.url == mirror.url;
+  wanted.host_key = change.host_key.value_or(IsSameServer(before, after) ? mirror.known_hosts : "");
+  if (before.scheme != "ssh" && after.scheme != "ssh") {
+    wanted.credential = QUORATE_TRY(
+        CredentialAfter(mirror.credential, change, after, may_keep && IsSameServer(before, after)));
+  }
+  const access::Mirror fresh = QUORATE_TRY(Define(wanted));
+  // Define() would trim a stored password that ends with a space.
+  const bool keeps_password = !wanted.credential.empty() && !change.credential;
+  const bool keeps_key = before.scheme == "ssh" && after.scheme == "ssh" && may_keep;
+  if (!keeps_password && !keeps_key) {
+    mirror.credential = fresh.credential;
+    mirror.public_key = fresh.public_key;
+  }
+  if (fresh.url != mirror.url || fresh.refs != mirror.refs) {
+    mirror.stopped.clear();  // The next run judges the new source.
+  }
+  mirror.url = fresh.url;
+  mirror.refs = fresh.refs;
+  mirror.every_seconds = fresh.every_seconds;
+  mirror.known_hosts = fresh.known_hosts;
+  return mirror;
+}
+
+bool HasSameSettings(const access::Mirror& a, const access::Mirror& b) {
+  return a.url == b.url && a.refs == b.refs && a.every_seconds == b.every_seconds &&
+         a.credential == b.credential && a.known_hosts == b.known_hosts;
 }
 
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {

@@ -24,6 +24,22 @@ struct NewMirror {
 // Makes the id, and for SSH a key. kInvalidArgument; the message has no secret.
 Result<access::Mirror> Define(const NewMirror& wanted);
 
+// The members of NewMirror that can change. An empty credential removes the stored one.
+struct MirrorChange {
+  std::optional<std::string> url{};
+  std::optional<std::vector<std::string>> refs{};
+  std::optional<std::int64_t> every_seconds{};
+  std::optional<std::string> credential{};
+  std::optional<std::string> host_key{};
+};
+
+// Keeps the id. A stored password never passes to another host. A credential may open other repositories too, so it passes
+// to another URL only with `may_reuse_credential`. Otherwise HTTP needs a new one, and SSH gets a new key. Fails like Define().
+Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& change,
+                                bool may_reuse_credential);
+// Compares what Redefine() can change.
+bool HasSameSettings(const access::Mirror& a, const access::Mirror& b);
+
 // Whether `mirror` may join the others of its repository. kAlreadyExists, kInvalidArgument, kResourceExhausted.
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror);
 

@@ -72,6 +72,43 @@ TEST(DefinitionTest, ARepositoryHasOneSourceAndDoesNotPushToIt) {
   EXPECT_FALSE(CheckFitsWith(others, {.name = "second", .url = "b"}));
 }
 
+TEST(DefinitionTest, AStoredPasswordStaysWithItsServer) {
+  const access::Mirror old =
+      Define({.name = "old", .url = "https://ann:one%20@old.example/a"}).value();
+  const auto after = [&old](const MirrorChange& change, bool may_reuse = true) {
+    const auto mirror = Redefine(old, change, may_reuse);
+    EXPECT_TRUE(!mirror || mirror->id == old.id);
+    return mirror ? mirror->credential : "refused";
+  };
+  EXPECT_EQ(after({.every_seconds = 5}, false), "ann:one ");
+  EXPECT_EQ(after({.credential = "two"}, false), "ann:two");
+  EXPECT_EQ(after({.credential = "bob:two"}), "bob:two");
+  EXPECT_EQ(after({.url = "https://ann@old.example/b"}), "ann:one ");
+  EXPECT_EQ(after({.url = "https://old.example/b"}, false), "refused");
+  EXPECT_EQ(after({.url = "https://ann@new.example/a"}), "refused");
+  EXPECT_EQ(after({.url = "https://bob:two@new.example/a"}), "bob:two");
+  for (const char* url :
+       {"https://new.example/a", "http://old.example:443/a", "https://old.example:8/a"}) {
+    EXPECT_EQ(after({.url = url}), "refused");
+    EXPECT_EQ(after({.url = url, .credential = "two"}), "git:two");
+    EXPECT_EQ(after({.url = url, .credential = ""}), "");
+  }
+}
+
+TEST(DefinitionTest, AChangeKeepsTheSshKeyAndNeverMakesItAPassword) {
+  const std::string key = MakeKeyPair()->public_line;
+  const access::Mirror old =
+      Define({.name = "old", .url = "git@old.example:a", .host_key = key}).value();
+  EXPECT_TRUE(HasSameSettings(Redefine(old, {}, false).value(), old));
+  EXPECT_EQ(Redefine(old, {.host_key = MakeKeyPair()->public_line}, false)->credential,
+            old.credential);
+  EXPECT_FALSE(Redefine(old, {.url = "git@new.example:a"}, true));
+  EXPECT_EQ(Redefine(old, {.url = "git@new.example:a", .host_key = key}, true)->public_key,
+            old.public_key);
+  EXPECT_NE(Redefine(old, {.url = "git@old.example:b"}, false)->public_key, old.public_key);
+  EXPECT_EQ(Redefine(old, {.url = "https://old.example/a"}, true)->credential, "");
+}
+
 }  // namespace
 
 }  // namespace quorate::mirror

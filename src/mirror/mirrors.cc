@@ -19,7 +19,7 @@ void Mirrors::Start() {
   using namespace std::chrono_literals;
   AnswerWith(deps_.node, [this](const Question& question) { return AnswerTo(question); });
   tasks_.Add("schedule_mirrors", {1s}, [this] {
-    runner_.CancelRemoved();
+    runner_.CancelOutdated();
     schedule_.Poll();
   });
   tasks_.Add("survey_mirrors", {.period = 5s, .first = 1s}, [this] {

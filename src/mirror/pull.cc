@@ -167,7 +167,7 @@ Result<service::RefWalk> Puller::Prepare() {
   ours_ = QUORATE_TRY(run_.ListOwn(view));
   head_ = view.info.head.symref;
   new_head_ = NewHeadOf(theirs_, view);
-  basis_ = Run::BasisOf(theirs_, view);
+  basis_ = run_.BasisOf(theirs_, view);
   const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   QUORATE_TRY(service::PrepareScratchFetch(*scratch_, reader->repo()));

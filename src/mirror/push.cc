@@ -192,7 +192,7 @@ Result<PushPlan> Pusher::Prepare() {
   QUORATE_TRY(run_.RecallMissing(view));
   outcome_ = run_.Unchanged(view);
   head_ = view.info.head.symref;
-  basis_ = Run::BasisOf(theirs_, view);
+  basis_ = run_.BasisOf(theirs_, view);
   const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   query::Repo& repo = reader->repo();

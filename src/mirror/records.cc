@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cluster/meta/catalog.h"
+#include "mirror/definition.h"
 
 namespace quorate::mirror {
 namespace {
@@ -50,6 +51,11 @@ Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, s
     return MirrorIsGone();
   }
   return *found;
+}
+
+bool IsInForce(cluster::Node& node, PartitionId repository, const access::Mirror& mirror) {
+  const Result<access::Mirror> stored = FindMirror(node, repository, mirror.id);
+  return stored && HasSameSettings(*stored, mirror);
 }
 
 }  // namespace quorate::mirror

@@ -23,5 +23,7 @@ Status EditMirror(const cluster::Node& node, access::AccessChanges& changes, Par
 
 // Reads memory only. kNotFound.
 Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, std::uint64_t id);
+// Whether `mirror` still exists with these settings. Reads memory only.
+bool IsInForce(cluster::Node& node, PartitionId repository, const access::Mirror& mirror);
 
 }  // namespace quorate::mirror

@@ -149,8 +149,9 @@ Outcome Run::Repeat(const Listing& theirs, const service::RepositoryView& view) 
   return outcome;
 }
 
-std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& view) {
+std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& view) const {
   Sha256Hasher hasher;
+  hasher.Update(fmt::format("{}\n", fmt::join(mirror_.refs, " ")));
   hasher.Update(fmt::format("{} {}\n", view.info.ref_version.value, theirs.head));
   for (const auto& [name, id] : theirs.refs) {
     hasher.Update(fmt::format("{} {}\n", id, name));
@@ -193,8 +194,9 @@ Result<std::unique_ptr<service::ScratchRepository>> Run::OpenScratch(
 
 Status Run::CheckStillWanted() {
   QUORATE_TRY(txn::AwaitSnapshot(node().meta(), worker_.cancelled()));
-  QUORATE_TRY(FindMirror(node(), order_.repository, mirror_.id));
-  return Ok();
+  return IsInForce(node(), order_.repository, mirror_)
+             ? Ok()
+             : Error(Code::kNotFound, "the mirror was changed or removed");
 }
 
 void Run::WatchObjects(service::RepositoryHandle repository, Lsn read) {

@@ -75,7 +75,7 @@ class Run {
   Outcome Unchanged(const service::RepositoryView& view) const;
   // If neither side has changed since a run that left references out, returns its outcome. Otherwise `left_out` is empty.
   Outcome Repeat(const Listing& theirs, const service::RepositoryView& view) const;
-  static std::string BasisOf(const Listing& theirs, const service::RepositoryView& view);
+  std::string BasisOf(const Listing& theirs, const service::RepositoryView& view) const;
 
   Result<service::RepositoryHandle> OpenRepository();
   Result<service::RepositoryView> ReadCurrent(cluster::Repository& repository);
@@ -83,7 +83,7 @@ class Run {
   Result<std::unique_ptr<service::ScratchRepository>> OpenScratch(
       cluster::Repository& repository, service::RemoteAccess::Config config = {},
       std::function<Status()> check = {});
-  // Before references move. kNotFound: a `mirror remove` has returned by now.
+  // Before references move. kNotFound: a `mirror remove` or `mirror set` has returned by now.
   Status CheckStillWanted();
 
   // A transfer must not send or keep what a purge removes. So it ends if the repository loses objects after the entry

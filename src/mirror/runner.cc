@@ -44,11 +44,17 @@ void Runner::Start(const Order& order) {
     return;
   }
   const Active& active =
-      active_.emplace(order.mirror, Active{.repository = order.repository}).first->second;
+      active_.emplace(order.mirror, Active{.repository = order.repository, .mirror = *found})
+          .first->second;
   queues_.Add(
       host, [this, order, host, mirror = *std::move(found), cancelled = active.cancel.get_token()] {
         if (!cancelled.stop_requested()) {
           Execute(order, mirror, cancelled);
+        }
+        if (!IsInForce(node_, order.repository, mirror)) {
+          RunStatus status = board_.Find(mirror.id);
+          status.next_unix = node_.wall_clock().NowSeconds();  // Run again with the new settings.
+          board_.Merge({{mirror.id, status}});
         }
         const MutexLock ending(mutex_);
         active_.erase(order.mirror);
@@ -80,7 +86,7 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
     QUORATE_TRY(StoreStop(order, mirror, outcome));
     return outcome;
   });
-  if (cancelled.stop_requested()) {
+  if (cancelled.stop_requested() || !IsInForce(node_, order.repository, mirror)) {
     return;
   }
   RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
@@ -95,7 +101,7 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
 }
 
 Status Runner::StoreStop(const Order& order, const access::Mirror& mirror, const Outcome& outcome) {
-  if (outcome.stop == mirror.stopped) {
+  if (outcome.stop == mirror.stopped || !IsInForce(node_, order.repository, mirror)) {
     return Ok();
   }
   access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
@@ -144,10 +150,10 @@ std::set<std::uint64_t> Runner::Running() const {
   return running;
 }
 
-void Runner::CancelRemoved() {
+void Runner::CancelOutdated() {
   const MutexLock lock(mutex_);
   for (auto& [mirror, active] : active_) {
-    if (!FindMirror(node_, active.repository, mirror)) {
+    if (!IsInForce(node_, active.repository, active.mirror)) {
       active.cancel.request_stop();
     }
   }

@@ -34,14 +34,15 @@ class Runner {
   // Ignores the order if the mirror runs already, is unknown here, or is halted. Does not block.
   void Start(const Order& order);
   std::set<std::uint64_t> Running() const;
-  // Ends the runs of mirrors that were removed.
-  void CancelRemoved();
+  // Ends the runs of mirrors that were removed or changed.
+  void CancelOutdated();
   // Ends all runs and waits for them. Later orders are ignored.
   void Stop();
 
  private:
   struct Active {
     PartitionId repository;
+    access::Mirror mirror;
     std::stop_source cancel{};
   };
 

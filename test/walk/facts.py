@@ -64,7 +64,8 @@ def access(case):
 
 
 def mirrors(case):
-    return ["mirror"] * len(listed(case, "mirrors"))
+    for mirror in listed(case, "mirrors"):
+        yield from ["mirror"] + ["weekly mirror"] * (mirror["every_seconds"] == 604800)
 
 
 def quotas(case):

@@ -138,6 +138,7 @@ HOOK = {"event": "update", "query": "scope=$id/", "over_socket": True}
 SET_HOOK = route(f"PUT {API}/hooks/{{event}}", {"script": "#!/bin/sh\n"}, **HOOK)
 OF_REPOSITORY = "?repository={repository}"
 ADD_MIRROR = route(f"POST {API}/mirrors{OF_REPOSITORY}", {"name": "$id", "direction": "pull", "url": "$remote_url", "every_seconds": 86400})
+SET_MIRROR = route(f"PATCH {API}/mirrors/{{mirror}}{OF_REPOSITORY}", {"every_seconds": 604800})
 SYNC = route(f"POST {API}/mirrors/{{mirror}}/sync{OF_REPOSITORY}", {})
 SET_RULE = route(f"PATCH {API}/rules", {"config": [{"name": "pushRule.signed", "values": ["true"]}]}, "scope=$id/")
 SET_QUOTA = route(f"PUT {API}/quotas", {"repositories": 7}, "scope=$id/")
@@ -297,6 +298,14 @@ INTEGRATIONS = [
         relayed=True,
         rival=CONFIGURE,
         loser=Loser.REPEATS,
+    ),
+    access_write(
+        f"PATCH {API}/mirrors/{{mirror}}{OF_REPOSITORY}",
+        ["+weekly mirror"],
+        send=SET_MIRROR,
+        prepare=[FILL_REMOTE, ADD_MIRROR],
+        **OF_MIRRORS,
+        **AGREES,
     ),
     access_write(f"DELETE {API}/mirrors/{{mirror}}{OF_REPOSITORY}", ["-mirror"], prepare=[FILL_REMOTE, ADD_MIRROR], **OF_MIRRORS, **AGREES),
     server_read(f"GET {API}/rules", "pushrule.signed", query="scope=$id/", prepare=[SET_RULE]),

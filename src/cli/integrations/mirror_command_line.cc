@@ -6,6 +6,31 @@
 namespace quorate::cli {
 namespace {
 
+void AddMirrorSettings(CLI::App& command, MirrorArguments& arguments) {
+  command
+      .add_option("--refs", arguments.refs,
+                  "Such as 'refs/heads/main,refs/tags/v*'. A new mirror has all branches and tags.")
+      ->type_name("PATTERNS")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command
+      .add_option("--every", arguments.every,
+                  "How often to compare both sides, such as 30s or 12h. A new mirror has 5m.")
+      ->type_name("TIME")
+      ->check([](const std::string& text) -> std::string {
+        const auto span = ParseShortTimeSpan(text);
+        return span ? "" : span.error().message();
+      });
+  command
+      .add_option("--credential-file", arguments.credential_file,
+                  "For HTTP: a file with USER:PASSWORD or a token; - reads standard input.")
+      ->type_name("FILE");
+  command
+      .add_option("--host-key", arguments.host_key,
+                  "For SSH: the public key of the other server, or a file with it.")
+      ->type_name("KEY");
+}
+
 void AddOptionsOfNewMirror(CLI::App& add, MirrorArguments& arguments) {
   CLI::Option* from = add.add_option("--from", arguments.from,
                                      "Pull from this repository, over HTTP, HTTPS or SSH.")
@@ -13,27 +38,25 @@ void AddOptionsOfNewMirror(CLI::App& add, MirrorArguments& arguments) {
   add.add_option("--to", arguments.to, "Push to this repository after each change.")
       ->type_name("URL")
       ->excludes(from);
-  add.add_option("--refs", arguments.refs,
-                 "Such as 'refs/heads/main,refs/tags/v*'. Default: all branches and tags.")
-      ->type_name("PATTERNS")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  add.add_option("--every", arguments.every,
-                 "How often to compare both sides, such as 30s or 12h. Default: 5m.")
-      ->type_name("TIME")
-      ->check([](const std::string& text) -> std::string {
-        const auto span = ParseShortTimeSpan(text);
-        return span ? "" : span.error().message();
-      });
-  add.add_option("--credential-file", arguments.credential_file,
-                 "For HTTP: a file with USER:PASSWORD or a token; - reads standard input.")
-      ->type_name("FILE");
-  add.add_option("--host-key", arguments.host_key,
-                 "For SSH: the public key of the other server, or a file with it.")
-      ->type_name("KEY");
+  AddMirrorSettings(add, arguments);
   add.parse_complete_callback([&arguments] {
     if (arguments.from.empty() && arguments.to.empty()) {
       throw CLI::RequiredError("--from or --to");
+    }
+  });
+}
+
+void AddOptionsOfMirrorChange(CLI::App& set, MirrorArguments& arguments) {
+  set.add_option("--url", arguments.url, "The new source or target.")->type_name("URL");
+  AddMirrorSettings(set, arguments);
+  set.add_flag("--no-credential", arguments.no_credential,
+               "For HTTP: remove the stored credential.")
+      ->excludes("--credential-file");
+  set.parse_complete_callback([&arguments] {
+    if (arguments.url.empty() && arguments.refs.empty() && arguments.every.empty() &&
+        arguments.credential_file.empty() && arguments.host_key.empty() &&
+        !arguments.no_credential) {
+      throw CLI::RequiredError("A setting to change, such as --credential-file,");
     }
   });
 }
@@ -47,6 +70,9 @@ void AddMirrorCommands(CommandLine& line) {
   CLI::App* add =
       line.AddClientCommand(*mirror, "add", "Add a mirror that pulls or pushes.",
                             [&arguments](ApiClient& c) { return MirrorAdd(c, arguments); });
+  CLI::App* set =
+      line.AddClientCommand(*mirror, "set", "Change the credential or other settings of a mirror.",
+                            [&arguments](ApiClient& c) { return MirrorSet(c, arguments); });
   CLI::App* list =
       line.AddClientCommand(*mirror, "list", "List mirrors and their last success.",
                             [&arguments](ApiClient& c) { return MirrorList(c, arguments); });
@@ -56,7 +82,7 @@ void AddMirrorCommands(CommandLine& line) {
   CLI::App* remove =
       line.AddClientCommand(*mirror, "remove", "Remove a mirror. All references stay.",
                             [&arguments](ApiClient& c) { return MirrorRemove(c, arguments); });
-  for (CLI::App* command : {add, sync, remove}) {
+  for (CLI::App* command : {add, set, sync, remove}) {
     command->add_option("REPOSITORY", arguments.repository, "The repository on this server.")
         ->required();
     command->add_option("MIRROR", arguments.name, "The name of the mirror.")->required();
@@ -65,11 +91,12 @@ void AddMirrorCommands(CommandLine& line) {
       "SCOPE", arguments.scope,
       "A repository, 'group/' for all below it, or '*' for everything, which is the default.");
   AddOptionsOfNewMirror(*add, arguments);
+  AddOptionsOfMirrorChange(*set, arguments);
   sync->add_flag("--force", arguments.force,
                  "Pull: follow a source that has lost its references. Push: overwrite or delete "
                  "what others have put at the target.");
   sync->add_flag("--strict", arguments.strict, "Also fail if single LFS files are missing.");
-  for (CLI::App* command : {add, list, sync, remove}) {
+  for (CLI::App* command : {add, set, list, sync, remove}) {
     command->add_flag("--json", arguments.json, "Print JSON.");
   }
 }

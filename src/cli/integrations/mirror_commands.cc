@@ -92,12 +92,12 @@ void PrintMirrors(const Json& mirrors, std::size_t count_max) {
   }
 }
 
+// The members that `add` and `set` share.
 Result<Json> RequestForMirror(const MirrorArguments& arguments) {
-  const bool pushes = arguments.from.empty();
-  Json request = {{"name", arguments.name},
-                  {"direction", pushes ? "push" : "pull"},
-                  {"url", pushes ? arguments.to : arguments.from},
-                  {"refs", arguments.refs}};
+  Json request = Json::object();
+  if (!arguments.refs.empty()) {
+    request["refs"] = arguments.refs;
+  }
   if (!arguments.every.empty()) {
     request["every_seconds"] = QUORATE_TRY(ParseShortTimeSpan(arguments.every)).count();
   }
@@ -113,7 +113,11 @@ Result<Json> RequestForMirror(const MirrorArguments& arguments) {
 }  // namespace
 
 Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
-  const Json request = QUORATE_TRY(RequestForMirror(arguments));
+  const bool pushes = arguments.from.empty();
+  Json request = QUORATE_TRY(RequestForMirror(arguments));
+  request["name"] = arguments.name;
+  request["direction"] = pushes ? "push" : "pull";
+  request["url"] = pushes ? arguments.to : arguments.from;
   const Json answer = QUORATE_TRY(
       Ask(client, "POST", "/api/v1/mirrors?repository=" + PercentEncode(arguments.repository),
           request.dump()));
@@ -121,12 +125,38 @@ Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
     PrintJson(answer);
     return Ok();
   }
-  const bool pushes = arguments.from.empty();
   Print("{} now {} {}\n", Text(answer, "repository"), pushes ? "pushes to" : "pulls from",
         Text(answer, "url"));
   if (const std::string key = Text(answer, "public_key"); key != "-") {
     Print("Allow this key to {} there, and then run `quorate mirror sync {} {}`:\n{}\n",
           pushes ? "write" : "read", arguments.repository, arguments.name, key);
+  }
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status MirrorSet(ApiClient& client, const MirrorArguments& arguments) {
+  Json request = QUORATE_TRY(RequestForMirror(arguments));
+  if (!arguments.url.empty()) {
+    request["url"] = arguments.url;
+  }
+  if (arguments.no_credential) {
+    request["credential"] = nullptr;
+  }
+  const Json answer =
+      QUORATE_TRY(Ask(client, "PATCH", PathOfMirror(arguments, ""), request.dump()));
+  if (arguments.json) {
+    PrintJson(answer);
+    return Ok();
+  }
+  Print("changed the mirror {} of {}, which {} {}\n", Text(answer, "name"),
+        Text(answer, "repository"),
+        Text(answer, "direction") == "push" ? "pushes to" : "pulls from", Text(answer, "url"));
+  if (const std::string key = Text(answer, "public_key"); key != "-" && !arguments.url.empty()) {
+    Print("This key must be allowed there:\n{}\n", key);
+  }
+  if (const std::string trouble = MirrorTroubleOf(answer); !trouble.empty()) {
+    Print("It does not run yet: {}\n", trouble);
   }
   PrintWarning(answer);
   return Ok();

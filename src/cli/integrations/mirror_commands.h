@@ -18,16 +18,19 @@ struct MirrorArguments {
   std::string scope = "*";
   std::string from;
   std::string to;
+  std::string url;
   std::vector<std::string> refs;
   std::string every;
   std::string credential_file;
   std::string host_key;
+  bool no_credential = false;
   bool force = false;
   bool strict = false;
   bool json = false;
 };
 
 Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments);
+Status MirrorSet(ApiClient& client, const MirrorArguments& arguments);
 Status MirrorList(ApiClient& client, const MirrorArguments& arguments);
 // Fails unless both sides are equal afterwards.
 Status MirrorSync(ApiClient& client, const MirrorArguments& arguments);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/secret_text.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
 #include "mirror/commands.h"
@@ -60,6 +61,28 @@ Result<mirror::NewMirror> ParseNewMirror(const std::string& body) {
   return wanted;
 }
 
+Result<mirror::MirrorChange> ParseMirrorChange(const std::string& body) {
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(body, {"url", "refs", "every_seconds", "credential", "host_key"}));
+  mirror::MirrorChange change;
+  change.url = QUORATE_TRY(json.Text("url"));
+  change.refs = QUORATE_TRY(json.Texts("refs"));
+  change.every_seconds = QUORATE_TRY(json.Number("every_seconds"));
+  change.host_key = QUORATE_TRY(json.Text("host_key"));
+  if (change.refs && change.refs->empty()) {
+    return Error(Code::kInvalidArgument, "'refs' needs at least one pattern");
+  }
+  if (json.IsNull("credential")) {
+    change.credential = "";
+    return change;
+  }
+  change.credential = QUORATE_TRY(json.Text("credential"));
+  if (change.credential && TrimSecret(*change.credential).empty()) {
+    return Error(Code::kInvalidArgument, "'credential' is empty; null removes the stored one");
+  }
+  return change;
+}
+
 }  // namespace
 
 Result<Json> ListMirrors(Request& request) {
@@ -85,6 +108,13 @@ Result<Json> PostMirror(Request& request) {
   return MirrorJson(request.services,
                     QUORATE_TRY(mirror::AddMirror(
                         {request.services, request.context, *request.repository}, wanted)));
+}
+
+Result<Json> PatchMirror(Request& request) {
+  const mirror::MirrorChange change = QUORATE_TRY(ParseMirrorChange(request.body));
+  const mirror::Subject subject{request.services, request.context, *request.repository};
+  return MirrorJson(request.services,
+                    QUORATE_TRY(mirror::SetMirror(subject, request.arguments[0], change)));
 }
 
 Result<Json> DeleteMirror(Request& request) {

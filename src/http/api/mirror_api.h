@@ -10,6 +10,7 @@ namespace quorate::http {
 
 Result<Json> ListMirrors(Request& request);
 Result<Json> PostMirror(Request& request);
+Result<Json> PatchMirror(Request& request);
 Result<Json> DeleteMirror(Request& request);
 Result<Job> SyncMirror(Request& request);
 

@@ -1,10 +1,13 @@
 #include "mirror/status.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/secret_text.h"
 #include "base/utf8.h"
 #include "env/wall_clock.h"
 #include "hooks/delivery.h"
@@ -23,6 +26,21 @@ std::string WithoutCredential(std::string text, std::string_view credential) {
       colon + 1 == credential.size() ? credential.substr(0, colon) : credential.substr(colon + 1),
       "[hidden]");
   return VisibleText(text, kBytesMax);
+}
+
+// After a 401, Git only complains that it cannot ask for a password.
+std::string ExplainFailure(const std::string& message, const access::Mirror& mirror) {
+  const auto has = [&message](std::string_view text) {
+    return message.find(text) != std::string::npos;
+  };
+  if (!has("fatal: could not read Username") && !has("fatal: Authentication failed")) {
+    return message;
+  }
+  const bool has_blank = TrimSecret(mirror.credential) != mirror.credential;
+  return fmt::format(
+      "the {} {} credential (HTTP 401){}; `quorate mirror set --credential-file` stores a new one",
+      mirror.pushes ? "target" : "source", mirror.credential.empty() ? "needs a" : "refuses the",
+      has_blank ? ", which begins or ends with an invisible space" : "");
 }
 
 // A refusal may have a passing cause, such as a lock.
@@ -53,7 +71,8 @@ RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Resu
   } else {
     const std::int64_t usual = hooks::PauseAfter(status.failures++, 0, mirror.id / 2);
     pause = mirror.pushes ? usual : std::min(pause, usual);
-    status.problem = WithoutCredential(result.error().message(), mirror.credential);
+    status.problem =
+        ExplainFailure(WithoutCredential(result.error().message(), mirror.credential), mirror);
   }
   // It must replace the former status, whatever the clock of that node showed.
   status.ended_unix_micros = std::max(now_unix_micros, status.ended_unix_micros + 1);

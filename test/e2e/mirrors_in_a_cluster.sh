@@ -15,6 +15,14 @@ test_expect_success 'every node takes the commands' '
   q mirror add tool old --from "$old/source.git" --every 1s && eventually arrived &&
   for node in 1 2 3 4; do url=${url_of[$node]} q mirror sync tool old && url=${url_of[$node]} eventually is tool ok || return; done'
 
+test_expect_success 'every node changes a mirror, and reports a missing LFS file' '
+  lfs_commit art a.bin 100 && mv art/.git/lfs/objects away && ln -s "$PWD/art/.git" old/art.git &&
+  q repo create art && q mirror add art old --from "$old/art.git" &&
+  for node in 1 2 3 4; do
+    url=${url_of[$node]} q mirror set art old --every ${node}s &&
+    url=${url_of[$node]} fails_with "lacks 1 of" q mirror sync art old --strict || return
+  done'
+
 # The hook holds back the answer to one push, so its node cannot record that the target has the value.
 test_expect_success 'the next leader knows a value that the lost one has sent' '
   mkdir -p old/target.git/hooks && hook=old/target.git/hooks/post-receive &&
@@ -23,6 +31,10 @@ test_expect_success 'the next leader knows a value that the lost one has sent' '
   lost=$(compgen -G "$work/data-*/views/workshop-*/source.git" | sed -n "1s#.*/data-\(.\)/.*#\1#p") &&
   kill -KILL "${pid[$lost]}" && { wait "${pid[$lost]}" || :; } && unset "pid[$lost]" && touch old/target.git/released &&
   url=${url_of[$((lost % 4 + 1))]} && rewrite third && eventually arrived && eventually is tool ok'
+
+test_expect_success 'the remaining nodes still miss the file, until it returns' '
+  same "$(shown art lacks_lfs_files)" True && cp --recursive --no-target-directory away art/.git/lfs/objects &&
+  eventually q mirror sync art old --strict'
 
 test_expect_success 'each node exports the age of the last success' '
   eventually metric quorate_mirror_success_age_seconds'

@@ -1,7 +1,9 @@
 """The server that a company leaves: `git http-backend`, and downloads of Git LFS from each repository's lfs/objects.
 
 usage: old_server.py ROOT      prints its URL. Paths below /private/ need the password "s3cret/!".
-While the file ROOT/down exists, the LFS API fails. The file ROOT/links names another host for its links.
+While the file ROOT/down exists, the LFS API fails with the status in it, or 500. The file ROOT/links names another host for its links.
+The file ROOT/OID has a status for the link of that LFS file, or "cut" for an answer that ends early.
+While the file "stall" is in a repository, a large answer of Git lacks its last bytes until the client leaves.
 Paths below /moved/ are redirected. Those below /hangs/ make the file ROOT/hanging, and get no answer.
 While the file "hold" is in a repository, a push or fetch makes the file "held" there, and waits. A listing does not.
 """
@@ -21,7 +23,7 @@ ROOT = pathlib.Path(sys.argv[1])
 class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, status: int, body: bytes, headers: dict[str, str]) -> None:
         self.send_response(status)
-        for name, value in (headers | {"Content-Length": str(len(body))}).items():
+        for name, value in ({"Content-Length": str(len(body))} | headers).items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body)
@@ -45,6 +47,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         output = subprocess.run(["git", "http-backend"], input=body, env=dict(os.environ) | variables, stdout=subprocess.PIPE, check=False).stdout
         head, _, content = output.partition(b"\r\n\r\n")
         headers = dict(line.split(": ", 1) for line in head.decode().splitlines())
+        if hold.with_name("stall").exists() and len(content) > 1_000_000:
+            self.answer(200, content[:-1000], headers | {"Content-Length": str(len(content))})
+            self.rfile.read()
+            return
         self.answer(int(headers.pop("Status", "200").split()[0]), content, headers)
 
     def serve_lfs(self, repository: str, request: str, body: bytes) -> None:
@@ -52,7 +58,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return ROOT / repository.lstrip("/") / "lfs/objects" / oid[:2] / oid[2:4] / oid
 
         if (ROOT / "down").exists():
-            return self.answer(500, b"", {})
+            return self.answer(int((ROOT / "down").read_text() or 500), b"", {})
+        if (ROOT / request).exists():
+            fault = (ROOT / request).read_text().strip()
+            return self.answer(200, b"", {"Content-Length": "9"}) if fault == "cut" else self.answer(int(fault), b"", {})
         if request != "batch":
             return self.answer(200, file(request).read_bytes(), {})
         objects = json.loads(body)["objects"]

@@ -13,6 +13,8 @@
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
 #include "service/import/import_pack.h"
+#include "service/push/commit_rules.h"
+#include "service/push/protections.h"
 #include "service/quota_guard.h"
 #include "service/read/repository_reader.h"
 #include "service/remote/fetch_remote.h"
@@ -87,6 +89,19 @@ bool CollidesWithAny(const std::set<std::string>& names, const std::string& name
   return below != names.end() && below->starts_with(name + "/");
 }
 
+// A mirror forces and deletes only what all writers may. It advances what the user who set it up may push, or could allow.
+service::Protections::Writer WriterOfMirror(const access::AccessTable& table,
+                                            const access::Mirror& mirror) {
+  using Holders = git::RefProtection::Holders;
+  return {.is_among = [](const Holders& /*holders*/) { return false; },
+          .may_push_anyway =
+              [&table, &mirror](const std::string& prefix, const Holders& holders) {
+                const access::Caller user{.user = mirror.added_by};
+                return prefix.empty() || mirror.calls_any_host || table.IsAmong(user, holders) ||
+                       table.LevelOnScope(user, prefix) == access::Level::kAdmin;
+              }};
+}
+
 // The part of a pull that needs the open repository.
 class Puller {
  public:
@@ -102,7 +117,12 @@ class Puller {
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
   Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
-  Result<bool> IsProtected(const git::RepositorySettings& settings, const RefMove& move);
+  Result<std::string> HoldBack(ScratchResults& results);
+  Result<std::string> RefusalOf(const git::RepositorySettings& settings, const RefMove& move);
+  Status ValidateCommits(const ScratchResults& results, objects::PackReceiver& pack);
+  access::InheritedRules InheritedRules() {
+    return run_.node().access().RulesOf(repository_->name());
+  }
   Result<bool> DropsCommits(const RefMove& move);
   Status FeedRevisions(const ScratchResults& results, bool is_whole,
                        const query::Sink& input) const;
@@ -207,21 +227,9 @@ Status Puller::CheckDelivered(const ScratchResults& results) const {
 
 // It judges what was fetched, because the source may have changed since it was listed.
 Status Puller::Guard(ScratchResults& results) {
-  git::RepositorySettings settings = *QUORATE_TRY(CurrentSettings());
-  for (git::RefProtection& rule : settings.protections) {
-    rule.push = git::RefProtection().push;  // Only the mirror can advance these references.
-  }
   const std::size_t missing = DeletedBy(results).size();
   const bool loses_too_much = QUORATE_TRY(LosesTooMuch(results.moves()));
-  std::set<std::string> held;
-  for (const RefMove& move : results.moves()) {
-    if (QUORATE_TRY(IsProtected(settings, move))) {
-      held.insert(move.name);
-    }
-  }
-  results.DropMoves([&held](const RefMove& move) {
-    return held.contains(move.name) || CollidesWithAny(held, move.name);
-  });
+  const std::string held = QUORATE_TRY(HoldBack(results));
   const std::vector<std::string> deleted = DeletedBy(results);
   if (run_.is_forced() && !deleted.empty()) {
     outcome_.ref_warning =
@@ -231,8 +239,7 @@ Status Puller::Guard(ScratchResults& results) {
     outcome_.stop = fmt::format("the source lacks {} of {} references ({})", missing, ours_.size(),
                                 NameDeleted(deleted));
   } else if (!held.empty()) {
-    outcome_.left_out = "protected here, but rewritten or deleted at the source: " +
-                        NameSome({held.begin(), held.end()});
+    outcome_.left_out = held;
     outcome_.basis = basis_;
   }
   return Ok();
@@ -259,19 +266,71 @@ Result<bool> Puller::LosesTooMuch(const std::vector<RefMove>& moves) {
   return head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)));
 }
 
-Result<bool> Puller::IsProtected(const git::RepositorySettings& settings, const RefMove& move) {
+// Drops the moves that a rule forbids, and describes them.
+Result<std::string> Puller::HoldBack(ScratchResults& results) {
+  const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
+  service::CommitRules rules(InheritedRules(), nullptr);
+  std::set<std::string> held;
+  std::vector<std::string> reasons;
+  for (const RefMove& move : results.moves()) {
+    std::string refusal = QUORATE_TRY(RefusalOf(*settings, move));
+    if (refusal.empty() && !ours_.contains(move.name)) {
+      refusal = rules.RefusalOfNewRef(move.name);
+    }
+    if (!refusal.empty()) {
+      held.insert(move.name);
+      reasons.push_back(fmt::format("{} ({})", move.name, refusal));
+    }
+  }
+  results.DropMoves([&held](const RefMove& move) {
+    return held.contains(move.name) || CollidesWithAny(held, move.name);
+  });
+  return held.empty() ? "" : "changed at the source, but protected here: " + NameSome(reasons);
+}
+
+Result<std::string> Puller::RefusalOf(const git::RepositorySettings& settings,
+                                      const RefMove& move) {
   const git::RefAct act{.ref = move.name, .deletes = move.value.IsZero(), .forces = [&] {
                           return DropsCommits(move);
                         }};
-  const auto is_among = [](const git::RefProtection::Holders& /*holders*/) { return false; };
-  if (!QUORATE_TRY(git::ValidateProtection(settings.protections, act, is_among)).empty()) {
-    return true;
+  const auto has_branch = [this](const std::string& branch) -> Result<bool> {
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
+    return QUORATE_TRY(snapshot.FindRef(repository_->id(), branch)).has_value();
+  };
+  const service::Protections protections(settings.protections, InheritedRules());
+  std::string refusal = QUORATE_TRY(
+      protections.Validate(act, WriterOfMirror(run_.node().access(), run_.mirror()), has_branch));
+  if (!refusal.empty() || !move.name.starts_with("refs/heads/")) {
+    return refusal;
   }
-  if (!move.name.starts_with("refs/heads/")) {
-    return false;
+  if (act.deletes) {
+    return std::string(settings.deny_deletes ? "receive.denyDeletes" : "");
   }
-  return act.deletes ? settings.deny_deletes
-                     : settings.deny_non_fast_forwards && QUORATE_TRY(act.forces());
+  return std::string(settings.deny_non_fast_forwards && QUORATE_TRY(act.forces())
+                         ? "receive.denyNonFastForwards"
+                         : "");
+}
+
+// The repository's own rules for commits do not count, because its administrator has chosen the source.
+Status Puller::ValidateCommits(const ScratchResults& results, objects::PackReceiver& pack) {
+  const access::InheritedRules inherited = InheritedRules();
+  if (!service::ValidatesCommits(inherited)) {
+    return Ok();
+  }
+  if (repository_->objects().has_inherited_objects()) {  // Those would not count as new.
+    return Error(Code::kUnavailable, "the fork is not ready yet; try again");
+  }
+  std::vector<git::ObjectId> tips;
+  for (const RefMove& move : results.moves()) {
+    if (!move.value.IsZero()) {
+      tips.push_back(move.value);
+    }
+  }
+  const std::string faults = QUORATE_TRY(service::CommitRules(inherited, &pack).FindFaults(tips));
+  return faults.empty()
+             ? Ok()
+             : Status(Error(Code::kInvalidArgument, "a commit of the source is refused: " +
+                                                        service::FaultsInOneLine(faults)));
 }
 
 Result<bool> Puller::DropsCommits(const RefMove& move) {
@@ -309,8 +368,9 @@ Status Puller::Commit(const ScratchResults& results) {
     return service::RefPlan{.moves = results.moves(), .head = new_head_};
   };
   const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
+  const auto validate = [&](objects::PackReceiver& pack) { return ValidateCommits(results, pack); };
   const Status imported = service::ImportPack(run_.worker(), run_.context(), repository_, send,
-                                              plan, git::FsckRulesOf(*settings));
+                                              plan, git::FsckRulesOf(*settings), validate);
   return imported ? Ok() : WithAdviceOnFlaws(imported.error(), repository_->name());
 }
 

@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "access/prefix_rules.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "env/wait.h"
@@ -153,6 +154,12 @@ std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& v
   Sha256Hasher hasher;
   hasher.Update(fmt::format("{}\n", fmt::join(mirror_.refs, " ")));
   hasher.Update(fmt::format("{} {}\n", view.info.ref_version.value, theirs.head));
+  cluster::Node& here = worker_.services().deps.node;
+  for (const auto& rules : here.access().RulesOf(here.FindName(order_.repository).value_or(""))) {
+    for (const git::ConfigEntry& variable : rules->variables()) {
+      hasher.Update(fmt::format("{} {}\n", variable.name, fmt::join(variable.values, " ")));
+    }
+  }
   for (const auto& [name, id] : theirs.refs) {
     hasher.Update(fmt::format("{} {}\n", id, name));
   }

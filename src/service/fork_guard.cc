@@ -1,13 +1,12 @@
 #include "service/fork_guard.h"
 
-#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "access/prefix_rules.h"
 #include "service/authorize.h"
+#include "service/push/commit_rules.h"
 #include "service/read_repository.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
@@ -37,9 +36,7 @@ bool MayFetchAnyIdOfOrigin(cluster::Node& node, const RequestContext& context,
 Result<bool> MustWaitForFork(cluster::Node& node, const RequestContext& context,
                              const cluster::Repository& fork, const txn::Snapshot& snapshot) {
   // The rules for commits would take an inherited object for one that they have already allowed.
-  const bool has_rules =
-      std::ranges::any_of(node.access().RulesOf(fork.name()),
-                          [](const auto& rules) { return rules->push_rules().validate_commits(); });
+  const bool has_rules = ValidatesCommits(node.access().RulesOf(fork.name()));
   if (context.is_gitlab || node.access().IsAdministrator(context.caller) ||
       (!has_rules && MayFetchAnyIdOfOrigin(node, context, fork))) {
     return false;

@@ -13,7 +13,8 @@ namespace quorate::service {
 
 Status ImportPack(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
                   const PackSender& send, const std::function<Result<RefPlan>(query::Repo&)>& plan,
-                  const git::FsckRules& rules) {
+                  const git::FsckRules& rules,
+                  const std::function<Status(objects::PackReceiver&)>& validate) {
   const Services& services = worker.services();
   QUORATE_TRY(
       Authorize(services.deps.node.access(), context, Action::kConfigure, repository->name()));
@@ -37,6 +38,10 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
     return MoveRefs(worker, context, repository, plan);
   }
   NewObjects objects{.receiver = *receiver, .pack = QUORATE_TRY(receiver->Finish())};
+  if (Status valid = validate ? validate(*receiver) : Ok(); !valid) {
+    static_cast<void>(objects.pack->Discard());
+    return valid;
+  }
   permit.reset();
   return MoveRefs(worker, context, repository, plan, &objects);
 }

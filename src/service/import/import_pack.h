@@ -18,9 +18,10 @@ using PackSender = std::function<Status(const query::Sink& pack)>;
 
 // Checks that no object is missing, and judges flaws by `rules`. `plan` runs after `send`, as in MoveRefs(), and
 // does not see the objects of the pack. kInvalidArgument: the pack is malformed, or needs objects that the repository
-// lacks. Also fails like `send` and MoveRefs().
+// lacks. `validate` gets the checked pack. Also fails like the callbacks and MoveRefs().
 Status ImportPack(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
                   const PackSender& send, const std::function<Result<RefPlan>(query::Repo&)>& plan,
-                  const git::FsckRules& rules = {.fsck_objects = false, .changes = {}});
+                  const git::FsckRules& rules = {.fsck_objects = false, .changes = {}},
+                  const std::function<Status(objects::PackReceiver&)>& validate = nullptr);
 
 }  // namespace quorate::service

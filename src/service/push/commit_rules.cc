@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -101,6 +102,11 @@ Result<bool> CommitRules::Allows(git::PushRuleValidator& validator,
     QUORATE_TRY(pack_->ForEachObject(validate));
   }
   return allowed;
+}
+
+bool ValidatesCommits(const access::InheritedRules& inherited) {
+  return std::ranges::any_of(
+      inherited, [](const auto& rules) { return rules->push_rules().validate_commits(); });
 }
 
 std::string FaultsInOneLine(std::string_view faults) {

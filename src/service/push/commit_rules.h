@@ -51,6 +51,8 @@ class CommitRules {
   std::list<Layer> layers_;
 };
 
+bool ValidatesCommits(const access::InheritedRules& inherited);
+
 // Joins the lines of FindFaults(), for the message of an error.
 std::string FaultsInOneLine(std::string_view faults);
 

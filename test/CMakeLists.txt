@@ -3,7 +3,7 @@
 # tools/test runs these scripts, one for each feature. The other quick ones get the label "extended", for tools/test --all.
 set(one_for_each_feature
   push_and_clone fetch protocols shared_clones concurrency outcome ssh https
-  admin config follow rename forks import quotas fairness
+  admin config follow rename forks import quotas prefix_rules fairness
   access oidc sign_in
   browse downloads json_writes page
   lfs lfs_locks hooks webhooks mirrors gitlab_traffic
@@ -38,6 +38,7 @@ quorate_e2e(cluster SCRIPT cluster.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirrors SCRIPT mirrors.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirror_faults SCRIPT mirror_faults.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirrors_in_a_cluster SCRIPT mirrors_in_a_cluster.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(prefix_rules SCRIPT prefix_rules.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(quotas SCRIPT quotas.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(rename SCRIPT rename.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(letter_case SCRIPT letter_case.sh LABEL e2e TIMEOUT 600)

@@ -79,12 +79,14 @@ Status CheckMayHaveMirror(const access::AccessTable& table, const std::string& r
 Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   const hooks::AllowedHosts& allowed = subject.services.options.webhook_hosts;
   mirror.added_by = subject.context.caller.user;
-  mirror.calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
+  const Status calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost);
+  mirror.calls_any_host = calls_any_host.has_value();
   const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
   if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
     return Error(Code::kPermissionDenied, endpoint.host +
                                               " is not in [webhooks] allow, so only an "
-                                              "administrator of the server may add this mirror");
+                                              "administrator of the server may add this mirror: " +
+                                              calls_any_host.error().message());
   }
   return Ok();
 }

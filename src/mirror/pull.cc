@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "git/config/import_marks.h"
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
 #include "service/import/import_pack.h"
@@ -117,6 +118,8 @@ class Puller {
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
   Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
+  Result<std::set<std::string>> FindPushedHere(std::set<std::string> branches);
+  Result<bool> IsAncestor(const std::string& ancestor, const std::string& descendant);
   Result<std::string> HoldBack(ScratchResults& results);
   Result<std::string> RefusalOf(const git::RepositorySettings& settings, const RefMove& move);
   Status ValidateCommits(const ScratchResults& results, objects::PackReceiver& pack);
@@ -249,21 +252,50 @@ Status Puller::Guard(ScratchResults& results) {
 Result<bool> Puller::LosesTooMuch(const std::vector<RefMove>& moves) {
   constexpr std::size_t kMergedMax = 10;
   std::size_t deleted = 0;
-  std::size_t branches = 0;
+  std::set<std::string> branches;
   for (const RefMove& move : moves) {
-    if (move.value.IsZero()) {
-      ++deleted;
-      branches += move.name.starts_with("refs/heads/") ? 1U : 0U;
+    deleted += move.value.IsZero() ? 1U : 0U;
+    if (move.value.IsZero() && move.name.starts_with("refs/heads/")) {
+      branches.insert(move.name);
     }
   }
   if (2 * deleted <= ours_.size()) {
     return false;
   }
-  if (2 * (deleted - std::min(branches, kMergedMax)) > ours_.size() || !ours_.contains(head_)) {
+  if (2 * (deleted - std::min(branches.size(), kMergedMax)) > ours_.size() ||
+      !ours_.contains(head_)) {
     return true;
   }
   const auto head = std::ranges::find(moves, head_, &RefMove::name);
-  return head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)));
+  if (head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)))) {
+    return true;
+  }
+  // The source may never have had a branch that was pushed before the mirror covered it.
+  const std::string tip = head != moves.end() ? head->value.ToHex() : ValueIn(ours_, head_);
+  for (const std::string& branch : QUORATE_TRY(FindPushedHere(std::move(branches)))) {
+    if (!QUORATE_TRY(IsAncestor(ValueIn(ours_, branch), tip))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Returns those whose last change came from neither a mirror nor an import.
+Result<std::set<std::string>> Puller::FindPushedHere(std::set<std::string> branches) {
+  const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
+  std::vector<txn::RefEvent> last_changes;
+  QUORATE_TRY(snapshot.ForEachEvent(repository_->id(), [&](const txn::RefEvent& event) {
+    if (branches.erase(event.name) > 0 && !event.actor.starts_with("mirror/")) {
+      last_changes.push_back(event);
+    }
+    return !branches.empty();
+  }));
+  for (const txn::RefEvent& event : last_changes) {
+    if (!git::IsImport(QUORATE_TRY(snapshot.PushOptionsOf(repository_->id(), event.lsn)))) {
+      branches.insert(event.name);
+    }
+  }
+  return branches;
 }
 
 // Drops the moves that a rule forbids, and describes them.
@@ -338,10 +370,14 @@ Result<bool> Puller::DropsCommits(const RefMove& move) {
   if (before.empty() || move.name.starts_with("refs/tags/")) {
     return !before.empty();
   }
+  return !QUORATE_TRY(IsAncestor(before, move.value.ToHex()));
+}
+
+Result<bool> Puller::IsAncestor(const std::string& ancestor, const std::string& descendant) {
   const service::ScratchRepository::Job job{
       .repository = service::kFetched,
-      .arguments = {"merge-base", "--is-ancestor", before, move.value.ToHex()}};
-  return QUORATE_TRY(scratch_->Try(job)).status != 0;
+      .arguments = {"merge-base", "--is-ancestor", ancestor, descendant}};
+  return QUORATE_TRY(scratch_->Try(job)).status == 0;
 }
 
 Status Puller::FeedRevisions(const ScratchResults& results, bool is_whole,

@@ -36,6 +36,11 @@ test_expect_success 'ten deleted branches do not count while the default branch 
   test_commit small two && branches delete 21 && q mirror sync small old && equal small small &&
   branches create 22 && q mirror sync small old && branches delete 22 && fails_with "lacks 22 of 23" q mirror sync small old'
 
+test_expect_success 'branches count if they were pushed here and are not merged' '
+  begin late && git clone --quiet late mine && test_commit mine work && q repo create late && ln -s "$PWD/late/.git" old/late.git &&
+  git -C mine push --quiet "$url/late.git" main~1:refs/heads/main main:work1 main:work2 &&
+  q mirror add late old --every 1d --from "$old/late.git" && fails_with "lacks 2 of 3" q mirror sync late old'
+
 test_expect_success 'a download ends at the quota, before its last bytes' '
   begin big && head -c 3000000 /dev/urandom >big/data && git -C big add data && git -C big commit --quiet --message data &&
   touch big/.git/stall && q quota set big --each 1m && follows big &&

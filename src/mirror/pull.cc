@@ -325,13 +325,19 @@ Result<std::string> Puller::RefusalOf(const git::RepositorySettings& settings,
   const git::RefAct act{.ref = move.name, .deletes = move.value.IsZero(), .forces = [&] {
                           return DropsCommits(move);
                         }};
-  const auto has_branch = [this](const std::string& branch) -> Result<bool> {
+  const service::Protections protections(settings.protections, InheritedRules());
+  const service::Protections::Writer writer = WriterOfMirror(run_.node().access(), run_.mirror());
+  // A tag takes nothing from a branch whose commits come from the same source.
+  const auto has_other_branch = [&](const std::string& branch) -> Result<bool> {
+    const git::RefAct advance{.ref = branch, .forces = [] { return false; }};
+    if (run_.mirror().Covers(branch) &&
+        QUORATE_TRY(protections.ValidateOneRef(advance, writer)).empty()) {
+      return false;
+    }
     const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
     return QUORATE_TRY(snapshot.FindRef(repository_->id(), branch)).has_value();
   };
-  const service::Protections protections(settings.protections, InheritedRules());
-  std::string refusal = QUORATE_TRY(
-      protections.Validate(act, WriterOfMirror(run_.node().access(), run_.mirror()), has_branch));
+  std::string refusal = QUORATE_TRY(protections.Validate(act, writer, has_other_branch));
   if (!refusal.empty() || !move.name.starts_with("refs/heads/")) {
     return refusal;
   }

@@ -66,6 +66,7 @@ test_expect_success 'a fork and the import of a member are judged like a first p
 test_expect_success 'a mirror obeys them' '
   as ann grant set anonymous read bob/ && push bob bob/source main && as bob repo create team/mirror && as ann grant set bob admin team/mirror &&
   as bob mirror add team/mirror up --every 1d --from "${url_of[1]}/bob/source.git" && as bob mirror sync team/mirror up &&
+  push bob bob/source main:refs/tags/main && as bob mirror sync team/mirror up && push bob bob/source :refs/tags/main &&
   push bob bob/source bad && refused "no number.*rule of team/" as bob mirror sync team/mirror up &&
   push bob bob/source :bad +main~1:main main:release/1 main:Capital main:topic && test_must_fail as bob mirror sync team/mirror up --force &&
   git ls-remote --heads "http://x:$(token bob)@${url#http://}/team/mirror" >refs && tip=$(git -C w rev-parse main) &&

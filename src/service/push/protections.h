@@ -36,10 +36,10 @@ class Protections {
   // `has_branch` is called only if its answer decides. Fails like the two callbacks.
   Result<std::string> Validate(const git::RefAct& act, const Writer& writer,
                                const HasBranch& has_branch) const;
-
- private:
+  // The same without regard to hidden branches.
   Result<std::string> ValidateOneRef(const git::RefAct& act, const Writer& writer) const;
 
+ private:
   const std::vector<git::RefProtection>& own_;
   const access::InheritedRules inherited_;
 };

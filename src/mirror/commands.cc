@@ -83,10 +83,11 @@ Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   mirror.calls_any_host = calls_any_host.has_value();
   const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
   if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
-    return Error(Code::kPermissionDenied, endpoint.host +
-                                              " is not in [webhooks] allow, so only an "
-                                              "administrator of the server may add this mirror: " +
-                                              calls_any_host.error().message());
+    return Error(Code::kPermissionDenied,
+                 endpoint.host +
+                     " is not in [webhooks] allow, so only an "
+                     "administrator of the server may set up this mirror: " +
+                     calls_any_host.error().message());
   }
   return Ok();
 }
@@ -172,7 +173,12 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
       return Error(Code::kConflict, "the mirror was changed or removed meanwhile");
     }
     mirror = QUORATE_TRY(Redefine(*stored, change, is_privileged));
-    QUORATE_TRY(mirror.url == stored->url ? Ok() : ClaimUrl(subject, mirror));
+    // A pull writes with the rights of the mirror's user, so no other user may choose its references.
+    const bool chooses_refs = !mirror.pushes && mirror.refs != stored->refs;
+    const bool is_orphan = !stored->calls_any_host && !node.access().FindUser(stored->added_by);
+    if (mirror.url != stored->url || chooses_refs || is_orphan || (change.url && is_privileged)) {
+      QUORATE_TRY(ClaimUrl(subject, mirror));
+    }
     const auto place = mirrors.erase(stored);
     QUORATE_TRY(CheckFitsWith(mirrors, mirror));
     mirrors.insert(place, mirror);

@@ -317,7 +317,15 @@ Result<std::string> Puller::HoldBack(ScratchResults& results) {
   results.DropMoves([&held](const RefMove& move) {
     return held.contains(move.name) || CollidesWithAny(held, move.name);
   });
-  return held.empty() ? "" : "changed at the source, but protected here: " + NameSome(reasons);
+  if (held.empty()) {
+    return std::string();
+  }
+  const access::Mirror& mirror = run_.mirror();
+  const bool is_orphan = !mirror.calls_any_host && !run_.node().access().FindUser(mirror.added_by);
+  return fmt::format(
+      "changed at the source, but protected here: {}{}", NameSome(reasons),
+      is_orphan ? "; the user who set up the mirror is deleted, and `mirror set` takes it over"
+                : "");
 }
 
 Result<std::string> Puller::RefusalOf(const git::RepositorySettings& settings,

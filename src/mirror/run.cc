@@ -152,7 +152,7 @@ Outcome Run::Repeat(const Listing& theirs, const service::RepositoryView& view) 
 
 std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& view) const {
   Sha256Hasher hasher;
-  hasher.Update(fmt::format("{}\n", fmt::join(mirror_.refs, " ")));
+  hasher.Update(fmt::format("{} {}\n", mirror_.added_by, fmt::join(mirror_.refs, " ")));
   hasher.Update(fmt::format("{} {}\n", view.info.ref_version.value, theirs.head));
   cluster::Node& here = worker_.services().deps.node;
   for (const auto& rules : here.access().RulesOf(here.FindName(order_.repository).value_or(""))) {

@@ -72,6 +72,13 @@ test_expect_success 'a mirror obeys them' '
   git ls-remote --heads "http://x:$(token bob)@${url#http://}/team/mirror" >refs && tip=$(git -C w rev-parse main) &&
   same "$(xargs <refs)" "$tip refs/heads/main $tip refs/heads/topic"'
 
+test_expect_success 'a mirror has the rights of the last user who chose its references, or took it over' '
+  as ann user create cat >"$work/cat" && as ann grant set cat admin team/second && as bob repo create team/second &&
+  as lea mirror add team/second up --every 1d --from "${url_of[1]}/bob/source.git" --refs refs/heads/main &&
+  as cat mirror set team/second up --refs "refs/heads/main,refs/heads/release/*" && refused "only lea may push" as cat mirror sync team/second up &&
+  as ann user delete cat && refused "takes it over" as lea mirror sync team/second up &&
+  as lea mirror set team/second up --every 2d && as lea mirror sync team/second up'
+
 test_expect_success 'a rename needs admin on the prefix to leave its rules, or to bring in a history' '
   refused "would lose the rules of team/" as bob repo rename team/tool bob/tool && refused "rules of team/" as bob repo rename bob/bad team/bad &&
   as lea repo rename team/good bob/moved | grep "rules of team/ no longer apply" && push bob team/good +main~1:main main:old &&

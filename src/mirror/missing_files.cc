@@ -32,7 +32,8 @@ std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& miss
     return "";
   }
   return fmt::format(
-      "{} lacks {} of the LFS files, such as {}; `quorate lfs list --missing` names them",
+      "{} lacks {} of the LFS files, such as {}; `quorate lfs list REPOSITORY --missing` names "
+      "them",
       mirror.pushes ? "this server" : "the source", missing.count, missing.example);
 }
 

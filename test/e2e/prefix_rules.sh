@@ -86,6 +86,7 @@ test_expect_success 'a rename needs admin on the prefix to leave its rules, or t
 
 test_expect_success 'no reference hides a protected branch' '
   refused "would hide the branch" push bob team/old bad:refs/tags/main && refused "would hide" push bob team/released main:refs/release/1 &&
+  refused "would hide" push bob team/old bad:refs/tags/origin/main && refused "would hide" push bob team/both main main~1:refs/tags/main &&
   push bob team/released main:refs/tags/release/2 && push lea team/old main:refs/tags/main && push bob team/old :refs/tags/main &&
   git -C w switch --quiet --create other && write install "T-5 other" && push bob team/tool other:refs/tags/main/bin &&
   same "$(ask bob team/tool/raw/main/bin/install)" "T-2 two" && same "$(ask bob team/tool/raw/main/bin/a)" "T-1 one"'

@@ -111,12 +111,18 @@ std::string_view LiteralBeginning(std::string_view pattern) {
 }
 
 // gitrevisions(7) tries refs/NAME and refs/tags/NAME before refs/heads/NAME.
-std::optional<std::string> BranchHiddenBy(std::string_view ref) {
+std::vector<std::string> BranchesHiddenBy(std::string_view ref) {
+  constexpr std::string_view kOrigin = "origin/";
   if (ref.starts_with(kBranchFolder)) {
-    return std::nullopt;
+    return {};
   }
-  ref.remove_prefix(ref.starts_with(kTagFolder) ? kTagFolder.size() : ref.find('/') + 1);
-  return std::string(kBranchFolder).append(ref);
+  const bool is_tag = ref.starts_with(kTagFolder);
+  ref.remove_prefix(is_tag ? kTagFolder.size() : ref.find('/') + 1);
+  std::vector<std::string> branches = {std::string(kBranchFolder).append(ref)};
+  if (is_tag && ref.starts_with(kOrigin)) {
+    branches.push_back(std::string(kBranchFolder).append(ref.substr(kOrigin.size())));
+  }
+  return branches;
 }
 
 std::optional<std::string> WarningForPattern(const std::string& pattern, const ListRefNames& list,

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quorate::git {
 
@@ -14,8 +15,8 @@ std::optional<std::string_view> ProtectedPattern(std::string_view variable);
 // The part before the first wildcard. Every reference that matches begins with it.
 std::string_view LiteralBeginning(std::string_view pattern);
 
-// The branch that this reference would hide, because Git resolves the branch's short name to the reference first.
-std::optional<std::string> BranchHiddenBy(std::string_view ref);
+// The branches that this reference would hide, because Git resolves `main`, or `origin/main` in a clone, to it first.
+std::vector<std::string> BranchesHiddenBy(std::string_view ref);
 
 // Visits the references that begin with `prefix`, until `visit` returns false.
 using ListRefNames = std::function<void(std::string_view prefix,

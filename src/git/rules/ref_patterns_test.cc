@@ -61,9 +61,11 @@ TEST(RefPatternsTest, OtherMistakesAreNamed) {
 }
 
 TEST(RefPatternsTest, ReferencesThatGitTriesFirstHideABranch) {
-  EXPECT_EQ(BranchHiddenBy("refs/tags/main"), "refs/heads/main");
-  EXPECT_EQ(BranchHiddenBy("refs/release/1.0"), "refs/heads/release/1.0");
-  EXPECT_EQ(BranchHiddenBy("refs/heads/main"), std::nullopt);
+  using Branches = std::vector<std::string>;
+  EXPECT_EQ(BranchesHiddenBy("refs/tags/main"), Branches{"refs/heads/main"});
+  EXPECT_EQ(BranchesHiddenBy("refs/tags/origin/main").back(), "refs/heads/main");
+  EXPECT_EQ(BranchesHiddenBy("refs/release/1.0"), Branches{"refs/heads/release/1.0"});
+  EXPECT_EQ(BranchesHiddenBy("refs/heads/main"), Branches());
 }
 
 }  // namespace

@@ -44,15 +44,16 @@ Result<std::string> Protections::Validate(const git::RefAct& act, const Writer& 
   };
   std::string refusal = QUORATE_TRY(
       ValidateOneRef({.ref = act.ref, .deletes = act.deletes, .forces = forces_once}, writer));
-  const std::optional<std::string> branch = git::BranchHiddenBy(act.ref);
-  if (!refusal.empty() || act.deletes || !branch) {
+  if (!refusal.empty() || act.deletes) {
     return refusal;
   }
-  refusal = QUORATE_TRY(ValidateOneRef({.ref = *branch, .forces = [] { return true; }}, writer));
-  if (refusal.empty() || !QUORATE_TRY(has_branch(*branch))) {
-    return std::string();
+  for (const std::string& branch : git::BranchesHiddenBy(act.ref)) {
+    refusal = QUORATE_TRY(ValidateOneRef({.ref = branch, .forces = [] { return true; }}, writer));
+    if (!refusal.empty() && QUORATE_TRY(has_branch(branch))) {
+      return fmt::format("it would hide the branch {}, which is {}", branch, refusal);
+    }
   }
-  return "it would hide the branch of the same name, which is " + refusal;
+  return std::string();
 }
 
 Result<std::string> Protections::ValidateOneRef(const git::RefAct& act,

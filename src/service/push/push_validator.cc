@@ -151,16 +151,23 @@ Result<std::string> PushValidator::ValidateByProtection(const git::PushCommand& 
     const auto old = QUORATE_TRY(receiver_->Find(command.old_id));
     return old.has_value();
   };
-  const auto has_branch = [this](const std::string& branch) -> Result<bool> {
-    if (QUORATE_TRY(snapshot_.FindRef(repository_.id(), branch))) {
-      return true;
-    }
-    absent_branches_.push_back(branch);
-    return false;
-  };
+  const auto has_branch = [this](const std::string& branch) { return WillHave(branch); };
   return protections_->Validate(
       {.ref = command.ref, .deletes = command.deletes(), .forces = forces}, {.is_among = is_among_},
       has_branch);
+}
+
+Result<bool> PushValidator::WillHave(const std::string& branch) {
+  if (pushed_refs_.empty()) {
+    for (const git::PushCommand& command : request_.commands) {
+      pushed_refs_.insert(command.ref);
+    }
+  }
+  if (pushed_refs_.contains(branch) || QUORATE_TRY(snapshot_.FindRef(repository_.id(), branch))) {
+    return true;
+  }
+  absent_branches_.push_back(branch);
+  return false;
 }
 
 // A push may delete references whose names it could not create today.

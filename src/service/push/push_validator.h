@@ -8,6 +8,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -84,6 +85,7 @@ class PushValidator {
   Status ValidateCommits();
   Result<std::string> ValidateByRules(const git::PushCommand& command);
   Result<std::string> ValidateByProtection(const git::PushCommand& command);
+  Result<bool> WillHave(const std::string& branch);
   Result<std::string> ValidateBySettings(const git::PushCommand& command);
   Status ValidateAll(bool deletions);
   std::optional<std::string> ChooseBranch() const;
@@ -102,6 +104,7 @@ class PushValidator {
   LfsRules lfs_;
   git::SharedSettings settings_;
   std::optional<Protections> protections_;
+  std::set<std::string_view> pushed_refs_;  // Filled at its first use.
   std::vector<std::string> absent_branches_;
   std::optional<CommitRules> rules_;
   bool commits_allowed_ = true;

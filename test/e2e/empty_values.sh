@@ -17,6 +17,7 @@ test_expect_success 'every argument of every command is refused if it is empty, 
 test_expect_success 'an option that ends with = does not take the next word' '
   "$QUORATE" repo create --default-branch= tool && git init --quiet w && test_commit w one && git -C w push --quiet "$url/tool.git" main &&
   refused "--ref: the value is empty" "$QUORATE" repo log tool --ref= --json &&
+  refused "--push: the value is empty" "$QUORATE" repo protect tool main --push , --force=writers &&
   refused "not expected" "$QUORATE" repo delete tool --force='
 
 test_expect_success 'a variable may have the empty text' '

@@ -35,6 +35,14 @@ constexpr auto kMayBeEmpty = std::to_array<std::string_view>({
     "user create --token",
 });
 
+// The parser drops their empty items, and would take the next word instead.
+constexpr auto kListOptions = std::to_array<std::string_view>(
+    {"--push", "--force", "--delete", "--refs", "--alias", "--fsck", "--join", "--node"});
+
+bool IsEmptyList(std::string_view value) {
+  return value.find_first_not_of(',') == std::string_view::npos;
+}
+
 bool MayBeEmpty(const CLI::App& command, const CLI::Option& option) {
   std::string path = option.get_name();
   for (const CLI::App* outer = &command; outer != nullptr; outer = outer->get_parent()) {
@@ -69,8 +77,14 @@ std::vector<std::string> SeparateEmptyValues(std::span<const char* const> words)
   bool takes_options = true;
   for (std::string_view word : words) {
     takes_options = takes_options && word != "--";
-    if (takes_options && word.starts_with("--") && word.find('=') == word.size() - 1) {
-      separated.emplace_back(word.substr(0, word.size() - 1));
+    const std::size_t sign = word.find('=');
+    if (takes_options && word.starts_with("--") && sign != std::string_view::npos &&
+        IsEmptyList(word.substr(sign + 1))) {
+      separated.emplace_back(word.substr(0, sign));
+      word.remove_prefix(sign + 1);
+    }
+    if (takes_options && !separated.empty() &&
+        std::ranges::count(kListOptions, separated.back()) > 0 && IsEmptyList(word)) {
       word = "";
     }
     separated.emplace_back(word);

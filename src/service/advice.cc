@@ -32,6 +32,10 @@ std::string LevelOption(access::Level level) {
   return level == access::Level::kAdmin ? "" : fmt::format(" --level {}", access::LevelName(level));
 }
 
+std::string ScopeOption(std::string_view scope) {
+  return scope == access::kEverything ? "" : " --scope " + ShellWord(scope);
+}
+
 std::string DescribeTokenLimits(const access::Caller& caller) {
   if (caller.level_max == access::Level::kAdmin) {
     return caller.scope;
@@ -42,12 +46,14 @@ std::string DescribeTokenLimits(const access::Caller& caller) {
 
 }  // namespace
 
-std::string AdviseOnLimits(const access::Caller& caller, access::Level needed) {
+std::string AdviseOnLimits(const access::Caller& caller, access::Level needed,
+                           std::string_view scope) {
   return fmt::format(
       "token {0} is limited to {1}, although user {2} may do this. Use another token. An "
-      "administrator, "
-      "or a token of {2} without limits, can run `quorate token create NAME --user {2}{3}`",
-      caller.ToString(), DescribeTokenLimits(caller), caller.user, LevelOption(needed));
+      "administrator, or a token of {2} without limits, can run `quorate token create NAME --user "
+      "{2}{3}{4}`",
+      caller.ToString(), DescribeTokenLimits(caller), caller.user, LevelOption(needed),
+      ScopeOption(scope));
 }
 
 std::string AdviseGrant(const access::Caller& caller, access::Level needed,
@@ -87,9 +93,8 @@ std::string AdviseCreation(std::string_view name) {
 std::string AdviseRenewal(const access::AccessTable& table, const access::Caller& caller,
                           bool has_provider) {
   const access::User user = table.FindUser(caller.user).value_or(access::User());
-  const std::string create =
-      fmt::format("token create NAME --expires 90d{}{}", LevelOption(caller.level_max),
-                  caller.scope == access::kEverything ? "" : " --scope " + ShellWord(caller.scope));
+  const std::string create = fmt::format("token create NAME --expires 90d{}{}",
+                                         LevelOption(caller.level_max), ScopeOption(caller.scope));
   std::string ways;
   if (has_provider && !user.issuer.empty()) {
     ways += "  sign in to the page through your provider, and open \"Tokens and keys\", or\n";

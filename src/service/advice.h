@@ -8,8 +8,9 @@
 
 namespace quorate::service {
 
-// The user has the level `needed`, but the token does not.
-std::string AdviseOnLimits(const access::Caller& caller, access::Level needed);
+// The user has the level `needed`, but the token does not. Proposes a token for `scope`.
+std::string AdviseOnLimits(const access::Caller& caller, access::Level needed,
+                           std::string_view scope);
 // The user lacks that level.
 std::string AdviseGrant(const access::Caller& caller, access::Level needed, std::string_view scope);
 

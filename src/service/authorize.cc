@@ -176,7 +176,10 @@ std::string ExplainDenial(const AccessTable& table, const access::Caller& caller
         caller.ToString(), for_user ? user.actor : "a user who has this right");
   }
   if (for_user) {
-    return AdviseOnLimits(caller, LevelFor(action));
+    // A fork or a rename needs two names, which one narrow token may not cover.
+    const bool is_local = HasScope(action) && action != Action::kManageCredentials &&
+                          access::Covers(caller.scope, scope);
+    return AdviseOnLimits(caller, LevelFor(action), is_local ? caller.scope : access::kEverything);
   }
   const std::string& reason = for_user.error().message();
   if (action == Action::kCreate) {

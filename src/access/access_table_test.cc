@@ -120,6 +120,7 @@ TEST_F(AccessTableTest, OwnRightsAreThoseWithinTheToken) {
   EXPECT_THAT(PlacesToCreate(table_, {.user = "ann"}), ElementsAre("*"));
   EXPECT_THAT(PlacesToCreate(table_, {.user = "bob"}), ElementsAre("play/", "team/"));
   EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .scope = "team/x/"}), ElementsAre("team/x/"));
+  EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .scope = "team/x"}), ElementsAre());
   EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .scope = "secret"}), ElementsAre());
   EXPECT_THAT(PlacesToCreate(table_, {.user = "bob", .level_max = Level::kRead}), ElementsAre());
 }

@@ -19,7 +19,7 @@ std::vector<std::string> PlacesToCreate(const AccessTable& table, const Caller& 
   const auto is_open = [&](const std::string& scope) {
     return table.MayCreate(caller, scope) && !table.IsInStorage(scope);
   };
-  if (is_open(caller.scope)) {
+  if (IsPrefix(caller.scope) && is_open(caller.scope)) {
     return {caller.scope};
   }
   std::vector<std::string> places;

@@ -554,6 +554,10 @@ void Push::OnCommitted(const txn::CommitOutcome& outcome) {
       RefuseConflict(staged_[i], *outcome.refs[i]);
     }
   }
+  if (committed_ && !lost_race_ && head_move_ && !head_move_->replaces &&
+      head_move_->branch == kInitialBranch) {
+    messages_ += "note: main is now the default branch\n";
+  }
 }
 
 void Push::RefuseConflict(std::size_t index, const txn::Conflict& conflict) {

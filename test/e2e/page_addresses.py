@@ -36,6 +36,7 @@ def other_spellings_lead_to_the_view(page: Page) -> None:
         ("/team/tool.git/-/nothing", "/team/tool.git/-/nothing", "Not found"),
         ("/team/old.git/-/tags", "/team/old.git/-/tags", "Tags - team/tool"),
         ("/a/raw/b/c", "/a/raw/b/c.git", "a/raw/b/c"),
+        ("/metrics/-/file?path=info/refs#L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
         ("/#/file/metrics?path=info/refs%23L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
         ("/#/account", "/-/account", "Tokens and keys"),
         ("/#/repository/%2F..%2Fteam%2Ftool", "/team/tool", "team/tool"),

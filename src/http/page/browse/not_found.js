@@ -33,6 +33,10 @@ async function missingRepositoryView(error, {name, view, query, fragment}) {
   const similar =
       repositories.filter((other) => other.name !== name && other.name.toLowerCase() === name.toLowerCase());
   const rest = (query && `?${query}`) + (fragment && `#${encodeURIComponent(fragment)}`);
+  const [, stem, meant] = name.match(/^(.+)\/-\/([a-z]+)$/) ?? [];
+  if (view === 'repository' && kRepositoryViews.has(meant)) {  // The address lacks `.git`.
+    return redirect(repositoryLink(stem, meant) + rest);
+  }
   const offer = (other) => notice('Did you mean ', link(repositoryLink(other.name, view) + rest, other.name), '?');
   const create = similar.length === 0 && mayCreate(await visit.caller, name) && creationButton('Create it', name);
   return titled(

@@ -113,7 +113,8 @@ std::variant<GitTarget, TargetRefusal> ParseGitTarget(std::string_view target) {
   }
   // `git clone http://host/C#.git` requests "/C", because # begins the fragment of a URL.
   return TargetRefusal{TargetRefusal::Kind::kNotFound,
-                       "nothing is here; in the URL of a repository, write # as %23 and ? as %3F"};
+                       "nothing is here; in the URL of a repository, write # as %23 and ? as %3F. "
+                       "If the address is from a browser, cut it off before them"};
 }
 
 }  // namespace quorate::http

@@ -303,7 +303,7 @@ Result<std::string> Puller::HoldBack(ScratchResults& results) {
   const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
   service::CommitRules rules(InheritedRules(), nullptr);
   std::set<std::string> held;
-  std::vector<std::string> reasons;
+  std::set<std::string> reasons;
   for (const RefMove& move : results.moves()) {
     std::string refusal = QUORATE_TRY(RefusalOf(*settings, move));
     if (refusal.empty() && !ours_.contains(move.name)) {
@@ -311,7 +311,7 @@ Result<std::string> Puller::HoldBack(ScratchResults& results) {
     }
     if (!refusal.empty()) {
       held.insert(move.name);
-      reasons.push_back(fmt::format("{} ({})", move.name, refusal));
+      reasons.insert(std::move(refusal));
     }
   }
   results.DropMoves([&held](const RefMove& move) {
@@ -323,7 +323,8 @@ Result<std::string> Puller::HoldBack(ScratchResults& results) {
   const access::Mirror& mirror = run_.mirror();
   const bool is_orphan = !mirror.calls_any_host && !run_.node().access().FindUser(mirror.added_by);
   return fmt::format(
-      "changed at the source, but protected here: {}{}", NameSome(reasons),
+      "changed at the source, but protected here: {} ({}){}", NameSome({held.begin(), held.end()}),
+      NameSome({reasons.begin(), reasons.end()}),
       is_orphan ? "; the user who set up the mirror is deleted, and `mirror set` takes it over"
                 : "");
 }

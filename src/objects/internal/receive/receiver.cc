@@ -165,6 +165,14 @@ Result<PackReceiver::Target> Receiver::Resolve(const git::ObjectId& id) {
 }
 
 Result<bool> Receiver::IsAncestor(const git::ObjectId& ancestor, const git::ObjectId& descendant) {
+  // Most pushes add one commit, and the check of the pack has found its parents.
+  if (const git::UnpackedObject* const tip = FindSmall(descendant);
+      tip != nullptr && tip->type == git::ObjectType::kCommit) {
+    const Result<git::ParsedCommit> commit = git::ParseCommit(context_.format, tip->content);
+    if (commit && std::ranges::count(commit->parents, ancestor) > 0) {
+      return true;
+    }
+  }
   const ObjectSource source = Source();
   Result<bool> nearby = IsAncestorNearby(ancestor, descendant, source.find, kShortWalkCommits);
   if (nearby || nearby.error().code() != Code::kResourceExhausted) {

@@ -218,7 +218,9 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
       Prune(*partition);
     }
     begun = is_new_fork ? deps_.env.clock.Monotonic() : begun;
-    if (begun >= pause_until_) {
+    // It has the packs of its origin, and is repacked when that is due, if it lives so long.
+    const bool is_ready_fork = is_new_fork && !partition->objects().has_inherited_objects();
+    if (!is_ready_fork && begun >= pause_until_) {
       Repack(*partition);
       const nanoseconds ended = deps_.env.clock.Monotonic();
       pause_until_ = ended + kPauseShare * (ended - begun);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "net/hop.h"
 #include "service/authorize.h"
 #include "service/push/commit_rules.h"
 #include "service/read_repository.h"
@@ -16,6 +17,13 @@ namespace {
 
 Error ForkNotReady() {
   return {Code::kUnavailable, "the fork is not ready yet; try again"};
+}
+
+// Enough to read the whole history twice on a slow, busy machine, after a repack of the origin.
+std::chrono::seconds TimeForNewFork(const objects::StoreFigures& store) {
+  constexpr std::uint64_t kObjectsPerSecond = 500;
+  constexpr std::uint64_t kBytesPerSecond = 2 << 20;
+  return std::chrono::seconds(store.objects / kObjectsPerSecond + store.bytes / kBytesPerSecond);
 }
 
 // False also if this node has no replica of the origin.
@@ -52,13 +60,13 @@ Result<bool> MustWaitForFork(cluster::Node& node, const RequestContext& context,
 
 }  // namespace
 
-Awaitable<Status> AwaitNoInheritedObjects(const Services& services,
-                                          cluster::Repository& repository) {
+Awaitable<Status> AwaitNoInheritedObjects(const Services& services, cluster::Repository& repository,
+                                          std::chrono::seconds extra) {
   constexpr std::chrono::milliseconds kPollInterval(100);
-  constexpr int kPollsMax = 600;
+  const auto polls_max = (std::chrono::minutes(1) + extra) / kPollInterval;
   asio::steady_timer pause(co_await asio::this_coro::executor);
   for (int look = 0; repository.objects().has_inherited_objects(); ++look) {
-    if (look == kPollsMax || services.stopping || repository.closing().stop_requested()) {
+    if (look >= polls_max || services.stopping || repository.closing().stop_requested()) {
       co_return ForkNotReady();
     }
     pause.expires_after(kPollInterval);
@@ -79,7 +87,11 @@ Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestCon
   if (!waits || !*waits) {
     co_return waits ? Ok() : Status(waits.error());
   }
-  co_return co_await AwaitNoInheritedObjects(services, repository);
+  auto measure = [&repository] { return repository.objects().Measure(); };
+  const Result<objects::StoreFigures> store =
+      co_await net::OnPool(services.deps.git, std::move(measure));
+  const std::chrono::seconds extra = TimeForNewFork(store ? *store : objects::StoreFigures());
+  co_return co_await AwaitNoInheritedObjects(services, repository, extra);
 }
 
 Status CheckForkIsWritable(const Services& services, const RequestContext& context,

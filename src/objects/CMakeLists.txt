@@ -12,6 +12,7 @@ quorate_module(objects
     fetch_answer.h
     fetch_limits.h
     fetch_source.h
+    fork_start.h
     fsck.h
     internal/fetch/bounded_objects.h
     internal/fetch/commit_walk.h
@@ -36,9 +37,12 @@ quorate_module(objects
     internal/prune/dropped_objects.h
     internal/prune/find_lfs_pointers.h
     internal/prune/find_references.h
+    internal/prune/fork_memory.h
+    internal/prune/fork_plan.h
     internal/prune/links.h
     internal/prune/name_set.h
     internal/prune/origin.h
+    internal/prune/reach_layers.h
     internal/read/ancestry.h
     internal/read/bitmap_index.h
     internal/read/bitmap_loader.h
@@ -117,8 +121,11 @@ quorate_module(objects
     internal/prune/dropped_objects.cc
     internal/prune/find_lfs_pointers.cc
     internal/prune/find_references.cc
+    internal/prune/fork_memory.cc
+    internal/prune/fork_plan.cc
     internal/prune/links.cc
     internal/prune/origin.cc
+    internal/prune/reach_layers.cc
     internal/read/ancestry.cc
     internal/read/bitmap_index.cc
     internal/read/bitmap_loader.cc
@@ -186,6 +193,7 @@ quorate_module(objects
     side_packs_test.cc
     store_copy_test.cc
     store_damage_test.cc
+    internal/prune/fork_plan_test.cc
     testing/fake_packs_test.cc
     repack_test.cc
   TEST_DEPS env_testing objects_testing

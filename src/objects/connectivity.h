@@ -12,6 +12,7 @@
 #include "base/digest.h"
 #include "base/ids.h"
 #include "git/object/object_id.h"
+#include "objects/fork_start.h"
 
 namespace quorate::objects {
 
@@ -30,6 +31,8 @@ struct ConnectivityRequest {
   // Whether an earlier check has shown that the store has all that this object reaches. May be null.
   std::function<bool(const git::ObjectId&)> is_complete{};
   std::function<bool()> cancelled{};  // May be null.
+  // With it, the check of a removal skips what that of an earlier fork of the same origin has read.
+  ForkStart fork{};
 };
 
 }  // namespace quorate::objects

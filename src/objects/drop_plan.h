@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "git/object/object_id.h"
+#include "objects/fork_start.h"
 
 namespace quorate::objects {
 
@@ -25,6 +26,7 @@ struct DropRequest {
   std::vector<git::ObjectId> named{};
   std::stop_token cancelled{};
   std::function<void(std::string_view line)> on_step{};
+  ForkStart fork{};
 };
 
 // One thread at a time. Destroying it ends the watch.

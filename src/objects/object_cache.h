@@ -37,8 +37,9 @@ struct ObjectCache {
   // What fetches had to compress, by the object and the base of the delta. A whole object is its own
   // base. A null stream means that a delta on this base does not pay.
   LruMap<std::pair<git::ObjectId, git::ObjectId>, Compressed> forms;
-  // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader.
-  LruMap<const void*, std::shared_ptr<const void>> indexes;
+  // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader and 0. A ForkMemory has null and a number.
+  using IndexKey = std::pair<const void*, std::uint64_t>;
+  LruMap<IndexKey, std::shared_ptr<const void>> indexes;
 };
 
 }  // namespace quorate::objects

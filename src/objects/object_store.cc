@@ -18,6 +18,7 @@
 #include "objects/internal/prune/drop_planner.h"
 #include "objects/internal/prune/find_lfs_pointers.h"
 #include "objects/internal/prune/find_references.h"
+#include "objects/internal/prune/fork_memory.h"
 #include "objects/internal/read/ancestry.h"
 #include "objects/internal/receive/install.h"
 #include "objects/internal/receive/quarantined.h"
@@ -372,6 +373,7 @@ Status ObjectStore::VerifyIndexes() {
 }
 
 Status ObjectStore::DiscardIndexes(const Error& why) {
+  internal::ForgetForks(*impl_, internal::ForkMemory::Of::kPlan);
   return impl_->indexes.Discard(why);
 }
 

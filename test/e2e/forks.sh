@@ -52,6 +52,12 @@ test_expect_success 'a fork gives nothing away that only its origin had' '
   test_must_fail git -C client -c protocol.version=0 fetch --quiet "$url/public.git" "$hidden" 2>said && git -C client fetch --quiet "$url/secret.git" "$hidden" &&
   git clone --quiet --filter=blob:none "$url/public.git" partial && same "$(git -C partial show HEAD:open)" "$(git -C s show main:open)"'
 
+test_expect_success 'nor what an earlier fork of that origin has' '
+  has_it() { rm -rf asks && git init --quiet asks && git -C asks fetch --quiet "$url/$1.git" "$hidden" 2>said; } &&
+  test_commit s above && git -C s push --quiet "$url/secret.git" hidden && repo fork secret second && has_it second &&
+  repo config set secret uploadpack.hideRefs refs/heads/hidden && repo fork secret third && test_must_fail has_it third && grep "not our ref" said &&
+  git -C s push --quiet "$url/secret.git" hidden:main && repo fork secret fourth && has_it fourth && repo fsck third && repo fsck fourth'
+
 test_expect_success 'what nothing needs is removed after the grace period, or on request' '
   git init --quiet p && test_commit p kept && git -C p push --quiet "$url/prune.git" main && git -C p checkout --quiet -b gone && echo "nobody needs this line of text" >p/gone &&
   git -C p add gone && git -C p commit --quiet --message gone && git -C p push --quiet "$url/prune.git" gone && gone=$(git -C p rev-parse gone) &&

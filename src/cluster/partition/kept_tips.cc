@@ -61,6 +61,29 @@ Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& re
                   .for_archive = for_archive};
 }
 
+Result<objects::ForkStart> FindForkStart(const txn::Snapshot& snapshot, const Retention& retention,
+                                         bool is_new_fork) {
+  objects::ForkStart start;
+  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
+  if (!is_new_fork || retention.purges() || !info) {
+    return start;
+  }
+  Lsn oldest;
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
+    if (event.after && event.after->symref.empty()) {
+      if (std::exchange(oldest, event.lsn) != event.lsn) {
+        start = {};
+      }
+      start.tips.push_back(event.after->id);
+      if (event.name == info->head.symref) {
+        start.default_branch = event.after->id;
+      }
+    }
+    return true;
+  }));
+  return start;
+}
+
 Result<objects::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
                                                     const Retention& retention) {
   QUORATE_TRY(snapshot);

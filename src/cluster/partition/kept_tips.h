@@ -50,6 +50,9 @@ Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retentio
 // The entry up to which all consumers have acknowledged the changes.
 Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot);
 Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention);
+// The references of the first change. Empty unless `is_new_fork`, and for a purge, which relies on nothing remembered.
+Result<objects::ForkStart> FindForkStart(const txn::Snapshot& snapshot, const Retention& retention,
+                                         bool is_new_fork);
 // Returns a request to check what those tips reach. The check is long, so callers pass a temporary snapshot.
 Result<objects::ConnectivityRequest> ConnectivityOf(const Result<txn::Snapshot>& snapshot,
                                                     const Retention& retention = {});

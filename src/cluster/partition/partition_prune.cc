@@ -248,12 +248,15 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
         tips.recent.empty() && !options.fork_is_complete) {
       return PruneReport{};
     }
+    objects::ForkStart start =
+        QUORATE_TRY(FindForkStart(snapshot, retention, objects_->has_inherited_objects()));
     const std::unique_ptr<objects::DropPlan> plan =
         QUORATE_TRY(objects_->PlanDrop({.references = tips.references,
                                         .tips = std::move(tips.recent),
                                         .named = options.named,
                                         .cancelled = cancelled,
-                                        .on_step = options.on_step}));
+                                        .on_step = options.on_step,
+                                        .fork = std::move(start)}));
     PruneReport report{.objects = plan->names().size() / git::RawSize(format()),
                        .entry = {},
                        .still_reached = plan->still_reached(),

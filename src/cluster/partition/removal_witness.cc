@@ -25,6 +25,8 @@ Status CheckWhatStays(Partition& partition, const Retention& retention, objects:
                       std::function<bool()> cancelled) {
   objects::ConnectivityRequest request =
       QUORATE_TRY(ConnectivityOf(partition.transactions().LocalSnapshot(), retention));
+  request.fork = QUORATE_TRY(FindForkStart(QUORATE_TRY(partition.transactions().LocalSnapshot()),
+                                           retention, partition.objects().has_inherited_objects()));
   request.removal = std::move(removal);
   request.cancelled = std::move(cancelled);
   return partition.objects().CheckConnectivity(request);

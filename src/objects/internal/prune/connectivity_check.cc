@@ -4,14 +4,18 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "git/object/link_scanner.h"
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_format.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/prune/find_lfs_pointers.h"
+#include "objects/internal/prune/fork_memory.h"
 #include "objects/internal/prune/name_set.h"
 #include "objects/internal/store_context.h"
 
@@ -142,13 +146,75 @@ Status VerifyAllPacks(StoreContext& context, const ConnectivityRequest& request)
   return Ok();
 }
 
+// The check for a new fork. It reads only what no check for the same origin has read.
+class ForkCheck {
+ public:
+  ForkCheck(StoreContext& context, const ConnectivityRequest& request)
+      : context_(context), request_(request) {}
+
+  Status Run() {
+    ForkMemory memory = RecallForks(context_, ForkMemory::Of::kCheck);
+    const std::set<git::ObjectId> tips =
+        QUORATE_TRY(FindPresentTips(context_, request_.references, request_.tips));
+    QUORATE_TRY(
+        memory.reached.Update(tips, request_.fork, std::bind_front(&ForkCheck::Walk, this)));
+    const NameSet removed(context_.format, request_.removal.objects);
+    for (std::size_t i = 0; i < removed.count(); ++i) {
+      if (memory.reached.Contains(removed.At(i))) {
+        ForgetForks(context_, ForkMemory::Of::kCheck);  // Either witness may be the wrong one.
+        return Error(Code::kConflict, "object " + HexEncode(removed.At(i)) + " is still needed");
+      }
+    }
+    RememberForks(context_, ForkMemory::Of::kCheck, std::move(memory));
+    return Ok();
+  }
+
+ private:
+  Result<NameSet> Walk(const ReachLayers::Ids& tips, const ReachLayers::IsKnown& is_known) {
+    QUORATE_TRY(is_known ? Ok() : VerifyPacks());
+    ReachLayers::Ids added;
+    const auto add = [&](const git::ObjectId& id, const Status& read) -> Status {
+      if (!read || (is_known && is_known(id))) {
+        return read;
+      }
+      added.push_back(id);
+      return Verify(id);
+    };
+    const ConnectivityRequest part{
+        .references = tips, .is_complete = is_known, .cancelled = request_.cancelled};
+    QUORATE_TRY(ConnectivityCheck(context_, part).Run(add));
+    return SortedNamesOf(context_.format, std::move(added));
+  }
+
+  // The hash of an object proves its type, as the checksums of the packs do.
+  Status Verify(const git::ObjectId& id) {
+    return has_verified_packs_ || context_.reader.Find(id, git::kParsedObjectBytesMax)
+               ? Ok()
+               : VerifyPacks();
+  }
+
+  Status VerifyPacks() {
+    return std::exchange(has_verified_packs_, true)
+               ? Ok()
+               : context_.damage.Reported(VerifyAllPacks(context_, request_));
+  }
+
+  StoreContext& context_;
+  const ConnectivityRequest& request_;
+  bool has_verified_packs_ = false;
+};
+
 }  // namespace
 
 Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request) {
-  if (!request.removal.objects.empty() || !request.removal.lfs_files.empty()) {
+  const Removal& removal = request.removal;
+  const bool is_of_fork =
+      !request.fork.tips.empty() && !removal.objects.empty() && removal.lfs_files.empty();
+  if (!is_of_fork && (!removal.objects.empty() || !removal.lfs_files.empty())) {
     QUORATE_TRY(context.damage.Reported(VerifyAllPacks(context, request)));
   }
-  Status connected = ConnectivityCheck(context, request).Run();
+  Status connected =
+      is_of_fork ? ForkCheck(context, request).Run() : ConnectivityCheck(context, request).Run();
   if (!connected && connected.error().code() == Code::kCorruption &&
       context.dropped.newest() > request.as_of) {
     return Error(Code::kUnavailable, "objects were removed during the check of connectivity");

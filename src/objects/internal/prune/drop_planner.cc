@@ -17,6 +17,7 @@
 #include "objects/internal/git_step.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/prune/drop_watch.h"
+#include "objects/internal/prune/fork_plan.h"
 #include "objects/internal/prune/links.h"
 #include "objects/internal/read/pack_files.h"
 #include "objects/internal/store_context.h"
@@ -72,6 +73,9 @@ class Plan final : public DropPlan {
   Status CheckReadable(const std::vector<PackFile>& packs);
   Result<std::string> FindUnreachable(const GitPlace& place, const std::vector<PackFile>& packs,
                                       const DropRequest& request);
+  enum class Wanted : std::uint8_t { kReached, kUnreached };
+  Result<std::string> AskGit(const GitPlace& place, const std::vector<PackFile>& packs,
+                             const DropRequest& request, Wanted wanted);
   Result<std::string> KeepThoseThatNeed(const NameSet& unreachable, const DropRequest& request);
   Result<std::deque<Link>> FindLinks(const std::string& objects, const NameSet& among,
                                      const DropRequest& request);
@@ -100,14 +104,10 @@ Status Plan::CheckReadable(const std::vector<PackFile>& packs) {
       return Error(Code::kCorruption, stem + " cannot be read");
     }
   }
-  for (const std::string& index : IndexesOf(context_, packs)) {
-    QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, index)));
-  }
   return Ok();
 }
 
 Status Plan::Make(const DropRequest& request) {
-  QUORATE_TRY(context_.indexes.Verify());
   const GitPlace place = QUORATE_TRY(context_.ForGit());
   const std::vector<PackFile> before = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
   QUORATE_TRY(CheckReadable(before));
@@ -134,6 +134,29 @@ Status Plan::Make(const DropRequest& request) {
 // Of what is not dropped yet.
 Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vector<PackFile>& packs,
                                           const DropRequest& request) {
+  if (!request.fork.tips.empty() && request.named.empty()) {
+    const auto walk = [&](const std::vector<git::ObjectId>& tips) -> Result<NameSet> {
+      const DropRequest of_tips{
+          .references = tips, .cancelled = request.cancelled, .on_step = request.on_step};
+      std::string names = QUORATE_TRY(AskGit(place, packs, of_tips, Wanted::kReached));
+      names.shrink_to_fit();
+      return NameSet(context_.format, std::move(names));
+    };
+    // Git also reads objects that are too large or too odd for the server, and meets any other error again.
+    if (Result<std::string> names = FindUnneededInFork(context_, packs, request, walk);
+        names || request.cancelled.stop_requested()) {
+      return names;
+    }
+  }
+  return AskGit(place, packs, request, Wanted::kUnreached);
+}
+
+Result<std::string> Plan::AskGit(const GitPlace& place, const std::vector<PackFile>& packs,
+                                 const DropRequest& request, Wanted wanted) {
+  QUORATE_TRY(context_.indexes.Verify());
+  for (const std::string& index : IndexesOf(context_, packs)) {
+    QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, index)));
+  }
   const NameSet all(
       context_.format,
       NamesNotIn(
@@ -192,7 +215,7 @@ Result<std::string> Plan::FindUnreachable(const GitPlace& place, const std::vect
   }
   std::string names;
   for (std::size_t i = 0; i < all.count(); ++i) {
-    if (!reached[i]) {
+    if (reached[i] == (wanted == Wanted::kReached)) {
       names += all.At(i);
     }
   }

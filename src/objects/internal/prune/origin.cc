@@ -47,6 +47,11 @@ bool Origin::Is(PartitionId partition, Lsn lsn) const {
   return partition_ == partition && lsn_ == lsn;
 }
 
+PartitionId Origin::partition() const {
+  const MutexLock lock(mutex_);
+  return partition_;
+}
+
 void Origin::SetClean() {
   if (has_inherited_objects_.exchange(false)) {
     changed_ = true;

@@ -31,6 +31,7 @@ class Origin {
   Status Set(PartitionId partition, Lsn lsn);
   // Whether Set() has succeeded with these. It does not wait for the disk.
   bool Is(PartitionId partition, Lsn lsn) const;
+  PartitionId partition() const;
 
   bool has_inherited_objects() const { return has_inherited_objects_; }
   void SetClean();

@@ -18,7 +18,7 @@ struct BitmapLoader::Loaded {
 };
 
 BitmapLoader::~BitmapLoader() {
-  cache_.indexes.Erase(this);
+  cache_.indexes.Erase({this, 0});
 }
 
 Result<std::shared_ptr<const BitmapIndex>> BitmapLoader::Current() {
@@ -29,8 +29,8 @@ Result<std::shared_ptr<const BitmapIndex>> BitmapLoader::Current() {
     loaded = QUORATE_TRY(Load());
     loaded_ = loaded;
   }
-  if (!cache_.indexes.Find(this)) {
-    cache_.indexes.Insert(this, loaded, loaded->index->memory_bytes());
+  if (!cache_.indexes.Find({this, 0})) {
+    cache_.indexes.Insert({this, 0}, loaded, loaded->index->memory_bytes());
   }
   return std::shared_ptr<const BitmapIndex>(loaded, loaded->index.get());
 }
@@ -40,7 +40,7 @@ void BitmapLoader::CloseIfOutdated() {
   const std::shared_ptr<const Loaded> loaded = loaded_.lock();
   if (loaded != nullptr && !std::ranges::all_of(loaded->files, &env::MappedFile::IsCurrent)) {
     loaded_.reset();
-    cache_.indexes.Erase(this);
+    cache_.indexes.Erase({this, 0});
   }
 }
 

@@ -53,6 +53,7 @@ quorate_module(git
     pack/pack_end.h
     pack/pack_format.h
     pack/pack_index.h
+    pack/pack_indexing.h
     pack/pack_reader.h
     pack/pack_stream_check.h
     pack/pack_writer.h
@@ -117,6 +118,7 @@ quorate_module(git
     pack/pack_end.cc
     pack/pack_format.cc
     pack/pack_index.cc
+    pack/pack_indexing.cc
     pack/pack_reader.cc
     pack/pack_stream_check.cc
     pack/pack_writer.cc

@@ -1,7 +1,5 @@
 #include "objects/internal/fetch/pack_assembler.h"
 
-#include <array>
-
 #include "base/bytes.h"
 #include "base/check.h"
 #include "git/pack/pack_format.h"
@@ -11,8 +9,6 @@
 namespace quorate::objects::internal {
 namespace {
 
-constexpr std::string_view kIndexSignature = "\377tOc";
-constexpr std::uint32_t kIndexVersion = 2;
 constexpr std::size_t kCountAt = 8;  // In the header of a pack.
 
 }  // namespace
@@ -39,8 +35,8 @@ void PackAssembler::Add(const git::ObjectId& id, std::string_view head, std::str
   QUORATE_CHECK(offset < 1ULL << 31);  // Larger offsets need a table that we do not write.
   pack_ += head;
   pack_ += stream;
-  const Entry entry{.offset = static_cast<std::uint32_t>(offset),
-                    .crc = git::Crc32(std::string_view(pack_).substr(offset))};
+  const git::PackIndexEntry entry{.offset = static_cast<std::uint32_t>(offset),
+                                  .crc = git::Crc32(std::string_view(pack_).substr(offset))};
   QUORATE_CHECK(entries_.emplace(id, entry).second);
 }
 
@@ -52,34 +48,8 @@ PackAssembler::Files PackAssembler::Finish() {
   files.checksum = git::PackChecksum(format_, pack_);
   pack_ += files.checksum;
   files.pack = std::move(pack_);
-  files.index = Index(files.checksum);
+  files.index = git::WritePackIndex(format_, entries_, files.checksum);
   return files;
-}
-
-// gitformat-pack: fan-out by the first byte, names, CRCs, offsets, both checksums.
-std::string PackAssembler::Index(std::string_view checksum) const {
-  std::string index(kIndexSignature);
-  AppendBigEndian32(index, kIndexVersion);
-  std::array<std::uint32_t, 256> by_first_byte{};
-  for (const auto& item : entries_) {
-    ++by_first_byte.at(static_cast<std::uint8_t>(item.first.raw().front()));
-  }
-  std::uint32_t up_to = 0;
-  for (const std::uint32_t count : by_first_byte) {
-    up_to += count;
-    AppendBigEndian32(index, up_to);
-  }
-  for (const auto& item : entries_) {
-    index += item.first.raw();
-  }
-  for (const auto& item : entries_) {
-    AppendBigEndian32(index, item.second.crc);
-  }
-  for (const auto& item : entries_) {
-    AppendBigEndian32(index, item.second.offset);
-  }
-  index += checksum;
-  return index + git::PackChecksum(format_, index);
 }
 
 }  // namespace quorate::objects::internal

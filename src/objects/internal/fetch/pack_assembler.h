@@ -5,12 +5,12 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 
 #include "git/object/object.h"
 #include "git/object/object_id.h"
+#include "git/pack/pack_indexing.h"
 
 namespace quorate::objects::internal {
 
@@ -38,17 +38,11 @@ class PackAssembler {
   Files Finish();
 
  private:
-  struct Entry {
-    std::uint32_t offset = 0;
-    std::uint32_t crc = 0;
-  };
-
   void Add(const git::ObjectId& id, std::string_view head, std::string_view stream);
-  std::string Index(std::string_view checksum) const;
 
   const git::ObjectFormat format_;
   std::string pack_;
-  std::map<git::ObjectId, Entry> entries_;
+  git::PackIndexEntries entries_;
 };
 
 }  // namespace quorate::objects::internal

@@ -1,4 +1,4 @@
-// Large pushes, for each of which a `git index-pack` process waits: their number, and slow clients.
+// Large pushes, each of which needs a place: their number, and slow clients.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -41,8 +41,8 @@ class LargePushTest : public ServerTest {
   }
 
   // Sends a large push without its last byte.
-  void SendUnfinished(RawClient& client) {
-    const git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, Noise(1));
+  void SendUnfinished(RawClient& client, const std::string& text = Noise(1)) {
+    const git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, text);
     const std::string body = PushBody({Creation(push, "first")}, "report-status", push.pack);
     client.Send(
         "POST /a/git-receive-pack HTTP/1.1\r\nHost: h\r\nConnection: close\r\n"
@@ -57,7 +57,7 @@ class LargePushTest : public ServerTest {
   // Sends a large push whose check does not end by itself, and waits until the check runs.
   void SendEndless(RawClient& client, const std::string& more = "") {
     world_.children.RunInPlace("cat >/dev/null; echo $$ >" + pid_file() + "; exec sleep 1000");
-    SendUnfinished(client);
+    SendUnfinished(client, Noise(1) + std::string(16 << 20, 'x'));  // Only Git unpacks so much.
     client.Send(last_byte_ + more);
     ServeUntil([this] { return checker() != 0; });
     EXPECT_EQ(::kill(checker(), 0), 0);

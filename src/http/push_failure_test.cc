@@ -172,7 +172,7 @@ TEST_F(PushFailureTest, AShallowClientMayPushOnWhatIsThereAndNotOnWhatIsNot) {
 
 TEST_F(PushFailureTest, AClientThatLeavesWithinALargePackLeavesNothing) {
   git::PackBuilder builder;
-  std::string noise(2 << 20, '\0');
+  std::string noise(5 << 20, '\0');  // Too much to stay in memory.
   std::uint32_t state = 1;
   for (char& byte : noise) {
     state = state * 1664525 + 1013904223;

@@ -58,6 +58,7 @@ quorate_module(objects
     internal/read/packed_objects.h
     internal/read/recent_objects.h
     internal/receive/flush.h
+    internal/receive/index_in_process.h
     internal/receive/index_pack.h
     internal/receive/install.h
     internal/receive/quarantined.h
@@ -140,6 +141,7 @@ quorate_module(objects
     internal/read/packed_objects.cc
     internal/read/recent_objects.cc
     internal/receive/flush.cc
+    internal/receive/index_in_process.cc
     internal/receive/index_pack.cc
     internal/receive/install.cc
     internal/receive/quarantined.cc
@@ -181,6 +183,7 @@ quorate_module(objects
     internal/read/ancestry_test.cc
     internal/read/object_reader_test.cc
     internal/read/packed_objects_test.cc
+    internal/receive/index_in_process_test.cc
     internal/repack/graph_writer_test.cc
     internal/repack/merge_plan_test.cc
     internal/store_context_test.cc

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/testing/seeds.h"
+#include "objects/object_cache.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::objects {
@@ -24,12 +25,15 @@ struct Verdict {
 
 class BothChecksTest : public ::testing::Test {
  protected:
-  BothChecksTest() : in_memory_(Open("memory", 128 << 10)), by_git_(Open("git", 0)) {
+  BothChecksTest()
+      : in_memory_(Open("memory", 128 << 10, 0)),
+        in_process_(Open("process", 0, 1)),
+        by_git_(Open("git", 0, 0)) {
     git::PackBuilder builder;
     blob_ = builder.Blob("x\n");
     tree_ = builder.Tree({{"100644", "f", blob_}});
     commit_ = builder.Commit({.tree = tree_, .parents = {}});
-    for (ObjectStore* store : {in_memory_.get(), by_git_.get()}) {
+    for (ObjectStore* store : {in_memory_.get(), in_process_.get(), by_git_.get()}) {
       auto pack = Receive(*store, {}, builder.Finish()).value();
       EXPECT_TRUE(pack->Persist());
       const PackRecord record = pack->record();
@@ -37,9 +41,12 @@ class BothChecksTest : public ::testing::Test {
     }
   }
 
-  std::unique_ptr<ObjectStore> Open(const std::string& name, std::size_t inline_bytes_max) {
+  std::unique_ptr<ObjectStore> Open(const std::string& name, std::size_t inline_bytes_max,
+                                    std::uint64_t indexings_max) {
     ObjectStoreOptions options;
     options.inline_bytes_max = inline_bytes_max;
+    options.cache = std::make_shared<ObjectCache>(1 << 20);
+    options.cache->indexings_max = indexings_max;
     return ObjectStore::Open(directory_.path() + "/" + name, git::ObjectFormat::kSha1, files_,
                              children_, random_, options)
         .value();
@@ -63,6 +70,7 @@ class BothChecksTest : public ::testing::Test {
   void ExpectAgreement(const git::FsckRules& rules, const Sample& sample) {
     const Verdict memory = Validate(*in_memory_, rules, sample);
     const Verdict git = Validate(*by_git_, rules, sample);
+    EXPECT_EQ(Validate(*in_process_, rules, sample).said, git.said);
     EXPECT_EQ(memory.accepted, git.accepted)
         << testing::PrintToString(sample.content) << "\nin memory: " << memory.said
         << "\nby git: " << git.said;
@@ -86,6 +94,7 @@ class BothChecksTest : public ::testing::Test {
   env::PosixChildLauncher children_;
   SharedRandom random_;
   std::unique_ptr<ObjectStore> in_memory_;
+  std::unique_ptr<ObjectStore> in_process_;
   std::unique_ptr<ObjectStore> by_git_;
   std::unique_ptr<PackReceiver> receiver_;
   git::ObjectId blob_;
@@ -149,7 +158,7 @@ TEST_F(BothChecksTest, LevelsAreObeyed) {
       "warning: object " +
       git::IdOf(git::ObjectFormat::kSha1, sample.type, sample.content).ToHex() +
       ": badTimezone: invalid author/committer line - bad time zone\n";
-  for (ObjectStore* store : {in_memory_.get(), by_git_.get()}) {
+  for (ObjectStore* store : {in_memory_.get(), in_process_.get(), by_git_.get()}) {
     EXPECT_TRUE(Validate(*store, {}, sample).accepted);
     EXPECT_FALSE(Validate(*store, {.fsck_objects = true, .changes = {}}, sample).accepted);
     const Verdict warned =

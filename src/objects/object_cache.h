@@ -4,6 +4,7 @@
 // in its own store. Safe from any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -40,6 +41,11 @@ struct ObjectCache {
   // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader and 0. A ForkMemory has null and a number.
   using IndexKey = std::pair<const void*, std::uint64_t>;
   LruMap<IndexKey, std::shared_ptr<const void>> indexes;
+
+  // How many middle and large packs the stores may index in process at once, with about 32 MiB each. `git index-pack`
+  // gets the others, so none waits. Set before a store receives packs.
+  std::uint64_t indexings_max = 4;
+  std::atomic<std::uint64_t> indexings{0};
 };
 
 }  // namespace quorate::objects

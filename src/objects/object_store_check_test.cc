@@ -7,14 +7,22 @@
 #include <string>
 #include <vector>
 
+#include "objects/object_cache.h"
 #include "objects/object_store.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::objects {
 namespace {
 
-// Which packs are taken, and what is said of the others.
-class PackCheckTest : public ObjectStoreFixture {};
+// Which packs are taken, and what is said of the others. Git checks all but the small ones here.
+class PackCheckTest : public ObjectStoreFixture {
+ protected:
+  PackCheckTest() {
+    options_.cache = std::make_shared<ObjectCache>(16 << 20);
+    options_.cache->indexings_max = 0;
+    Reopen();
+  }
+};
 
 TEST_P(PackCheckTest, ThinPackIsCheckedAndInstalledAgainstTheStore) {
   std::string text;

@@ -162,7 +162,7 @@ std::size_t SimulationRun::ChooseCluster() {
   crowded_ = prng_.OneIn(6);
   slow_copies_ = prng_.OneIn(3);
   zones_ = prng_.OneIn(3);
-  const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs a process.
+  const bool packs_beside_log = prng_.OneIn(busy ? 3 : 10);  // Each such pack costs files.
   inline_bytes_max_ = packs_beside_log ? 100 : 128 << 10;
   store_ = busy ? SimulatedNode::Store::kRocksDb : SimulatedNode::Store::kMemory;
   rest_ = busy ? kBusyRest : kRest;

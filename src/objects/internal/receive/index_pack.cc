@@ -8,6 +8,7 @@
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
+#include "objects/internal/prune/links.h"
 #include "objects/internal/read/object_sizes.h"
 
 namespace quorate::objects::internal {
@@ -94,14 +95,33 @@ IndexPack::~IndexPack() {
   static_cast<void>(context_.files.RemoveAll(directory_));
 }
 
-Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Checks checks,
-                                                    std::uint32_t objects, OnProgress on_progress,
-                                                    std::stop_token cancelled,
-                                                    const git::FsckLevels& levels) {
+Result<std::unique_ptr<IndexPack>> IndexPack::Create(StoreContext& context,
+                                                     OnProgress on_progress) {
   std::unique_ptr<IndexPack> self(new IndexPack(
       context, context.incoming() + "/" + RandomName(context.random), std::move(on_progress)));
   QUORATE_TRY(context.Prepare());
   QUORATE_TRY(context.files.CreateDirectories(self->objects() + "/pack"));
+  return self;
+}
+
+Result<std::unique_ptr<IndexPack>> IndexPack::Of(StoreContext& context,
+                                                 const git::CompletedPack& completed, Heads heads) {
+  std::unique_ptr<IndexPack> self = QUORATE_TRY(Create(context, nullptr));
+  const std::string_view pack = completed.pack;
+  self->base_ = self->objects() + "/pack/pack-" +
+                HexEncode(pack.substr(pack.size() - git::RawSize(context.format)));
+  QUORATE_TRY(context.files.WriteFile(self->pack_path(), pack));
+  QUORATE_TRY(context.files.WriteFile(self->index_path(), completed.index));
+  self->heads_ = std::move(heads);
+  self->OpenReader();
+  return self;
+}
+
+Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Checks checks,
+                                                    std::uint32_t objects, OnProgress on_progress,
+                                                    std::stop_token cancelled,
+                                                    const git::FsckLevels& levels) {
+  std::unique_ptr<IndexPack> self = QUORATE_TRY(Create(context, std::move(on_progress)));
   std::vector<std::string> arguments = {"index-pack", "--stdin", "--fix-thin"};
   GitPlace place = self->Place();
   if (checks != Checks::kNone) {
@@ -182,9 +202,23 @@ Status IndexPack::Finish() {
   QUORATE_TRY(CheckEnd(std::string_view(answer).substr(end + 1)));
   QUORATE_TRY(CheckSizes());
   QUORATE_TRY(CheckAddedBases());
+  OpenReader();
+  return Ok();
+}
+
+void IndexPack::OpenReader() {
   packed_ = std::make_unique<PackedObjects>(objects() + "/pack", context_.format, context_.files,
                                             *context_.cache);
   reader_ = std::make_unique<ObjectReader>(nullptr, nullptr, *packed_, nullptr);
+}
+
+Status IndexPack::ForEachObject(const PackReceiver::OnObject& visit) const {
+  if (!heads_) {
+    return ForEachObjectIn(Place(), context_.format, context_.children, cancelled_, visit);
+  }
+  for (const auto& [id, head] : *heads_) {
+    QUORATE_TRY(visit(id, head.type, head.size));
+  }
   return Ok();
 }
 

@@ -1,4 +1,5 @@
 // IndexPack: streams a pack through `git index-pack` into a quarantine directory below incoming/.
+// It also holds the quarantine of a pack that was indexed in process.
 //
 // Used by one thread at a time; calls block. Destroying the object kills the process and removes
 // the directory.
@@ -11,9 +12,12 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/result.h"
 #include "env/child.h"
+#include "git/pack/pack_indexing.h"
 #include "objects/internal/read/object_reader.h"
 #include "objects/internal/receive/warning_lines.h"
 #include "objects/internal/store_context.h"
@@ -40,6 +44,10 @@ class IndexPack {
   static Result<std::unique_ptr<IndexPack>> Start(
       StoreContext& context, Checks checks, std::uint32_t objects, OnProgress on_progress,
       std::stop_token cancelled, const git::FsckLevels& levels = git::FsckLevels());
+  // Writes a pack with the objects `heads`, and starts no process. The result is finished.
+  using Heads = std::vector<std::pair<git::ObjectId, ObjectHead>>;
+  static Result<std::unique_ptr<IndexPack>> Of(StoreContext& context,
+                                               const git::CompletedPack& completed, Heads heads);
   ~IndexPack();
   IndexPack(const IndexPack&) = delete;
   IndexPack& operator=(const IndexPack&) = delete;
@@ -53,6 +61,7 @@ class IndexPack {
   std::string pack_path() const { return base_ + ".pack"; }
   std::string index_path() const { return base_ + ".idx"; }
   ObjectReader& reader() { return *reader_; }
+  Status ForEachObject(const PackReceiver::OnObject& visit) const;
   // The directories in which git finds this pack, without those of the store.
   GitPlace Place() const;
   // Finish() failed only because the pack has an object twice. The complete pack is at pack_path().
@@ -66,6 +75,8 @@ class IndexPack {
  private:
   IndexPack(StoreContext& context, std::string directory, OnProgress on_progress);
 
+  static Result<std::unique_ptr<IndexPack>> Create(StoreContext& context, OnProgress on_progress);
+  void OpenReader();
   void EndChild();
   std::string objects() const { return directory_ + "/objects"; }
   Status CheckEnd(std::string_view beyond) const;
@@ -89,6 +100,7 @@ class IndexPack {
   std::string base_;                  // Path of the finished pack without its suffix.
   std::string line_;                  // An incomplete line of stderr.
   std::string errors_;                // Lines that are neither progress nor warnings; bounded.
+  std::optional<Heads> heads_;        // Set by Of().
   WarningLines warnings_;
   bool holds_repeats_ = false;
 };

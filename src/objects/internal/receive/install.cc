@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "objects/internal/pack_names.h"
+#include "objects/internal/receive/index_in_process.h"
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/quarantined.h"
 #include "objects/internal/receive/small_check.h"
@@ -85,10 +86,13 @@ Status InstallAsPack(StoreContext& context, Lsn lsn, const PackRecord& record,
     return MoveIntoPlace(context, lsn, record, indexed->quarantine().pack_path(),
                          indexed->quarantine().index_path());
   }
-  const std::unique_ptr<IndexPack> indexing =
-      QUORATE_TRY(IndexPack::Start(context, IndexPack::Checks::kNone, record.objects, nullptr, {}));
-  QUORATE_TRY(indexing->Write(record.inline_bytes));
-  QUORATE_TRY(indexing->Finish());
+  std::unique_ptr<IndexPack> indexing = IndexLogged(context, record);
+  if (indexing == nullptr) {
+    indexing = QUORATE_TRY(
+        IndexPack::Start(context, IndexPack::Checks::kNone, record.objects, nullptr, {}));
+    QUORATE_TRY(indexing->Write(record.inline_bytes));
+    QUORATE_TRY(indexing->Finish());
+  }
   return MoveIntoPlace(context, lsn, record, indexing->pack_path(), indexing->index_path());
 }
 

@@ -10,6 +10,7 @@
 #include "objects/accepted_pack.h"
 #include "objects/internal/prune/links.h"
 #include "objects/internal/read/ancestry.h"
+#include "objects/internal/receive/index_in_process.h"
 #include "objects/internal/receive/quarantined.h"
 #include "objects/internal/receive/repeated_objects.h"
 
@@ -31,7 +32,7 @@ Status Receiver::Write(std::string_view bytes) {
   if (!status) {
     failed_ = status.error();
     indexing_.reset();
-    buffer_ = {};
+    std::string().swap(buffer_);
   }
   return status;
 }
@@ -56,10 +57,8 @@ Status Receiver::TakeIn(std::string_view bytes) {
     }
     QUORATE_TRY(CheckHeader());
   }
-  if (indexing_ == nullptr && buffer_.size() + bytes.size() > context_.options.inline_bytes_max) {
+  if (!StaysInMemory()) {
     QUORATE_TRY(Spill());
-  }
-  if (indexing_ != nullptr) {
     return indexing_->Write(bytes);
   }
   buffer_ += bytes;
@@ -74,7 +73,17 @@ Status Receiver::CheckHeader() {
                                              " objects, which do not fit into the largest pack");
   }
   objects_ = header.objects;
-  return header.objects <= context_.options.unpack_objects_max ? Ok() : Spill();
+  return Ok();
+}
+
+bool Receiver::IsSmall() const {
+  return objects_ <= context_.options.unpack_objects_max &&
+         received_ <= context_.options.inline_bytes_max;
+}
+
+// Only a small pack may build on pending objects.
+bool Receiver::StaysInMemory() const {
+  return IsSmall() || (!pending_ && MayIndexInProcess(context_, objects_, received_));
 }
 
 // A process would not find the pending objects.
@@ -96,49 +105,71 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::Finish() {
     return *failed_;
   }
   Result<std::unique_ptr<QuarantinedPack>> pack =
-      context_.damage.Examined(indexing_ != nullptr ? FinishIndexed() : FinishInMemory());
+      context_.damage.Examined(indexing_ != nullptr ? FinishIndexed()
+                               : IsSmall()          ? FinishSmall()
+                                                    : FinishInProcess());
   if (!pack) {
     failed_ = pack.error();
     indexing_.reset();
-    buffer_ = {};
+    std::string().swap(buffer_);
   }
   return pack;
 }
 
-Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInMemory() {
+Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishSmall() {
   Result<SmallPackObjects> checked = CheckSmallPack(context_, levels_, buffer_, pending_);
   if (!checked && checked.error().code() == Code::kResourceExhausted) {
-    QUORATE_TRY(Spill());  // The pack is too large when unpacked.
-    return FinishIndexed();
+    return FinishByGit({});  // The pack is too large when unpacked.
   }
   if (!checked) {
     return checked.error();
   }
   if (!context_.approved.Contains(checked->special_files, levels_)) {
-    // The pack has files that Git clients interpret, such as .gitmodules. Only `git index-pack`
-    // checks their content.
-    const std::vector<git::SpecialFile> special = std::move(checked->special_files);
-    QUORATE_TRY(Spill());
-    Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
-    if (pack && warnings_.empty()) {
-      context_.approved.Add(special, levels_);
-    }
-    return pack;
+    return FinishByGit(checked->special_files);
   }
-  for (const std::string& warning : checked->warnings) {
-    warnings_.Add("warning: " + warning);
-  }
+  ReportChecked(checked->warnings);
   PackRecord record;
   record.digest = Sha256(buffer_);
   record.size = buffer_.size();
   record.objects = QUORATE_TRY(git::ParsePackHeader(buffer_)).objects;
   record.inline_bytes = std::exchange(buffer_, {});
   small_ = std::make_shared<const SmallPackObjects>(*std::move(checked));
-  const std::string count = std::to_string(record.objects);
+  return std::unique_ptr<QuarantinedPack>(std::make_unique<SmallPack>(std::move(record), small_));
+}
+
+Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInProcess() {
+  if (cancelled_.stop_requested()) {
+    return Error(Code::kCancelled, "the push was cancelled");
+  }
+  IndexedInProcess indexed = CheckAndIndex(context_, levels_, buffer_);
+  if (indexed.pack == nullptr) {
+    return FinishByGit(indexed.unapproved);
+  }
+  std::string().swap(buffer_);  // Frees the memory.
+  indexing_ = std::move(indexed.pack);
+  ReportChecked(indexed.warnings);
+  return NewIndexedPack();
+}
+
+// `unapproved` are files that Git clients interpret, such as .gitmodules. Only `git index-pack` checks their content.
+Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishByGit(
+    const std::vector<git::SpecialFile>& unapproved) {
+  QUORATE_TRY(Spill());
+  Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
+  if (pack && warnings_.empty() && !unapproved.empty()) {
+    context_.approved.Add(unapproved, levels_);
+  }
+  return pack;
+}
+
+void Receiver::ReportChecked(const std::vector<std::string>& warnings) {
+  for (const std::string& warning : warnings) {
+    warnings_.Add("warning: " + warning);
+  }
   if (on_progress_) {
+    const std::string count = std::to_string(objects_);
     on_progress_("Unpacking objects: 100% (" + count + "/" + count + "), done.\n");
   }
-  return std::unique_ptr<QuarantinedPack>(std::make_unique<SmallPack>(std::move(record), small_));
 }
 
 Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
@@ -153,6 +184,10 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
   if (context_.dropped.any()) {  // Git still finds them.
     QUORATE_TRY(CheckAgain());
   }
+  return NewIndexedPack();
+}
+
+Result<std::unique_ptr<QuarantinedPack>> Receiver::NewIndexedPack() {
   PackRecord record = QUORATE_TRY(RecordOf(context_, indexing_->pack_path()));
   return std::unique_ptr<QuarantinedPack>(
       std::make_unique<IndexedPack>(context_, std::move(record), indexing_));
@@ -219,8 +254,7 @@ Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const git::ObjectId& id
 
 Status Receiver::ForEachObject(const OnObject& visit) {
   if (indexing_ != nullptr) {
-    return ForEachObjectIn(indexing_->Place(), context_.format, context_.children, cancelled_,
-                           visit);
+    return indexing_->ForEachObject(visit);
   }
   for (const git::UnpackedObject& object : small_->objects) {
     QUORATE_TRY(visit(object.id, object.type, object.content.size()));

@@ -1,5 +1,5 @@
 // Receiver: receives and checks the pack of one push. A small pack stays in memory. Any other pack
-// is streamed to `git index-pack`, which writes it to a quarantine directory.
+// goes to a quarantine directory: in process if it fits into memory, or else through `git index-pack`.
 //
 // Used by one thread at a time; calls block. After a crash the next start empties the quarantines.
 #pragma once
@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/small_check.h"
@@ -47,10 +48,17 @@ class Receiver final : public PackReceiver {
   Status TakeIn(std::string_view bytes);
   bool has_limits() const { return checks_ == IndexPack::Checks::kStrict; }
   Status CheckHeader();
+  bool IsSmall() const;
+  bool StaysInMemory() const;
   Status MayStartGit() const;
   Status Spill();
-  Result<std::unique_ptr<QuarantinedPack>> FinishInMemory();
+  Result<std::unique_ptr<QuarantinedPack>> FinishSmall();
+  Result<std::unique_ptr<QuarantinedPack>> FinishInProcess();
+  Result<std::unique_ptr<QuarantinedPack>> FinishByGit(
+      const std::vector<git::SpecialFile>& unapproved);
   Result<std::unique_ptr<QuarantinedPack>> FinishIndexed();
+  Result<std::unique_ptr<QuarantinedPack>> NewIndexedPack();
+  void ReportChecked(const std::vector<std::string>& warnings);
   ObjectSource Source() const;
   Result<GitPlace> Place();
   const git::UnpackedObject* FindSmall(const git::ObjectId& id) const;
@@ -67,9 +75,9 @@ class Receiver final : public PackReceiver {
   std::optional<Error> failed_;  // The first error; later calls return it again.
   bool header_checked_ = false;
   std::uint32_t objects_ = 0;                      // The number in the header of the pack.
-  std::string buffer_;                             // The pack, until a process receives it.
+  std::string buffer_;                             // The pack, until it is in a quarantine.
   std::shared_ptr<IndexPack> indexing_;            // Null while the pack is in memory.
-  std::shared_ptr<const SmallPackObjects> small_;  // Set by FinishInMemory().
+  std::shared_ptr<const SmallPackObjects> small_;  // Set by FinishSmall().
   std::unique_ptr<IndexPack> copy_;                // Of a pack in memory; for DirectoryForGit().
   std::function<void(std::string_view)> on_progress_;
   WarningLines warnings_;

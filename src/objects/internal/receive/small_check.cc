@@ -3,6 +3,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "git/object/object_check.h"
@@ -16,8 +17,12 @@ constexpr std::size_t kMemoryBytesMax = 16 << 20;
 class SmallCheck {
  public:
   SmallCheck(StoreContext& context, const git::FsckLevels& levels, std::string_view pack,
-             const PackReceiver::FindPending& pending)
-      : context_(context), levels_(levels), pack_(pack), pending_(pending) {}
+             const PackReceiver::FindPending& pending, std::vector<git::UnpackedObject>* kept_bases)
+      : context_(context),
+        levels_(levels),
+        pack_(pack),
+        pending_(pending),
+        kept_bases_(kept_bases) {}
 
   Result<SmallPackObjects> Run();
 
@@ -30,15 +35,22 @@ class SmallCheck {
   const git::FsckLevels& levels_;
   const std::string_view pack_;
   const PackReceiver::FindPending& pending_;
+  std::vector<git::UnpackedObject>* const kept_bases_;  // May be null.
+  std::size_t kept_bytes_ = 0;
   // Objects in the pack, and objects known to be in the store.
   absl::flat_hash_map<git::ObjectId, git::ObjectType> known_;
   std::vector<git::ObjectId> bases_;
 };
 
 Result<SmallPackObjects> SmallCheck::Run() {
+  const git::PackReadLimits limits{
+      .objects_max = std::numeric_limits<std::uint32_t>::max(),
+      .memory_bytes_max = static_cast<std::size_t>(
+          std::min<std::uint64_t>({kMemoryBytesMax, context_.options.object_bytes_max,
+                                   context_.options.allocation_bytes_max}))};
   SmallPackObjects small;
   small.objects = QUORATE_TRY(git::ReadPack(
-      context_.format, pack_, SmallPackLimits(context_.options),
+      context_.format, pack_, limits,
       [this](const git::ObjectId& id, std::size_t size_max) { return FindBase(id, size_max); }));
   for (const git::UnpackedObject& object : small.objects) {
     known_.insert_or_assign(object.id, object.type);
@@ -58,9 +70,14 @@ Result<SmallPackObjects> SmallCheck::Run() {
 }
 
 Result<git::Object> SmallCheck::FindBase(const git::ObjectId& id, std::size_t size_max) {
-  Result<git::Object> base = StoreBases(context_.reader)(id, size_max);
+  Result<git::Object> base =
+      StoreBases(context_.reader)(id, std::min(size_max, kMemoryBytesMax - kept_bytes_));
   if (base) {
     bases_.push_back(id);
+  }
+  if (base && kept_bases_ != nullptr) {
+    kept_bytes_ += base->content.size();
+    kept_bases_->push_back({id, base->type, base->content});
   }
   if (base && base->type == git::ObjectType::kTree) {
     TrustEntries(*base);
@@ -113,12 +130,6 @@ Result<git::Object> Existing(const git::ObjectId& id, Result<std::optional<git::
 
 }  // namespace
 
-git::PackReadLimits SmallPackLimits(const ObjectStoreOptions& options) {
-  return {.objects_max = options.unpack_objects_max,
-          .memory_bytes_max = static_cast<std::size_t>(
-              std::min<std::uint64_t>(kMemoryBytesMax, options.object_bytes_max))};
-}
-
 git::FindBase StoreBases(ObjectReader& reader) {
   return [&reader](const git::ObjectId& id, std::size_t size_max) {
     return Existing(id, reader.Find(id, size_max));
@@ -133,8 +144,9 @@ git::FindBase BasesForRedo(ObjectReader& reader) {
 
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
-                                        const PackReceiver::FindPending& pending) {
-  return SmallCheck(context, levels, pack, pending).Run();
+                                        const PackReceiver::FindPending& pending,
+                                        std::vector<git::UnpackedObject>* bases) {
+  return SmallCheck(context, levels, pack, pending, bases).Run();
 }
 
 }  // namespace quorate::objects::internal

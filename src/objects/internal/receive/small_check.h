@@ -1,4 +1,4 @@
-// Checks a small pack in memory.
+// Checks a pack that is small enough to be unpacked in memory.
 #pragma once
 
 #include <functional>
@@ -21,9 +21,6 @@ struct SmallPackObjects {
   std::vector<git::ObjectId> bases;             // Of its deltas, in the store.
 };
 
-// Returns the limits up to which a pack is unpacked in memory.
-git::PackReadLimits SmallPackLimits(const ObjectStoreOptions& options);
-
 // Returns a function that finds delta bases in the store.
 git::FindBase StoreBases(ObjectReader& reader);
 // The same for a pack that the log has: also those that were dropped since.
@@ -31,9 +28,10 @@ git::FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
 // that it refers to must be in the pack, in the store or `pending`, and have the right type. Fails
-// like ReadPack().
+// like ReadPack(). The caller limits the number of objects. `bases` gets the objects that complete a thin pack.
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
-                                        const PackReceiver::FindPending& pending);
+                                        const PackReceiver::FindPending& pending,
+                                        std::vector<git::UnpackedObject>* bases = nullptr);
 
 }  // namespace quorate::objects::internal

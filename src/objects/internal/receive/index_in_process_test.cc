@@ -180,6 +180,15 @@ TEST_P(IndexInProcessTest, OtherBytesUnderAStoredNameAreRefused) {
   EXPECT_NE(Refusal(builder.Finish()), "none");
 }
 
+TEST_P(IndexInProcessTest, ADeltaTooShortForGitIsRefused) {
+  const std::string delta = {static_cast<char>(text_.size()), '\0'};
+  for (git::PackBuilder builder : {git::PackBuilder(GetParam()), Branch()}) {
+    builder.Raw(git::EntryHead(git::kReferenceDelta, delta.size()) +
+                std::string(first_.blob.raw()) + git::Deflate(delta));
+    EXPECT_THAT(Refusal(builder.Finish()), testing::HasSubstr("delta"));
+  }
+}
+
 TEST_P(IndexInProcessTest, SpoiledDeltasAreJudgedAsByGit) {
   const git::PackBuilder branch = Branch();
   const Seeds seeds = ChooseSeeds(1, 40);

@@ -13,6 +13,8 @@ namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kMemoryBytesMax = 16 << 20;
+// Git applies no shorter delta. ReadPack() does, because a log may already have one.
+constexpr std::uint64_t kGitDeltaBytesMin = 4;
 
 class SmallCheck {
  public:
@@ -53,6 +55,9 @@ Result<SmallPackObjects> SmallCheck::Run() {
       context_.format, pack_, limits,
       [this](const git::ObjectId& id, std::size_t size_max) { return FindBase(id, size_max); }));
   for (const git::UnpackedObject& object : small.objects) {
+    if (object.stored.base && object.stored.size < kGitDeltaBytesMin) {
+      return Error(Code::kInvalidArgument, "bad pack: a delta is too short");
+    }
     known_.insert_or_assign(object.id, object.type);
   }
   for (const git::UnpackedObject& object : small.objects) {

@@ -109,6 +109,7 @@ TEST_P(ObjectStoreTest, ReplicaInstallsFromTheRecordAlone) {
   git::ObjectId many;
   const git::SmallPush push = Small("hello\n");
   const std::vector<PackRecord> records = {Install(push.pack), Install(Large(200, 10, &many))};
+  ASSERT_TRUE(store_->Flush());
   fs::remove_all(root());
   Reopen();
   for (const PackRecord& record : records) {

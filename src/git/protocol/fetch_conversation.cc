@@ -45,6 +45,7 @@ std::optional<std::string> FetchConversation::OnPacket(const Packet& packet) {
     deepens_ = deepens_ || packet.payload.starts_with("deepen");
     has_wants_ = is_flush;
     request_ += is_flush ? "0000" : "";
+    repeated_bytes_ = request_.size();
     return is_flush && deepens_ ? std::optional(request_)
                                 : std::nullopt;  // The client waits for the new borders.
   }
@@ -55,7 +56,11 @@ std::optional<std::string> FetchConversation::OnPacket(const Packet& packet) {
   if (deepens_) {
     skipping_.emplace();
   }
-  return request_ + (is_flush ? "0000" : "");
+  in_acknowledgements_ = true;
+  held_.clear();
+  std::string request = request_ + (is_flush ? "0000" : "");
+  request_.resize(repeated_bytes_);
+  return request;
 }
 
 Result<std::string_view> FetchConversation::Pass(std::string_view piece) {
@@ -68,7 +73,45 @@ Result<std::string_view> FetchConversation::Pass(std::string_view piece) {
       skipping_.reset();
     }
   }
-  return piece;
+  return in_acknowledgements_ ? PassAcknowledgements(piece) : piece;
+}
+
+// A pack without side bands may follow the acknowledgements, so this looks ahead before it takes a packet.
+std::string_view FetchConversation::PassAcknowledgements(std::string_view piece) {
+  held_ += piece;
+  passed_.clear();
+  std::string_view rest = held_;
+  while (rest.size() >= std::string_view("0008NAK\n").size()) {
+    std::string_view after = rest;
+    const Result<std::optional<Packet>> packet = TakePacket(after);
+    if (!packet || !rest.substr(4).starts_with("ACK ")) {
+      in_acknowledgements_ = false;
+      passed_ += std::exchange(rest, {});
+    } else if (!packet->has_value()) {
+      break;
+    } else {
+      if (NoteAcknowledgement(WithoutNewline((*packet)->payload))) {
+        passed_ += rest.substr(0, rest.size() - after.size());
+      }
+      rest = after;
+    }
+  }
+  held_.erase(0, held_.size() - rest.size());
+  return passed_;
+}
+
+// Returns whether the client gets the line. Git takes a repeated one for progress, and would never give up.
+bool FetchConversation::NoteAcknowledgement(std::string_view line) {
+  if (!line.starts_with("ACK ") || line.ends_with(" ready")) {
+    return true;
+  }
+  if (!acknowledged_.emplace(line).second) {
+    return false;
+  }
+  line.remove_prefix(std::string_view("ACK ").size());
+  AppendPacket(request_, fmt::format("have {}\n", line.substr(0, line.find(' '))));
+  repeated_bytes_ = request_.size();
+  return true;
 }
 
 }  // namespace quorate::git

@@ -33,13 +33,36 @@ TEST(FetchConversationTest, InVersion2EachRequestStandsAlone) {
   EXPECT_TRUE(conversation.ended());
 }
 
-TEST(FetchConversationTest, BeforeVersion2EachRequestRepeatsTheEarlierOnes) {
+std::string PassedOf(FetchConversation& conversation, const std::string& answer) {
+  std::string passed;
+  for (const std::string& piece : PiecesOf(answer, 3)) {
+    passed += conversation.Pass(piece).value();
+  }
+  return passed;
+}
+
+TEST(FetchConversationTest, BeforeVersion2OnlyCommonHavesAreRepeatedAndAcknowledgedOnce) {
   FetchConversation conversation(/*is_v2=*/false, 100);
-  EXPECT_EQ(
-      RequestsIn(conversation, "000awant a0000000ahave b0000000ahave c0009done\n"),
-      (Requests{"000awant a0000000ahave b0000", "000awant a0000000ahave b000ahave c0009done\n"}));
+  const std::string first = "000awant a0000000ahave b000ahave c0000";
+  const std::string repeated = "000awant a0000000bhave b\n";
+  const std::string common = "0011ACK b common\n";
+  EXPECT_EQ(RequestsIn(conversation, first), Requests{first});
+  EXPECT_EQ(PassedOf(conversation, common + "0008NAK\n"), common + "0008NAK\n");
+  EXPECT_EQ(RequestsIn(conversation, "000ahave d0000"), Requests{repeated + "000ahave d0000"});
+  EXPECT_EQ(PassedOf(conversation, common + "0010ACK d ready\n0008NAK\n"),
+            "0010ACK d ready\n0008NAK\n");
+  EXPECT_EQ(RequestsIn(conversation, "0009done\n"), Requests{repeated + "0009done\n"});
   EXPECT_TRUE(conversation.ended());
-  EXPECT_EQ(conversation.Pass("0008NAK\n").value(), "0008NAK\n");
+  EXPECT_EQ(PassedOf(conversation, common + "000aACK b\nPACK" + common),
+            "000aACK b\nPACK" + common);
+}
+
+TEST(FetchConversationTest, AClientWithoutMultiAckGetsOneAcknowledgement) {
+  FetchConversation conversation(/*is_v2=*/false, 100);
+  RequestsIn(conversation, "000awant a0000000ahave b0000");
+  EXPECT_EQ(PassedOf(conversation, "000aACK b\n"), "000aACK b\n");
+  RequestsIn(conversation, "0009done\n");
+  EXPECT_EQ(PassedOf(conversation, "000aACK b\nPACK and more"), "PACK and more");
 }
 
 TEST(FetchConversationTest, TheClientSeesTheShallowBordersOnce) {

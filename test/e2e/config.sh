@@ -67,7 +67,7 @@ for version in 0 1 2; do
     $g -C a fetch --quiet "$url/r.git" refs/secret/x'
 done
 
-test_expect_success 'want-ref does not find a hidden reference' '
+test_expect_success 'uploadpack.allowRefInWant is accepted, and shows no hidden reference' '
   config set uploadpack.allowRefInWant true && config set uploadpack.hideRefs refs/secret &&
   git -C a fetch --quiet "$url/r.git" refs/heads/main && test_must_fail git -C a fetch "$url/r.git" refs/secret/x &&
   config unset uploadpack.hideRefs && config unset uploadpack.allowRefInWant'

@@ -161,7 +161,6 @@ Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
   options.session_id = SessionId(services, *settings);
   options.unborn = settings->unborn == git::RepositorySettings::Unborn::kAdvertise;
   options.filter = settings->allow_filter;
-  options.ref_in_want = settings->allow_ref_in_want;
   options.object_info = settings->advertise_object_info;
   std::string text;
   git::AppendV2Capabilities(text, options);

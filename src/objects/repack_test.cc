@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,23 @@ class RepackTest : public ObjectStoreFixture {
     EXPECT_TRUE(report) << report.error().ToString();
     return report ? *report : RepackReport();
   }
+
+  // Pushes 20 versions of a file that does not compress, without deltas.
+  void PushVersions(bool in_one_pack) {
+    std::mt19937 random(1);
+    std::string text(kVersionBytes, ' ');
+    std::ranges::generate(text, [&random] { return static_cast<char>(random()); });
+    for (int packs = in_one_pack ? 1 : 20; packs > 0; --packs) {
+      git::PackBuilder pack(GetParam());
+      for (int commits = in_one_pack ? 20 : 1; commits > 0; --commits) {
+        text += "more";
+        tips_ = {
+            pack.Commit({.tree = pack.Tree({{"100644", "a", pack.Blob(text)}}), .parents = tips_})};
+      }
+      Install(pack.Finish());
+    }
+  }
+  static constexpr std::size_t kVersionBytes = 20'000;
 
   // The graph is sound, and has at least so many commits.
   void ExpectGraphOf(std::uint64_t commits) {
@@ -76,6 +94,36 @@ TEST_P(RepackTest, ManyPacksBecomeOneWithAnIndex) {
   EXPECT_EQ(figures.indexed, figures.objects);
   EXPECT_TRUE(Has(tips_.front()));
   ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, VersionsOfOneFlushBecomeDeltas) {
+  PushVersions(/*in_one_pack=*/false);
+  Repack();
+
+  EXPECT_LT(store_->Measure().value().bytes, 2 * kVersionBytes);
+  ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, OnlyAFullRepackSearchesAnOldPackForDeltas) {
+  options_.unpack_objects_max = 10;
+  Reopen();
+  PushVersions(/*in_one_pack=*/true);
+  Repack();
+  EXPECT_GT(store_->Measure().value().bytes, 20 * kVersionBytes);
+
+  Repack(/*everything=*/true);
+  EXPECT_LT(store_->Measure().value().bytes, 2 * kVersionBytes);
+  ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, APackThatGainsNoDeltasStays) {
+  tips_.emplace_back();
+  Install(Large(3, 100000, &tips_.back()));
+  Repack();
+  const std::vector<std::string> before = Files();
+
+  Repack(/*everything=*/true);
+  EXPECT_EQ(Files(), before);
 }
 
 TEST_P(RepackTest, FilesStayWhileAGitProcessReadsThem) {

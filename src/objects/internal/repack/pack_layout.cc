@@ -17,6 +17,7 @@ struct LaidEntry {
   std::uint64_t offset = 0;
   std::uint32_t position = 0;
   git::ObjectType type = git::ObjectType::kBlob;
+  bool is_whole = false;
 };
 
 // In stored order. A damaged entry or a delta on a later one counts as a blob, which only shortens a run.
@@ -31,6 +32,7 @@ std::vector<LaidEntry> ListLaidEntries(git::ObjectFormat format, const git::Pack
     const Result<git::PackEntry> head = git::ParsePackEntry(format, pack, entry.offset);
     if (head && head->type) {
       entry.type = *head->type;
+      entry.is_whole = true;
     } else if (head) {
       const auto named = head->base_id ? index.names().Find(*head->base_id) : std::nullopt;
       const std::uint64_t offset =
@@ -43,6 +45,19 @@ std::vector<LaidEntry> ListLaidEntries(git::ObjectFormat format, const git::Pack
   return entries;
 }
 
+std::uint64_t CountWholeBytes(const std::vector<LaidEntry>& entries, std::uint64_t pack_bytes) {
+  constexpr std::uint64_t kSmallEntryBytes = 1 << 20;
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const std::uint64_t bytes =
+        (i + 1 < entries.size() ? entries[i + 1].offset : pack_bytes) - entries[i].offset;
+    const bool has_versions =
+        entries[i].type == git::ObjectType::kTree || entries[i].type == git::ObjectType::kBlob;
+    sum += entries[i].is_whole && has_versions && bytes <= kSmallEntryBytes ? bytes : 0;
+  }
+  return sum;
+}
+
 }  // namespace
 
 Status PackLayout::AddPack(const std::string& path, const NameSet& except) {
@@ -53,7 +68,9 @@ Status PackLayout::AddPack(const std::string& path, const NameSet& except) {
     return Error(Code::kCorruption, path + ".idx cannot be read");
   }
   std::optional<git::ObjectType> previous;
-  for (const LaidEntry& entry : ListLaidEntries(format_, *index, pack->bytes())) {
+  const std::vector<LaidEntry> entries = ListLaidEntries(format_, *index, pack->bytes());
+  whole_bytes_ += CountWholeBytes(entries, pack->bytes().size());
+  for (const LaidEntry& entry : entries) {
     runs_ += std::exchange(previous, entry.type) == entry.type ? 0U : 1U;
     if (const git::ObjectId id = index->names().At(entry.position); !except.Contains(id.raw())) {
       names_[static_cast<std::size_t>(entry.type) - 1] += id.raw();
@@ -67,6 +84,11 @@ bool PackLayout::IsScattered() const {
   constexpr std::uint64_t kManyRuns = 500;
   constexpr std::uint64_t kLongRunBytes = 16 << 10;
   return runs_ >= kManyRuns && bytes_ / runs_ < kLongRunBytes;
+}
+
+bool PackLayout::MayLackDeltas() const {
+  constexpr std::uint64_t kWorthASearchBytes = 64 << 10;
+  return whole_bytes_ >= kWorthASearchBytes && whole_bytes_ > bytes_ / 2;
 }
 
 std::string PackLayout::ListNames() const {

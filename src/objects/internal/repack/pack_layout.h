@@ -23,6 +23,9 @@ class PackLayout {
 
   // Whether the types alternate so often that the order is worth writing the objects again.
   bool IsScattered() const;
+  // Whether small trees and files without a delta take most of the bytes. Otherwise deltas between
+  // them could not halve the packs.
+  bool MayLackDeltas() const;
   // As `git pack-objects` reads them.
   std::string ListNames() const;
 
@@ -31,6 +34,7 @@ class PackLayout {
   std::array<std::string, 4> names_;  // Raw, by type.
   std::uint64_t runs_ = 0;
   std::uint64_t bytes_ = 0;
+  std::uint64_t whole_bytes_ = 0;
 };
 
 }  // namespace quorate::objects::internal

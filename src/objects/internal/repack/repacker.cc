@@ -48,6 +48,16 @@ std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
   return bytes;
 }
 
+// Git tries no delta between whole objects of one pack, and a flush has tried none either. A new
+// search covers all the packs, so it is made only if the others at most double the bytes.
+bool AreMostlyFlushed(const std::vector<PackFile>& packs) {
+  std::uint64_t flushed = 0;
+  for (const PackFile& pack : packs) {
+    flushed += NewestEntryOf(pack.name) ? pack.bytes : 0;
+  }
+  return flushed >= CountBytes(packs) / 2;
+}
+
 std::vector<PackFile> ChooseJoin(StoreContext& context, const std::vector<PackFile>& all,
                                  const std::vector<PackFile>& removable) {
   const MultiPackIndex index = ReadMultiPackIndex(context.files, context.packs());
@@ -180,6 +190,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
     packs = without_dropped ? with_dropped : ChooseJoin(context_, all, packs);
   }
+  std::string joint = packs.empty() ? "" : packs.front().name;
   if (!packs.empty() &&
       (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name))) {
     if (CountBytes(packs) > request.bytes_max) {
@@ -192,11 +203,13 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
     report.objects = TotalObjects(packs);
     Tell(request, "joining " + std::to_string(packs.size()) + " packs with " +
                       std::to_string(report.objects) + " objects");
-    const std::string joint = QUORATE_TRY(Join(packs, request, without_dropped));
+    joint = QUORATE_TRY(
+        Join(packs, request, without_dropped ? JoinFor::kDropping : JoinFor::kFewerPacks));
     std::erase_if(packs, [&joint](const PackFile& pack) { return pack.name == joint; });
   } else {
     packs.clear();
   }
+  QUORATE_TRY(request.everything ? RenewDeltas(joint, request, packs) : Ok());
   QUORATE_TRY(WriteIndexes(packs, request));
   QUORATE_TRY(graph_.Update(request, without_dropped));
   QUORATE_TRY(Retire(packs));
@@ -304,9 +317,32 @@ Result<std::vector<PackFile>> Repacker::Removable(Lsn durable) {
   return packs;
 }
 
-// Returns the name of the new pack, which is durable.
+// Searches the pack for deltas again if it seems to lack them. Adds it to `replaced` if that pays.
+Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& request,
+                             std::vector<PackFile>& replaced) {
+  const std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
+  const auto pack = std::ranges::find(packs, name, &PackFile::name);
+  // This run may have written the pack, and writes it up to twice more.
+  if (pack == packs.end() || pack->bytes > request.bytes_max / 3) {
+    return Ok();
+  }
+  PackLayout layout(context_.format);
+  QUORATE_TRY(layout.AddPack(context_.packs() + "/" + name, NameSet(context_.format)));
+  if (!layout.MayLackDeltas()) {
+    return Ok();
+  }
+  Tell(request, "searching " + std::to_string(pack->objects) + " objects for deltas");
+  const std::string kept = QUORATE_TRY(Join({*pack}, request, JoinFor::kNewDeltas));
+  replaced.push_back(*pack);
+  std::erase_if(replaced, [&kept](const PackFile& other) { return other.name == kept; });
+  return Ok();
+}
+
+// Returns the name of the new pack, which is durable. kNewDeltas takes one pack, and returns that
+// unless the new one is a tenth smaller.
 Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const RepackRequest& request,
-                                   bool without_dropped) {
+                                   JoinFor purpose) {
+  const bool without_dropped = purpose == JoinFor::kDropping;
   std::vector<std::string> names;
   std::vector<std::string> old;
   for (const PackFile& pack : packs) {
@@ -326,10 +362,20 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
     // The list may lack objects that a start needs for its redo.
     return Error(Code::kUnavailable, "more objects were removed during the repack; try again");
   }
+  std::vector<std::string> options = {without_dropped ? kListsObjects : kListsPacks};
+  if (purpose == JoinFor::kNewDeltas || (!without_dropped && AreMostlyFlushed(packs))) {
+    options.insert(options.end(), {"--no-reuse-delta", "--window-memory=256m"});
+  }
   std::string written =
-      QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(),
-                            without_dropped ? kListsObjects : kListsPacks, input, request));
+      QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(), options, input, request));
   QUORATE_TRY(context_.files.RemoveAll(alone));
+  if (const std::string path = scratch + "-" + written;
+      purpose == JoinFor::kNewDeltas &&
+      QUORATE_TRY(context_.files.FileSize(path + ".pack")) > CountBytes(packs) / 10 * 9) {
+    QUORATE_TRY(context_.files.RemoveAll(path + ".pack"));
+    QUORATE_TRY(context_.files.RemoveAll(path + ".idx"));
+    return packs.front().name;
+  }
   if (!without_dropped && CountBytes(packs) <= request.bytes_max / 2) {
     written = QUORATE_TRY(LayOut(written, request));
   }
@@ -342,14 +388,17 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
 }
 
 // Writes a scratch pack from the object directory `objects`, and returns its checksum.
-Result<std::string> Repacker::WritePack(const std::string& objects, const char* kind_of_input,
+Result<std::string> Repacker::WritePack(const std::string& objects,
+                                        const std::vector<std::string>& options,
                                         const std::string& input, const RepackRequest& request) {
   const GitPlace place{context_.git_dir(), objects, {}, 0, context_.git_readers.Enter()};
-  const std::string written = QUORATE_TRY(
-      GitStep::Run(context_.children, place, request.cancelled,
-                   WithoutDerivedIndexes({"-c", "pack.threads=1", "pack-objects", "-q",
-                                          "--delta-base-offset", kind_of_input, ScratchPath("")}),
-                   input, /*background=*/true));
+  std::vector<std::string> arguments = {"-c", "pack.threads=1", "pack-objects", "-q",
+                                        "--delta-base-offset"};
+  arguments.insert(arguments.end(), options.begin(), options.end());
+  arguments.push_back(ScratchPath(""));
+  const std::string written = QUORATE_TRY(GitStep::Run(context_.children, place, request.cancelled,
+                                                       WithoutDerivedIndexes(std::move(arguments)),
+                                                       input, /*background=*/true));
   return written.substr(0, written.find('\n'));
 }
 
@@ -367,7 +416,8 @@ Result<std::string> Repacker::LayOut(const std::string& checksum, const RepackRe
   for (const char* suffix : {".pack", ".idx"}) {
     QUORATE_TRY(context_.files.Rename(path + suffix, objects + "/pack/pack-" + checksum + suffix));
   }
-  std::string ordered = QUORATE_TRY(WritePack(objects, kListsObjects, layout.ListNames(), request));
+  std::string ordered =
+      QUORATE_TRY(WritePack(objects, {kListsObjects}, layout.ListNames(), request));
   QUORATE_TRY(context_.files.RemoveAll(objects));
   return ordered;
 }

@@ -62,9 +62,12 @@ class Repacker {
   Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);
   Result<std::uint64_t> PackOneBatch(const std::vector<git::ObjectId>& ids);
   Result<std::vector<PackFile>> Removable(Lsn durable);
+  enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
-                           bool without_dropped);
-  Result<std::string> WritePack(const std::string& objects, const char* kind_of_input,
+                           JoinFor purpose);
+  Status RenewDeltas(const std::string& name, const RepackRequest& request,
+                     std::vector<PackFile>& replaced);
+  Result<std::string> WritePack(const std::string& objects, const std::vector<std::string>& options,
                                 const std::string& input, const RepackRequest& request);
   Result<std::string> LayOut(const std::string& checksum, const RepackRequest& request);
   Result<std::vector<PackFile>> FindDropped(const std::vector<PackFile>& packs,

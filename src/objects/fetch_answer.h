@@ -39,7 +39,8 @@ class FetchAnswer {
  public:
   //   kResourceExhausted   the fetch exceeds a limit
   //   kInvalidArgument     only Git should answer: the fetch wants nothing, or a large whole history without
-  //                        bitmaps, or an object whose stored deltas are too expensive
+  //                        bitmaps, or an object whose stored deltas are too expensive, or it deepens
+  //                        a shallow commit outside the wanted history
   //   kCancelled           `limits.cancelled` was requested
   //   kNotFound            an object does not exist
   //   otherwise            the error of `source` or `for_each_tag`

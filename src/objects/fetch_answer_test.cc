@@ -191,6 +191,54 @@ TEST_F(FetchAnswerTest, AShallowClientGetsOnlyWhatChangedSinceItsCommit) {
                                                 objects_.Add(git::ObjectType::kBlob, "4")));
 }
 
+TEST_F(FetchAnswerTest, ACutCommitIsComparedWithItsParentAmongManyHaves) {
+  std::vector<git::ObjectId> haves;
+  for (const char* content : {"1", "2", "3", "4", "5"}) {
+    haves.push_back(objects_.Commit({{"a", content}}, {}, 1));
+  }
+  const git::ObjectId tip = objects_.Commit({{"a", "5"}}, {haves.back()}, 2);
+
+  EXPECT_THAT(Parse(Fetch({.wants = {tip}, .haves = haves, .depth = 1, .done = true}).value()).sent,
+              UnorderedElementsAre(tip));
+}
+
+TEST_F(FetchAnswerTest, AHaveWithAnEarlyDateStillCoversItsHistory) {
+  const git::ObjectId base = objects_.Commit({}, {objects_.Commit({{"a", "1"}}, {}, 100)}, 101);
+  const git::ObjectId tip = objects_.Commit({}, {base}, 102);
+
+  EXPECT_THAT(Sent({tip}, {objects_.Commit({}, {base}, 1)}), UnorderedElementsAre(tip));
+}
+
+TEST_F(FetchAnswerTest, ARebasedOrRestoredLargeFileIsNotSentAgain) {
+  const Files old{{"a", std::string(300'000, 'x')}};
+  const Files changed{{"a", std::string(300'000, 'y')}};
+  const git::ObjectId base = objects_.Commit(old, {}, 1);
+  const git::ObjectId topic = objects_.Commit(changed, {base}, 2);
+  const git::ObjectId rebased = objects_.Commit(changed, {base}, 3);
+  const git::ObjectId reverted = objects_.Commit(old, {topic}, 3);
+  limits_.is_large = true;
+
+  EXPECT_THAT(Sent({rebased}, {topic}), UnorderedElementsAre(rebased));
+  EXPECT_THAT(Sent({reverted}, {topic}), UnorderedElementsAre(reverted));
+  // A shallow client never had the old file.
+  EXPECT_EQ(
+      Parse(
+          Fetch({.wants = {reverted}, .haves = {topic}, .shallows = {topic}, .done = true}).value())
+          .sent,
+      objects_.Closure({reverted}, {reverted}));
+}
+
+TEST_F(FetchAnswerTest, DeepeningAHistoryThatIsNotWantedIsForGit) {
+  const git::ObjectId other = objects_.Commit({}, {objects_.Commit({}, {}, 1)}, 2);
+
+  EXPECT_EQ(Refusal({.wants = {objects_.Commit({}, {}, 3)},
+                     .shallows = {other},
+                     .depth = 1,
+                     .is_relative = true,
+                     .done = true}),
+            "invalid_argument");
+}
+
 TEST_F(FetchAnswerTest, AMovedFolderIsNotSentAgain) {
   const std::string large(100'000, 'x');
   const git::ObjectId before = objects_.Commit({{"a/large", large}}, {}, 1);

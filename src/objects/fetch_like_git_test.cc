@@ -26,6 +26,9 @@ std::string RenderRequest(git::ObjectFormat format, const git::FetchArguments& a
   if (arguments.offset_deltas) {
     options.emplace_back("ofs-delta");
   }
+  if (arguments.is_relative) {
+    options.emplace_back("deepen-relative");
+  }
   std::string body;
   std::string capabilities;
   if (arguments.v0) {
@@ -113,6 +116,14 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     tagged_ = history.commits[20];
     repo_.Output({"index-pack", "--stdin", "--strict"}, objects_.Pack());
     repo_.Output({"update-ref", "refs/tags/v1", tag_.ToHex()});
+    // Git deepens only the histories that references reach.
+    std::vector<std::string> merge = {"commit-tree", "-m", "all",
+                                      objects_.Tree(history.files[0]).ToHex()};
+    for (const git::ObjectId& commit : history.commits) {
+      merge.insert(merge.end(), {"-p", commit.ToHex()});
+    }
+    repo_.Output({"update-ref", "refs/heads/all",
+                  repo_.Run(merge, "").out.substr(0, git::HexSize(GetParam()))});
   }
 
   // Git makes a thin pack of these commits.
@@ -154,6 +165,14 @@ class FetchLikeGitTest : public ObjectStoreFixture {
                                   .thin = Below(4) > 0,
                                   .offset_deltas = Below(2) == 0,
                                   .filter = client.filter};
+    if (arguments.depth > 0 && Below(client.shallow.empty() ? 8 : 2) == 0) {
+      arguments.is_relative = Below(2) == 0;
+      if (arguments.is_relative) {
+        arguments.wants.insert(arguments.wants.end(), client.tips.begin(), client.tips.end());
+      } else {
+        arguments.depth = git::kInfiniteDepth;
+      }
+    }
     if (Below(5) == 0) {
       arguments.wants.push_back(tag_);
     }
@@ -305,11 +324,12 @@ class FetchLikeGitTest : public ObjectStoreFixture {
                                     .everything = Below(4) == 0}));
       }
       for (int clients = 0; clients < 5; ++clients) {
-        Client client{.filter = ChooseFilter(), .may_be_shallow = Below(3) == 0};
+        Client client{.filter = ChooseFilter(), .may_be_shallow = Below(2) == 0};
         for (int fetches = 0; fetches < 3 && !HasFailure(); ++fetches) {
           limits_ = {.objects_max = 100'000,
                      .clone_objects_max = 0,
                      .compared_commits_max = static_cast<std::uint32_t>(Below(20)),
+                     .bytes_per_known_commit = 1U << Below(10),
                      .is_large = true};
           Fetch(known, client, skewed);
         }

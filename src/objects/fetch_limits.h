@@ -16,6 +16,8 @@ struct FetchLimits {
   std::uint32_t clone_objects_max = 64;
   // For more new commits than this, bitmaps are faster than comparing trees.
   std::uint32_t compared_commits_max = 256;
+  // For so many bytes of files in a large answer, one commit of the client is searched for them.
+  std::uint32_t bytes_per_known_commit = 16 << 10;
   std::uint64_t bytes_max = 4 << 20;  // Of the commits, trees and tags that are read.
   std::uint64_t memory_max = 65 << 20;
   // The fetch uses the store's index, and each object that it finds allows it to read more bytes.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <string>
 #include <utility>
 
@@ -36,7 +35,7 @@ bool TakeDecimal(std::string_view digits, Number& number) {
 bool TakeFilter(std::string_view text, FetchArguments& arguments) {
   if (TakePrefix(text, "blob:limit=")) {
     arguments.filter = FetchFilter::kLargeBlobs;
-    return TakeDecimal(text, arguments.large_bytes);
+    return text == "0" || TakeDecimal(text, arguments.large_bytes);
   }
   arguments.filter = text == "tree:0" ? FetchFilter::kTreesAndBlobs : FetchFilter::kBlobs;
   return text == "tree:0" || text == "blob:none";
@@ -44,12 +43,11 @@ bool TakeFilter(std::string_view text, FetchArguments& arguments) {
 
 // The lines that describe what the client needs.
 bool TakeNeed(ObjectFormat format, std::string_view line, FetchArguments& arguments) {
-  constexpr std::uint32_t kUnshallow = std::numeric_limits<std::int32_t>::max();
   if (TakePrefix(line, "filter ")) {
     return arguments.filter == FetchFilter::kNone && TakeFilter(line, arguments);
   }
   if (TakePrefix(line, "deepen ")) {
-    return TakeDecimal(line, arguments.depth) && arguments.depth < kUnshallow;
+    return TakeDecimal(line, arguments.depth) && arguments.depth <= kInfiniteDepth;
   }
   return TakeId(format, line, "want ", arguments.wants) ||
          TakeId(format, line, "shallow ", arguments.shallows);
@@ -57,11 +55,12 @@ bool TakeNeed(ObjectFormat format, std::string_view line, FetchArguments& argume
 
 // An argument in v2, a capability before.
 bool TakeOption(std::string_view word, FetchArguments& arguments) {
-  bool* const option = word == "no-progress"   ? &arguments.no_progress
-                       : word == "include-tag" ? &arguments.include_tag
-                       : word == "thin-pack"   ? &arguments.thin
-                       : word == "ofs-delta"   ? &arguments.offset_deltas
-                                               : nullptr;
+  bool* const option = word == "no-progress"       ? &arguments.no_progress
+                       : word == "include-tag"     ? &arguments.include_tag
+                       : word == "thin-pack"       ? &arguments.thin
+                       : word == "ofs-delta"       ? &arguments.offset_deltas
+                       : word == "deepen-relative" ? &arguments.is_relative
+                                                   : nullptr;
   if (option != nullptr) {
     *option = true;
   }
@@ -125,9 +124,6 @@ std::optional<FetchArguments> ParseV0Fetch(ObjectFormat format, std::string_view
   bool may_filter = false;
   while (TakePrefix(capabilities, " ")) {
     const std::string_view word(capabilities.begin(), std::ranges::find(capabilities, ' '));
-    if (word == "deepen-relative") {
-      return std::nullopt;
-    }
     may_filter = may_filter || word == "filter";
     TakeCapability(word, arguments);
     capabilities.remove_prefix(word.size());

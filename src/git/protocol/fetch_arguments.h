@@ -4,9 +4,9 @@
 //   v0 request   = want-with-capabilities *(want | shallow | deepen | filter) flush
 //                  [*have (flush | "done")]
 //   filter       = "filter " ("blob:none" | "blob:limit=" number | "tree:0")
-//   option       = "done" | "thin-pack" | "ofs-delta" | "no-progress" | "include-tag"
+//   option       = "done" | "thin-pack" | "ofs-delta" | "no-progress" | "include-tag" | "deepen-relative"
 //
-// Other arguments (a depth by date or relative to the client's, `--unshallow`, other filters, references
+// Other arguments (a depth by date or by excluded references, other filters, references
 // by name) and malformed ones are not parsed here: Git answers both, with its own messages.
 //
 // Pure.
@@ -36,11 +36,15 @@ struct V0Choices {
 // What a partial clone leaves out, unless the client wants it by name.
 enum class FetchFilter : std::uint8_t { kNone, kLargeBlobs, kBlobs, kTreesAndBlobs };
 
+// The depth with which `--unshallow` asks for the whole history.
+inline constexpr std::uint32_t kInfiniteDepth = 0x7fffffff;
+
 struct FetchArguments {
   std::vector<ObjectId> wants{};     // In the client's order, repeated as often as it did.
   std::vector<ObjectId> haves{};     // Likewise.
   std::vector<ObjectId> shallows{};  // Commits whose parents the client lacks.
   std::uint32_t depth = 0;           // 0: the client sets none.
+  bool is_relative = false;          // The depth counts from the parents of `shallows`.
   bool done = false;                 // The client wants the pack without further negotiation.
   bool no_progress = false;
   bool include_tag = false;  // The client also wants the tags of the objects that it gets.

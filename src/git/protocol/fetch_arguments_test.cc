@@ -51,10 +51,10 @@ TEST(FetchArgumentsTest, WhatAnOrdinaryFetchSaysIsUnderstoodInAnyOrder) {
 
 TEST(FetchArgumentsTest, WhatAsksForMoreIsForGit) {
   for (const char* more :
-       {"sideband-all", "wait-for-done", "deepen 0", "deepen 010", "deepen 2147483647", "deepen -1",
-        "deepen 1 ", "deepen-relative", "deepen-since 1", "deepen-not refs/heads/main",
-        "filter tree:1", "filter blob:limit=1k", "filter blob:limit=010",
-        "want-ref refs/heads/main", "packfile-uris https", "hello", "", "done ", "Done"}) {
+       {"sideband-all", "wait-for-done", "deepen 0", "deepen 010", "deepen 2147483648", "deepen -1",
+        "deepen 1 ", "deepen-since 1", "deepen-not refs/heads/main", "filter tree:1",
+        "filter blob:limit=1k", "filter blob:limit=010", "want-ref refs/heads/main",
+        "packfile-uris https", "hello", "", "done ", "Done"}) {
     EXPECT_EQ(Show(Packets({"want " + kA, more, "done"}) + "0000"), "for git") << more;
   }
   EXPECT_EQ(Show(Packets({"filter blob:none", "filter blob:none"}) + "0000"), "for git");
@@ -109,7 +109,7 @@ TEST(FetchArgumentsTest, AnOldRequestEndsAfterItsWantsItsHavesOrDone) {
   EXPECT_TRUE(parse(wants + have + Packets({"done"})).value().done);
   for (const std::string& other : {wants + have, wants + "00", wants + have + "0000" + have,
                                    Packets({"want " + kA}), Packets({"want " + kA + "a"}) + "0000",
-                                   Packets({"want " + kA + " deepen-relative"}) + "0000",
+
                                    Packets({"want " + kA, "filter blob:none"}) + "0000"}) {
     EXPECT_FALSE(parse(other)) << other;
   }

@@ -9,11 +9,12 @@
 #include <utility>
 
 #include "base/check.h"
+#include "git/protocol/fetch_arguments.h"
 
 namespace quorate::objects::internal {
 namespace {
 
-constexpr int kSameDateMax = 5;  // As Git does.
+constexpr int kExtraStepsMax = 5;  // As Git does.
 
 std::span<const git::ObjectId> ParentsOf(const WalkedCommit& commit) {
   return {commit.parents.data(), commit.is_cut ? 0 : commit.parents.size()};
@@ -81,13 +82,16 @@ Status CommitWalk::AddShallow(const git::ObjectId& id) {
   return Ok();
 }
 
-Result<CommitWalk::Boundary> CommitWalk::Cut(std::uint32_t depth) {
+Result<CommitWalk::Boundary> CommitWalk::Cut(std::uint32_t depth, bool is_relative) {
   Boundary boundary;
-  if (depth > 0) {
-    QUORATE_TRY(CutAtDepth(depth, boundary));
+  const bool is_infinite = depth == git::kInfiniteDepth;
+  if (depth > 0 && !is_infinite) {
+    QUORATE_TRY(is_relative ? CheckWantsReachShallows() : Ok());
+    depth += is_relative ? 1 : 0;
+    QUORATE_TRY(CutAtDepth(is_relative ? shallows_ : wants_, depth, boundary));
   }
   for (WalkedCommit* commit : shallows_) {
-    if (commit->depth > 0 && commit->depth < depth) {
+    if (is_infinite || (commit->depth > 0 && commit->depth < depth)) {
       // The client gets the parents. It stays cut, because having it says nothing about having them.
       boundary.unshallow.push_back(commit->id);
       unshallowed_.push_back(commit);
@@ -101,8 +105,34 @@ Result<CommitWalk::Boundary> CommitWalk::Cut(std::uint32_t depth) {
   return boundary;
 }
 
-// Breadth first, so that each commit gets its shortest distance from a want.
-Status CommitWalk::CutAtDepth(std::uint32_t depth, Boundary& boundary) {
+// Far from the wants, the search ends at commits that are older than all shallow ones.
+Status CommitWalk::CheckWantsReachShallows() {
+  constexpr std::size_t kNearCommits = 256;
+  std::uint64_t oldest = std::numeric_limits<std::uint64_t>::max();
+  for (const WalkedCommit* commit : shallows_) {
+    oldest = std::min(oldest, commit->date);
+  }
+  absl::flat_hash_set<const WalkedCommit*> visited;
+  std::deque<const WalkedCommit*> open(wants_.begin(), wants_.end());
+  for (std::size_t missing = shallows_.size(); missing > 0; open.pop_front()) {
+    if (open.empty()) {
+      return Error(Code::kInvalidArgument, "a shallow commit lies outside the wanted history");
+    }
+    const WalkedCommit& commit = *open.front();
+    if ((commit.date >= oldest || visited.size() < kNearCommits) &&
+        visited.insert(&commit).second) {
+      missing -= commit.client_shallow ? 1 : 0;
+      for (const git::ObjectId& parent : commit.parents) {
+        open.push_back(QUORATE_TRY(Load(parent)));
+      }
+    }
+  }
+  return Ok();
+}
+
+// Breadth first, so that each commit gets its shortest distance from a tip.
+Status CommitWalk::CutAtDepth(const std::vector<WalkedCommit*>& tips, std::uint32_t depth,
+                              Boundary& boundary) {
   std::deque<WalkedCommit*> open;
   const auto reach = [&open](WalkedCommit* commit, std::uint32_t distance) {
     if (commit->depth == 0) {
@@ -110,8 +140,8 @@ Status CommitWalk::CutAtDepth(std::uint32_t depth, Boundary& boundary) {
       open.push_back(commit);
     }
   };
-  for (WalkedCommit* want : wants_) {
-    reach(want, 1);
+  for (WalkedCommit* tip : tips) {
+    reach(tip, 1);
   }
   for (; !open.empty(); open.pop_front()) {
     WalkedCommit& commit = *open.front();
@@ -217,12 +247,14 @@ Result<std::optional<CommitWalk::Commits>> CommitWalk::FindNew(std::size_t count
   }
   std::vector<WalkedCommit*> found;
   std::uint64_t oldest = std::numeric_limits<std::uint64_t>::max();
-  int same_date = 0;
+  int extra_steps = 0;
   // A commit that is not older than a new one may be its descendant, and the client may have it. So
   // continue until all queued commits are older. A program may have made a whole history within one
   // second: then the answer may have objects that the client has, and is found soon.
+  // A have with a wrong, early date makes its history look new, so a few older commits are read, too.
   const auto may_be_later = [&](std::uint64_t date) {
-    return date > oldest || (date == oldest && ++same_date <= kSameDateMax);
+    return date > oldest ||
+           ((date == oldest || found.size() > 1) && ++extra_steps <= kExtraStepsMax);
   };
   while (!queue_.empty() && (new_queued_ > 0 || may_be_later(queue_.top().date))) {
     WalkedCommit& commit = *queue_.top().commit;
@@ -276,6 +308,16 @@ std::vector<git::ObjectId> CommitWalk::ParentTrees(const WalkedCommit& commit) c
   std::vector<git::ObjectId> trees;
   for (const git::ObjectId& parent : ParentsOf(commit)) {
     trees.push_back(by_id_.at(parent)->tree);
+  }
+  return trees;
+}
+
+std::vector<git::ObjectId> CommitWalk::KnownParentTrees(const WalkedCommit& commit) const {
+  std::vector<git::ObjectId> trees;
+  for (const git::ObjectId& parent : commit.parents) {
+    if (const auto at = by_id_.find(parent); at != by_id_.end() && at->second->client_has) {
+      trees.push_back(at->second->tree);
+    }
   }
   return trees;
 }

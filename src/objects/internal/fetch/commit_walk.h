@@ -26,7 +26,7 @@ struct WalkedCommit : git::CommitLinks {
   bool seen = false;            // It has been in the queue.
   bool queued = false;          // It is in the queue now.
   bool ordered = false;
-  std::uint32_t depth = 0;  // 1 for a want. 0: it lies beyond the depth of the fetch.
+  std::uint32_t depth = 0;  // 1 where the depth begins. 0: it lies beyond the depth.
   // If it deepens the history of the client: a descendant that the client has.
   const WalkedCommit* deepens = nullptr;
 };
@@ -58,7 +58,9 @@ class CommitWalk {
   };
   // Ends the history at the client's shallow commits and, unless `depth` is 0, that many commits from the
   // wants. Call it once, after all wants and shallow commits are added.
-  Result<Boundary> Cut(std::uint32_t depth);
+  // A relative depth counts from the parents of the shallow commits. It fails with kInvalidArgument if one of
+  // them is not found in the history of the wants, because then the references decide whether it is deepened.
+  Result<Boundary> Cut(std::uint32_t depth, bool is_relative);
 
   // Returns the commits to send, each after its parents. If commits are older than their parents, the
   // result may contain commits that the client has. Call it once. Nothing: there are more than `count_max`.
@@ -68,11 +70,15 @@ class CommitWalk {
   Result<std::optional<Commits>> FindNew(std::size_t count_max, const IsCovered& is_covered = {});
   // For a commit of FindNew(): the trees of the parents that the client has or gets.
   std::vector<git::ObjectId> ParentTrees(const WalkedCommit& commit) const;
+  // The trees of the parents that the client has, even if the history is cut at the commit.
+  std::vector<git::ObjectId> KnownParentTrees(const WalkedCommit& commit) const;
   // The trees of commits that the client has, first those next to the `found` ones.
   std::vector<git::ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
 
   const std::vector<WalkedCommit*>& wants() const { return wants_; }
   const std::vector<WalkedCommit*>& haves() const { return haves_; }
+  const std::vector<WalkedCommit*>& shallows() const { return shallows_; }
+  const std::vector<WalkedCommit*>& unshallowed() const { return unshallowed_; }
   bool has_shallows() const { return !shallows_.empty(); }
 
  private:
@@ -88,7 +94,9 @@ class CommitWalk {
 
   Result<WalkedCommit*> Find(const git::ObjectId& id);
   Result<WalkedCommit*> Load(const git::ObjectId& id);
-  Status CutAtDepth(std::uint32_t depth, Boundary& boundary);
+  Status CheckWantsReachShallows();
+  Status CutAtDepth(const std::vector<WalkedCommit*>& tips, std::uint32_t depth,
+                    Boundary& boundary);
   void Enqueue(WalkedCommit& commit);
   void MarkClientHas(WalkedCommit& commit);
   Status EnqueueParents(const WalkedCommit& commit);

@@ -31,6 +31,9 @@ class FetchItems {
   explicit FetchItems(std::shared_ptr<const BitmapIndex> index)
       : index_(std::move(index)), indexed_(index_ == nullptr ? 0 : index_->count()) {}
 
+  // Has no items, but gives indexed objects the same numbers.
+  FetchItems WithSameIndex() const { return FetchItems(index_); }
+
   const BitmapIndex* index() const { return index_.get(); }
   std::uint32_t indexed() const { return indexed_; }
   std::uint32_t size() const { return indexed_ + static_cast<std::uint32_t>(others_.size()); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <span>
 
 #include "git/object/parsed_object.h"
 #include "objects/internal/fetch/negotiation.h"
@@ -77,34 +78,97 @@ Status FetchPlanner::OpenIndex() {
   return objects_.CountMemory(objects_.source().cache().indexes.Takes(bytes) ? 0 : bytes);
 }
 
-// A bitmap has the whole history of its commit, so it says nothing about a shallow one.
-Status FetchPlanner::CollectHistory() {
-  const std::size_t count_max = items_.index() == nullptr || is_shallow() ? kAllCommits
-                                : is_clone()                              ? 0
-                                             : limits_.compared_commits_max;
-  if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
-    return CollectCommits(*found);
-  }
-  // The bitmaps of the wants have no commit from outside the index, so its objects need no subtracting.
-  QUORATE_TRY(CollectByBitmaps(commits_.haves(), /*only_indexed=*/true));
-  new_objects_.ForgetSent();
-  return CollectByBitmaps(commits_.wants(), /*only_indexed=*/false);
+bool FetchPlanner::stays_shallow() const {
+  return arguments_.depth != git::kInfiniteDepth &&
+         (commits_.has_shallows() || (arguments_.depth > 0 && !arguments_.is_relative));
 }
 
-Status FetchPlanner::CollectByBitmaps(const std::vector<WalkedCommit*>& tips, bool only_indexed) {
+// A bitmap has the whole history of its commit, so it says nothing about a shallow one.
+Status FetchPlanner::CollectHistory() {
+  const std::size_t count_max = items_.index() == nullptr || stays_shallow() ? kAllCommits
+                                : is_clone()                                 ? 0
+                                             : limits_.compared_commits_max;
+  if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
+    QUORATE_TRY(CollectCommits(*found));
+    return limits_.is_large && !commits_.haves().empty() ? SubtractKnown() : Ok();
+  }
   CommitWalk walk(objects_);
-  for (const WalkedCommit* tip : tips) {
-    QUORATE_TRY(walk.AddWant(tip->id));
+  const CommitWalk::Commits known = QUORATE_TRY(WalkKnown(walk, new_objects_, kAllCommits));
+  for (const WalkedCommit* commit : known) {
+    QUORATE_TRY(new_objects_.Add(commit->id, git::ObjectType::kCommit));
+    // The bitmaps of the wants have no commit from outside the index, so its changes need no
+    // subtracting. But a shallow commit has the files of older ones, too.
+    if (commit->is_cut || items_.index()->Find(commit->id)) {
+      QUORATE_TRY(new_objects_.AddTree(commit->tree, walk.ParentTrees(*commit)));
+    }
+  }
+  new_objects_.ForgetSent();
+  return CollectByBitmaps();
+}
+
+// The walk ends at the client's commits. The parents of its shallow ones are among the wants.
+Status FetchPlanner::CollectByBitmaps() {
+  CommitWalk walk(objects_);
+  for (const WalkedCommit* want : commits_.wants()) {
+    QUORATE_TRY(walk.AddWant(want->id));
   }
   const auto is_covered = [this](const git::ObjectId& id) { return new_objects_.AddByBitmap(id); };
   const std::optional<CommitWalk::Commits> found =
       QUORATE_TRY(walk.FindNew(kAllCommits, is_covered));
   for (const WalkedCommit* commit : *found) {
     QUORATE_TRY(new_objects_.Add(commit->id, git::ObjectType::kCommit));
-    if (!only_indexed || items_.index()->Find(commit->id)) {
-      QUORATE_TRY(new_objects_.AddTree(commit->tree, walk.ParentTrees(*commit)));
+    QUORATE_TRY(new_objects_.AddTree(commit->tree, walk.ParentTrees(*commit)));
+  }
+  return Ok();
+}
+
+// Adds the part of the client's history that bitmaps cover to `known`. Returns the newest
+// `count_max` of its other commits, each after its parents.
+Result<CommitWalk::Commits> FetchPlanner::WalkKnown(CommitWalk& walk, NewObjects& known,
+                                                    std::size_t count_max) {
+  for (const auto* tips : {&commits_.haves(), &commits_.unshallowed()}) {
+    for (const WalkedCommit* tip : *tips) {
+      QUORATE_TRY(walk.AddWant(tip->id));
     }
   }
+  std::vector<Item> shallows;
+  for (const WalkedCommit* commit : commits_.shallows()) {
+    QUORATE_TRY(walk.AddShallow(commit->id));
+    if (const std::optional<Item> item = items_.Find(commit->id); item && items_.IsIndexed(*item)) {
+      shallows.push_back(*item);
+    }
+  }
+  QUORATE_TRY(walk.Cut(0, /*is_relative=*/false));
+  std::size_t count = 0;
+  const auto is_covered = [&](const git::ObjectId& id) {
+    return known.AddByBitmap(id, shallows) || ++count > count_max;
+  };
+  std::optional<CommitWalk::Commits> found = QUORATE_TRY(walk.FindNew(kAllCommits, is_covered));
+  return *std::move(found);
+}
+
+// After a rebase, a revert or a copy the client has files in commits that are not parents of the
+// new ones. The search for them costs in proportion to the bytes that it can save.
+Status FetchPlanner::SubtractKnown() {
+  constexpr std::size_t kComparedMin = 8;
+  constexpr std::size_t kComparedMax = 1024;
+  constexpr std::size_t kWalkedPerCompared = 16;  // On the way to a bitmap no tree is read.
+  const std::uint64_t bytes = QUORATE_TRY(new_objects_.EstimateBlobBytes());
+  const std::size_t compared =
+      std::min<std::uint64_t>(bytes / limits_.bytes_per_known_commit, kComparedMax);
+  if (compared < kComparedMin) {
+    return Ok();
+  }
+  FetchItems items = items_.WithSameIndex();
+  NewObjects known(format_, objects_, items, arguments_.filter);
+  CommitWalk walk(objects_);
+  const CommitWalk::Commits found =
+      QUORATE_TRY(WalkKnown(walk, known, compared * kWalkedPerCompared));
+  for (const WalkedCommit* commit : std::span(found).last(std::min(compared, found.size()))) {
+    QUORATE_TRY(known.Add(commit->id, git::ObjectType::kCommit));
+    QUORATE_TRY(known.AddTree(commit->tree, walk.ParentTrees(*commit)));
+  }
+  new_objects_.RemoveSeenBy(std::move(items));
   return Ok();
 }
 
@@ -127,6 +191,8 @@ Status FetchPlanner::CollectCommits(const CommitWalk::Commits& found) {
       if (previous != nullptr) {
         bases.insert(bases.begin(), previous->tree);
       }
+      const std::vector<git::ObjectId> parents = commits_.KnownParentTrees(*commit);
+      bases.insert(bases.begin(), parents.begin(), parents.end());
     }
     QUORATE_TRY(new_objects_.AddTree(commit->tree, bases));
     previous = commit;

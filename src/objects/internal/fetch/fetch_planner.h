@@ -28,18 +28,21 @@ class FetchPlanner {
   Result<FetchItems> Collect(const ForEachTag& for_each_tag);
 
   bool is_clone() const {
-    return !commits_.wants().empty() && commits_.haves().empty() && !is_shallow();
+    return !commits_.wants().empty() && commits_.haves().empty() && !commits_.has_shallows() &&
+           !stays_shallow();
   }
 
  private:
   Status AddWant(const git::ObjectId& id);
   Status OpenIndex();
   Status CollectHistory();
-  Status CollectByBitmaps(const std::vector<WalkedCommit*>& tips, bool only_indexed);
+  Status CollectByBitmaps();
+  Result<CommitWalk::Commits> WalkKnown(CommitWalk& walk, NewObjects& known, std::size_t count_max);
+  Status SubtractKnown();
   Status CollectCommits(const CommitWalk::Commits& found);
   Status CollectTags(const ForEachTag& for_each_tag);
   Status CollectTagChain(git::ObjectId id);
-  bool is_shallow() const { return arguments_.depth > 0 || !arguments_.shallows.empty(); }
+  bool stays_shallow() const;
 
   const git::ObjectFormat format_;
   const git::FetchArguments& arguments_;

@@ -9,8 +9,9 @@ namespace {
 
 using Acks = git::V0Choices::Acks;
 
-Status AppendBoundary(std::uint32_t depth, CommitWalk& commits, std::string& out) {
-  const CommitWalk::Boundary boundary = QUORATE_TRY(commits.Cut(depth));
+Status AppendBoundary(const git::FetchArguments& arguments, CommitWalk& commits, std::string& out) {
+  const CommitWalk::Boundary boundary =
+      QUORATE_TRY(commits.Cut(arguments.depth, arguments.is_relative));
   for (const git::ObjectId& id : boundary.shallow) {
     git::AppendPacket(out, "shallow " + id.ToHex());
   }
@@ -43,7 +44,7 @@ Result<bool> NegotiateV2(const git::FetchArguments& arguments, CommitWalk& commi
   }
   if (arguments.depth > 0 || commits.has_shallows()) {
     git::AppendPacket(out, "shallow-info\n");
-    QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
+    QUORATE_TRY(AppendBoundary(arguments, commits, out));
     git::AppendDelimiter(out);
   }
   git::AppendPacket(out, "packfile\n");
@@ -120,7 +121,7 @@ class V0Acknowledger {
 
 Result<bool> NegotiateV0(const git::FetchArguments& arguments, CommitWalk& commits,
                          std::string& out) {
-  QUORATE_TRY(AppendBoundary(arguments.depth, commits, out));
+  QUORATE_TRY(AppendBoundary(arguments, commits, out));
   if (arguments.depth > 0) {
     git::AppendFlush(out);
   }

@@ -44,10 +44,11 @@ Status NewObjects::Add(const git::ObjectId& id, git::ObjectType type) {
   return See(item);
 }
 
-bool NewObjects::AddByBitmap(const git::ObjectId& commit) {
+bool NewObjects::AddByBitmap(const git::ObjectId& commit, const std::vector<Item>& shallows) {
   const std::optional<Item> item = items_.Find(commit);
   if (item && items_.IsIndexed(*item) && !items_.seen.Has(*item)) {
-    if (std::optional<git::BitSet> reached = items_.index()->FindReachable(*item)) {
+    std::optional<git::BitSet> reached = items_.index()->FindReachable(*item);
+    if (reached && std::ranges::none_of(shallows, [&](Item cut) { return reached->Has(cut); })) {
       has_bitmaps_ = true;
       reached->RemoveAll(items_.seen);
       items_.seen.AddAll(*reached);
@@ -238,6 +239,36 @@ Result<bool> NewObjects::MayHaveMoved() {
     }
   }
   return false;
+}
+
+Result<std::uint64_t> NewObjects::EstimateBlobBytes() {
+  std::uint64_t bytes = 0;
+  for (Item item = items_.sent.Next(0); item != git::BitSet::kEnd;
+       item = items_.sent.Next(item + 1)) {
+    if (items_.TypeOf(item) != git::ObjectType::kBlob) {
+      continue;
+    }
+    if (items_.IsIndexed(item)) {
+      bytes += items_.index()->BytesOf(item).size();
+    } else {
+      const ObjectHead head = QUORATE_TRY(objects_.ReadHead(items_.IdOf(item)));
+      bytes += head.deltas == 0 ? head.size : 0;
+    }
+  }
+  return bytes;
+}
+
+void NewObjects::RemoveSeenBy(FetchItems known) {
+  // Objects outside the index have other numbers there.
+  for (Item other = known.seen.Next(known.indexed()); other != git::BitSet::kEnd;
+       other = known.seen.Next(other + 1)) {
+    known.seen.Remove(other);
+    if (const std::optional<Item> item = items_.Find(known.IdOf(other))) {
+      items_.sent.Remove(*item);
+    }
+  }
+  items_.sent.RemoveAll(known.seen);
+  items_.seen.AddAll(known.seen);
 }
 
 Status NewObjects::RemoveKnown(const std::vector<git::ObjectId>& client_trees) {

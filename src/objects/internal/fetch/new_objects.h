@@ -31,7 +31,8 @@ class NewObjects {
   // client has completely, or will have through earlier calls. Skips submodules' commits.
   Status AddTree(const git::ObjectId& id, const std::vector<git::ObjectId>& bases);
   // Adds all that the commit reaches, if it has a bitmap. Returns whether it has, or was seen before.
-  bool AddByBitmap(const git::ObjectId& commit);
+  // A bitmap that has one of `shallows` does not count.
+  bool AddByBitmap(const git::ObjectId& commit, const std::vector<Item>& shallows = {});
   // The client has all that was added so far.
   void ForgetSent();
   // Leaves out what the filter excludes of the objects so far.
@@ -40,6 +41,10 @@ class NewObjects {
   Result<bool> MayHaveMoved();
   // Sends nothing that these trees of the client have at any path. Reads them completely.
   Status RemoveKnown(const std::vector<git::ObjectId>& client_trees);
+  // Sends nothing that `known` has seen. REQUIRES: it has the same index.
+  void RemoveSeenBy(FetchItems known);
+  // About how many bytes the files of the answer take in the store.
+  Result<std::uint64_t> EstimateBlobBytes();
 
   bool IsSent(const git::ObjectId& id) const;
 

@@ -94,8 +94,8 @@ for version in 0 2; do
     test_commit src "for-job$version" && git -C src push --quiet origin main &&
     in_process git -C job fetch --quiet --depth=1 && sound job && same "$(git -C job rev-list --count origin/main)" 1 &&
     in_process git -C job fetch --quiet --depth=4 && sound job && same "$(git -C job rev-list --count origin/main)" 4 &&
-    git -C job fetch --quiet --deepen=2 && same "$(git -C job rev-list --count origin/main)" 6 &&
-    git -C job fetch --quiet --unshallow && sound job && same "$(git -C job rev-list origin/main)" "$(git -C src rev-list main)"'
+    in_process git -C job fetch --quiet --deepen=2 && same "$(git -C job rev-list --count origin/main)" 6 &&
+    in_process git -C job fetch --quiet --unshallow && sound job && same "$(git -C job rev-list origin/main)" "$(git -C src rev-list main)"'
 done
 
 test_expect_success 'a shallow clone without files gets them later, unless filters are forbidden' '
@@ -107,7 +107,7 @@ test_expect_success 'a hidden commit can be cloned and deepened by its id' '
   git -C src commit --quiet --allow-empty --message hidden && hidden=$(git -C src rev-parse HEAD) &&
   git -C src push --quiet origin HEAD:refs/keep/a && git -C src reset --quiet HEAD~ &&
   "$QUORATE" repo config set p transfer.hideRefs refs/keep --server "$url" && git init --quiet by-id &&
-  in_process git -C by-id fetch --quiet --depth=1 "$url/p.git" "$hidden" && git -C by-id fetch --quiet --deepen=2 "$url/p.git" "$hidden" &&
+  in_process git -C by-id fetch --quiet --depth=1 "$url/p.git" "$hidden" && in_process git -C by-id fetch --quiet --deepen=2 "$url/p.git" "$hidden" &&
   same "$(git -C by-id rev-list --count "$hidden")" 3'
 
 test_expect_success 'Git gets the references that a request names' '
@@ -116,6 +116,15 @@ test_expect_success 'Git gets the references that a request names' '
   git -C src push --quiet "$url/named.git" main && "$QUORATE" repo config set named uploadpack.allowRefInWant true --server "$url" &&
   "$QUORATE" repo config set named uploadpack.hideRefs refs/heads/main --server "$url" && git clone --quiet "$url/named.git" named 2>/dev/null &&
   same "$(git -C named rev-parse HEAD)" "$(git -C src rev-parse HEAD)"'
+
+test_expect_success 'uploadpack.allowRefInWant does not break shallow clones' '
+  "$QUORATE" repo config set p uploadpack.allowRefInWant true --server "$url" && in_process git clone --quiet --depth=1 "$url/p.git" by-name'
+
+test_expect_success 'a repository that is too small for bitmaps is cloned without a process' '
+  git init --quiet small && cp src/noise src/many1?? small && git -C small add . && git -C small commit --quiet --message all &&
+  git -C small push --quiet "$url/small.git" main && in_process git clone --quiet "$url/small.git" small-copy && sound small-copy &&
+  in_process git clone --quiet --bare --filter=blob:limit=0 "$url/small.git" no-files &&
+  same "$(git -C no-files cat-file --batch-all-objects --batch-check | wc -l)" 2'
 
 test_expect_success 'SHA-256 needs no process either' '
   "$QUORATE" repo create new --object-format sha256 --server "$url" && git init --quiet --object-format=sha256 new &&

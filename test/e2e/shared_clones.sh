@@ -20,9 +20,10 @@ clone_at_once() {
   for i in $(seq "$number"); do whole "copy$i" || return 1; done
 }
 
-start_server || exit 1
+printf "[limits]\nin_process_fetch_objects = 0\n" >"$work/git.toml"
+start_server --config "$work/git.toml" || exit 1
 
-test_expect_success 'a repository that is too large to be answered in process' '
+test_expect_success 'a repository whose clones take a while' '
   git init --quiet src && for i in $(seq 400); do echo "$i" >"src/file$i" || return 1; done &&
   head -c 3000000 /dev/urandom >src/noise && git -C src add . && git -C src commit --quiet --message many &&
   git -C src push --quiet "$url/p.git" main'
@@ -31,9 +32,9 @@ test_expect_success 'clones at once, and one after them, start one process' '
   clone_at_once 8 && same "$(started)" 1 && clone_at_once 1 && same "$(started)" 1 &&
   same "$(metric quorate_pack_cache_hits_total)" 8 && test "$(cached_files)" -gt 0'
 
-test_expect_success 'partial clones and the earlier protocol get their own answers, and shallow clones need no process' '
+test_expect_success 'shallow clones, partial clones and the earlier protocol get their own answers' '
   clone_at_once 2 --depth 1 && same "$(git -C copy1 rev-parse --is-shallow-repository)" true &&
-  clone_at_once 2 --no-checkout --filter=blob:limit=1k && clone_at_once 2 --config protocol.version=0 && same "$(started)" 3'
+  clone_at_once 2 --no-checkout --filter=blob:limit=1k && clone_at_once 2 --config protocol.version=0 && same "$(started)" 4'
 
 test_expect_success 'a push to another branch keeps the answer' '
   clone_at_once 1 --single-branch && before=$(started) && git -C src push --quiet "$url/p.git" main:other &&
@@ -52,7 +53,7 @@ test_expect_success 'a start after a crash removes the files' '
   test "$(cached_files)" -gt 0 && kill_server && start_server && same "$(cached_files)" 0 && clone_at_once 2'
 
 test_expect_success 'switched off, each clone has its own process' '
-  stop_server && printf "[cache]\npack_bytes = 0\n" >off.toml && start_server --config off.toml &&
+  stop_server && printf "[cache]\npack_bytes = 0\n" | cat "$work/git.toml" - >off.toml && start_server --config off.toml &&
   clone_at_once 3 && same "$(started)" 3'
 
 test_done

@@ -19,6 +19,8 @@ namespace {
 constexpr std::size_t kAnswerPieceBytes = 256 << 10;
 constexpr std::uint64_t kStreamReadBytesMax = 512 << 20;
 constexpr std::uint64_t kFirstPlanBytes = 64 << 20;
+// Twice the size from which housekeeping writes bitmaps.
+constexpr std::uint32_t kWalkedCloneObjectsMax = 1000;
 
 class InProcessFetch {
  public:
@@ -89,9 +91,9 @@ Awaitable<std::optional<Status>> InProcessFetch::Run(FetchPermit* held) {
 Awaitable<std::optional<Status>> InProcessFetch::RunLarge(FetchPermit& permit) {
   std::stop_source gone;
   auto watch = channel_.WatchGone([&gone] { gone.request_stop(); });
-  // Without bitmaps Git answers a clone, and all clients that ask for the same share its answer.
+  // Without bitmaps Git answers a larger clone, and all clients that ask for the same share its answer.
   const objects::FetchLimits limits{.objects_max = services_.options.in_process_fetch_objects_max,
-                                    .clone_objects_max = 0,
+                                    .clone_objects_max = kWalkedCloneObjectsMax,
                                     .bytes_max = kStreamReadBytesMax,
                                     .memory_max = permit.plan_bytes,
                                     .is_large = true,

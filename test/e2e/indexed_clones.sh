@@ -38,6 +38,15 @@ for option in --mirror --depth=1 --depth=300 --filter=blob:none --filter=blob:li
     clones_like_git a "$option" && clones_like_git a "$option" --config protocol.version=0 && same "$(processes)" 0'
 done
 
+for version in 0 2; do
+  test_expect_success "--deepen and --unshallow bring the objects that Git sends, in protocol v$version" '
+    clones_like_git a --depth=3 --config protocol.version=$version &&
+    for option in --deepen=20 --unshallow; do
+      git -C ours fetch --quiet $option origin main && git -C theirs fetch --quiet $option origin main &&
+      git -C ours fsck --strict --no-dangling && diff <(objects_in ours) <(objects_in theirs) || return 1
+    done && same "$(processes)" 0'
+done
+
 test_expect_success 'a clone without trees fetches them for its checkout' '
   git clone --quiet --filter=tree:0 "$url/a.git" lazy && diff --recursive --exclude=.git a lazy && same "$(processes)" 0'
 
@@ -53,5 +62,18 @@ test_expect_success 'a filter that the configuration forbids is refused' '
 test_expect_success 'clones stay complete after a purge, and in a fork' '
   git -C a push --quiet "$url/a.git" :refs/hidden/x && repo purge a "$secret" && clones_like_git a --mirror &&
   repo fork a b && clones_like_git b --mirror'
+
+resume_tasks choose_repack # Housekeeping makes a fork ready.
+stop_server && start_server --create-on-push true || exit 1
+
+# Git answers the second filter.
+for filter in blob:none tree:1; do
+  test_expect_success "--unshallow with $filter gets no hidden history of the origin from a fork" '
+    o=origin-${filter%:*} && git init --quiet $o && test_commit $o open && test_commit $o secret && test_commit $o last &&
+    git -C $o push --quiet "$url/$o.git" main~2:refs/heads/main main:refs/hidden/x && repo config set $o transfer.hideRefs refs/hidden &&
+    repo gc $o && repo fork $o $o-fork && git clone --quiet --bare --depth=1 "file://$PWD/$o" $o-job &&
+    git -C $o-job fetch --quiet --unshallow --filter=$filter "$url/$o-fork.git" main && objects_in $o-job >got &&
+    grep "$(git -C $o rev-parse main~2)" got && test_must_fail grep "$(git -C $o rev-parse main~)" got'
+done
 
 test_done

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "git/object/object_id.h"
@@ -21,5 +22,9 @@ bool NeedsGuard(const cluster::Repository& repository);
 Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
                                                                 cluster::Repository& repository,
                                                                 std::string_view request);
+
+// `--unshallow` gets the history of each commit that it calls shallow, and Git still finds removed ones. So before Git
+// reads such a request, this replaces the client's removed commits with an id that does not exist.
+void MaskRemovedCommits(cluster::Repository& repository, std::string& request);
 
 }  // namespace quorate::service

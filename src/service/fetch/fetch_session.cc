@@ -308,6 +308,7 @@ Awaitable<Status> FetchSession::SendObjects(std::optional<std::size_t> arguments
       co_return *std::move(answered);
     }
   }
+  MaskRemovedCommits(*repository_, begin_);
   if (permit_) {
     permit_->grant.memory
         .reset();  // The process needs it. The place bounds the long requests that wait.

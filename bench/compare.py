@@ -39,6 +39,7 @@ from round_trips import round_trip_rows
 from rules import rule_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
+from writes import write_rows
 
 from access import access_rows
 from archive import archive_rows
@@ -46,7 +47,7 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn")
+         "jobs", "trips", "gitea", "churn", "writes")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
                           "trips", "gitea", "churn"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
@@ -295,6 +296,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         push_and_clone(bench, main_server, peer, folder / "own", arguments.repository)
     if arguments.repository and wanted("day"):
         day_rows(bench, main_server, peer, folder / "day", arguments.repository.resolve(), arguments.revision, arguments.steps, arguments.hidden_refs)
+    if arguments.repository and wanted("writes"):
+        write_rows(bench, main_server, peer, folder / "writes", arguments.repository.resolve(), arguments.revision, arguments.quick)
     if wanted("fleet"):
         fleet_rows(bench, main_server, peer)
     if wanted("upkeep"):
@@ -347,8 +350,8 @@ def parse_arguments() -> argparse.Namespace:
     for name in arguments.only:
         if name not in known:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
-    if arguments.only & {"own", "day", "queries"} and not arguments.repository:
-        parser.error("--only own, day, queries: name the repository with --repository FOLDER")
+    if arguments.only & {"own", "day", "writes", "queries"} and not arguments.repository:
+        parser.error("--only own, day, writes, queries: name the repository with --repository FOLDER")
     if (arguments.gitea or "gitea" in arguments.only) and not (arguments.repository and arguments.gitea and os.access(arguments.gitea, os.X_OK)):
         parser.error("the part gitea needs --gitea PROGRAM and --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):

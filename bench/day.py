@@ -11,8 +11,17 @@ from raw_client import RawClient
 from servers import HttpBackend, Quorate, Server, git
 
 # The work, and the most that it should cost against the peer.
-TARGETS = {"push": 0.15, "fetch": 0.2, "fetch --depth=20": 0.2, "clone --depth=1": 0.15, "clone --filter=blob:none": 1.1, "clone --no-tags": 1.1}
+TARGETS = {
+    "push": 0.15,
+    "fetch": 0.2,
+    "fetch --depth=20": 0.2,
+    "clone --depth=1": 0.15,
+    "fetch --unshallow": 0.4,
+    "clone --filter=blob:none": 1.1,
+    "clone --no-tags": 1.1,
+}
 CLONES = {"--depth=1": 4, "--filter=blob:none": 20, "--no-tags": 20}  # One in so many commits is cloned that way.
+UNSHALLOW_EVERY = 20
 
 
 class Day:
@@ -59,6 +68,8 @@ class Day:
         for option, every in CLONES.items():
             if number % every == 0:
                 self.measure(f"clone {option}", self.folder, "clone", "--bare", option, self.url, "job")
+                if option == "--depth=1" and number % UNSHALLOW_EVERY == 0:
+                    self.measure("fetch --unshallow", self.folder / "job", "fetch", "--unshallow", self.url, "main")
                 shutil.rmtree(self.folder / "job")
 
     def check(self) -> None:

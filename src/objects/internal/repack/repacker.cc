@@ -209,12 +209,12 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   } else {
     packs.clear();
   }
-  QUORATE_TRY(request.everything ? RenewDeltas(joint, request, packs) : Ok());
   QUORATE_TRY(WriteIndexes(packs, request));
   QUORATE_TRY(graph_.Update(request, without_dropped));
   QUORATE_TRY(Retire(packs));
   QUORATE_TRY(RemoveRetired());
   QUORATE_TRY(ForgetDropped(newest_drop, request));
+  QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
   QUORATE_TRY(graph_.CompleteFilters(request));
   return report;
 }
@@ -317,9 +317,8 @@ Result<std::vector<PackFile>> Repacker::Removable(Lsn durable) {
   return packs;
 }
 
-// Searches the pack for deltas again if it seems to lack them. Adds it to `replaced` if that pays.
-Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& request,
-                             std::vector<PackFile>& replaced) {
+// Searches the pack for deltas again if it seems to lack them. Replaces it if that pays.
+Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& request) {
   const std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
   const auto pack = std::ranges::find(packs, name, &PackFile::name);
   // This run may have written the pack, and writes it up to twice more.
@@ -333,9 +332,12 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
   }
   Tell(request, "searching " + std::to_string(pack->objects) + " objects for deltas");
   const std::string kept = QUORATE_TRY(Join({*pack}, request, JoinFor::kNewDeltas));
-  replaced.push_back(*pack);
-  std::erase_if(replaced, [&kept](const PackFile& other) { return other.name == kept; });
-  return Ok();
+  if (kept == name) {
+    return Ok();
+  }
+  QUORATE_TRY(WriteIndexes({*pack}, request));
+  QUORATE_TRY(Retire({*pack}));
+  return RemoveRetired();
 }
 
 // Returns the name of the new pack, which is durable. kNewDeltas takes one pack, and returns that

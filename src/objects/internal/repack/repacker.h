@@ -65,8 +65,7 @@ class Repacker {
   enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                            JoinFor purpose);
-  Status RenewDeltas(const std::string& name, const RepackRequest& request,
-                     std::vector<PackFile>& replaced);
+  Status RenewDeltas(const std::string& name, const RepackRequest& request);
   Result<std::string> WritePack(const std::string& objects, const std::vector<std::string>& options,
                                 const std::string& input, const RepackRequest& request);
   Result<std::string> LayOut(const std::string& checksum, const RepackRequest& request);

@@ -42,7 +42,7 @@ struct ObjectCache {
   using IndexKey = std::pair<const void*, std::uint64_t>;
   LruMap<IndexKey, std::shared_ptr<const void>> indexes;
 
-  // How many middle and large packs the stores may index in process at once, with about 32 MiB each. `git index-pack`
+  // How many middle and large packs the stores may index in process at once, with up to 64 MiB each. `git index-pack`
   // gets the others, so none waits. Set before a store receives packs.
   std::uint64_t indexings_max = 4;
   std::atomic<std::uint64_t> indexings{0};

@@ -49,7 +49,8 @@ class Writes:
 
     def push(self, server: Server, name: str, branch: str, commits: list[str]) -> None:
         for commit in commits:
-            git("-c", "http.postBuffer=2000000000", "push", "--quiet", f"{server.url}/{name}.git", f"{commit}:refs/heads/{branch}", folder=self.client)
+            target = (f"{server.url}/{name}.git", f"{commit}:refs/heads/{branch}")
+            git("-c", "http.postBuffer=2000000000", "push", "--quiet", *target, folder=self.client)
 
     def push_to_peer(self, name: str, branch: str, commits: list[str]) -> float:
         before = self.peer.cpu_seconds()

@@ -228,6 +228,23 @@ TEST_F(FetchAnswerTest, ARebasedOrRestoredLargeFileIsNotSentAgain) {
       objects_.Closure({reverted}, {reverted}));
 }
 
+TEST_F(FetchAnswerTest, AShallowClientGetsNoCopyOfItsOldLargeFile) {
+  Files files{{"a", std::string(300'000, 'x')}, {"b", "1"}};
+  const git::ObjectId shallow = objects_.Commit(files, {}, 1);
+  git::ObjectId have = shallow;
+  for (int date = 2; date < 50; ++date) {
+    have = objects_.Commit(files, {have}, date);
+  }
+  files["b"] = files["a"];
+  const git::ObjectId tip = objects_.Commit(files, {have}, 50);
+  limits_.is_large = true;
+
+  const Answer answer =
+      Parse(Fetch({.wants = {tip}, .haves = {have}, .shallows = {shallow}, .done = true}).value());
+
+  EXPECT_THAT(answer.sent, UnorderedElementsAre(tip, objects_.Tree(files)));
+}
+
 TEST_F(FetchAnswerTest, DeepeningAHistoryThatIsNotWantedIsForGit) {
   const git::ObjectId other = objects_.Commit({}, {objects_.Commit({}, {}, 1)}, 2);
 

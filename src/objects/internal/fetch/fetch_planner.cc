@@ -90,7 +90,7 @@ Status FetchPlanner::CollectHistory() {
                                              : limits_.compared_commits_max;
   if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
     QUORATE_TRY(CollectCommits(*found));
-    return limits_.is_large && !commits_.haves().empty() ? SubtractKnown() : Ok();
+    return limits_.is_large && !commits_.haves().empty() ? SubtractKnown(*found) : Ok();
   }
   CommitWalk walk(objects_);
   const CommitWalk::Commits known = QUORATE_TRY(WalkKnown(walk, new_objects_, kAllCommits));
@@ -149,7 +149,7 @@ Result<CommitWalk::Commits> FetchPlanner::WalkKnown(CommitWalk& walk, NewObjects
 
 // After a rebase, a revert or a copy the client has files in commits that are not parents of the
 // new ones. The search for them costs in proportion to the bytes that it can save.
-Status FetchPlanner::SubtractKnown() {
+Status FetchPlanner::SubtractKnown(const CommitWalk::Commits& sent) {
   constexpr std::size_t kComparedMin = 8;
   constexpr std::size_t kComparedMax = 1024;
   constexpr std::size_t kWalkedPerCompared = 16;  // On the way to a bitmap no tree is read.
@@ -164,6 +164,11 @@ Status FetchPlanner::SubtractKnown() {
   CommitWalk walk(objects_);
   const CommitWalk::Commits found =
       QUORATE_TRY(WalkKnown(walk, known, compared * kWalkedPerCompared));
+  if (commits_.has_shallows()) {  // No bitmap supplies the files that its last commits left alone.
+    for (const git::ObjectId& tree : commits_.ClientTrees(sent)) {
+      QUORATE_TRY(known.AddTree(tree, {}));
+    }
+  }
   for (const WalkedCommit* commit : std::span(found).last(std::min(compared, found.size()))) {
     QUORATE_TRY(known.Add(commit->id, git::ObjectType::kCommit));
     QUORATE_TRY(known.AddTree(commit->tree, walk.ParentTrees(*commit)));

@@ -38,7 +38,7 @@ class FetchPlanner {
   Status CollectHistory();
   Status CollectByBitmaps();
   Result<CommitWalk::Commits> WalkKnown(CommitWalk& walk, NewObjects& known, std::size_t count_max);
-  Status SubtractKnown();
+  Status SubtractKnown(const CommitWalk::Commits& sent);
   Status CollectCommits(const CommitWalk::Commits& found);
   Status CollectTags(const ForEachTag& for_each_tag);
   Status CollectTagChain(git::ObjectId id);

@@ -60,8 +60,13 @@ class Writes:
 
     def row(self, work: str, ours: float, theirs: float, target: float | None) -> None:
         ratio = ours / max(theirs, 0.001)
-        self.bench.row(f"{work}: processor time", f"{ratio:.2f}x", f"<= {target}x" if target else "",
-                       f"{ours * 1000:.0f} ms / {theirs * 1000:.0f} ms", ratio <= target if target else None)
+        self.bench.row(
+            f"{work}: processor time",
+            f"{ratio:.2f}x",
+            f"<= {target}x" if target else "",
+            f"{ours * 1000:.0f} ms / {theirs * 1000:.0f} ms",
+            ratio <= target if target else None,
+        )
 
     def push_row(self, work: str, branch: str, commits: list[str], target: float | None) -> None:
         ours = self.our_seconds(functools.partial(self.push, self.quorate, "writes", branch, commits))

@@ -113,7 +113,6 @@ void ReadFetchSettings(const Variables& variables, RepositorySettings& settings)
   read_filter("uploadpackfilter.blob:none.allow", settings.allow_blobless);
   read_filter("uploadpackfilter.blob:limit.allow", settings.allow_blob_limit);
   read_filter("uploadpackfilter.tree.allow", settings.allow_treeless);
-  read("uploadpack.allowrefinwant", settings.allow_ref_in_want);
   read("uploadpack.allowanysha1inwant", settings.allow_any_id_in_want);
   read("uploadpack.allowreachablesha1inwant", settings.allow_reachable_id_in_want);
   read("uploadpack.allowtipsha1inwant", settings.allow_tip_id_in_want);

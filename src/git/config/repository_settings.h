@@ -52,7 +52,6 @@ struct RepositorySettings {
   bool allow_blobless = true;  // The filter blob:none.
   bool allow_blob_limit = true;
   bool allow_treeless = true;  // The filter tree:0.
-  bool allow_ref_in_want = false;
   bool allow_any_id_in_want = true;
   bool allow_reachable_id_in_want = false;  // allow_any_id_in_want implies these two.
   bool allow_tip_id_in_want = false;

@@ -73,15 +73,12 @@ TEST(RepositorySettingsTest, FsckVariablesAreHandedOnAsWritten) {
 TEST(RepositorySettingsTest, FetchesAreAllowedMoreThanGitAllowsUntilTheyAreToldNotTo) {
   const RepositorySettings open = ParseRepositorySettings({});
   EXPECT_TRUE(open.allow_filter && open.allow_any_id_in_want);
-  EXPECT_FALSE(open.allow_ref_in_want);
   EXPECT_EQ(open.unborn, RepositorySettings::Unborn::kAdvertise);
   const RepositorySettings strict =
       ParseRepositorySettings({{"uploadpack.allowfilter", {"false"}},
-                               {"uploadpack.allowrefinwant", {"1"}},
                                {"uploadpack.allowanysha1inwant", {"no"}},
                                {"lsrefs.unborn", {"ignore"}}});
   EXPECT_FALSE(strict.allow_filter || strict.allow_any_id_in_want);
-  EXPECT_TRUE(strict.allow_ref_in_want);
   EXPECT_EQ(strict.unborn, RepositorySettings::Unborn::kIgnore);
 }
 

@@ -142,9 +142,6 @@ void AppendV2Capabilities(std::string& out, const V2CapabilityOptions& options) 
   if (options.filter) {
     fetch += " filter";
   }
-  if (options.ref_in_want) {
-    fetch += " ref-in-want";
-  }
   AppendPacket(out, fetch + "\n");
   AppendPacket(out, "server-option\n");
   AppendPacket(out, "object-format=" + std::string(FormatName(options.format)) + "\n");

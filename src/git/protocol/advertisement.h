@@ -71,7 +71,6 @@ struct V2CapabilityOptions {
   bool service_header = false;  // Optional in v2; Git's own server leaves it out.
   bool unborn = true;
   bool filter = true;
-  bool ref_in_want = false;
   bool object_info = true;
 };
 

@@ -10,7 +10,8 @@
 # Files are listed by hand. TESTS become the binary <name>_test, labelled "unit". Building
 # all_verify_interface_header_sets compiles every header on its own.
 
-option(QUORATE_WERROR "Treat warnings as errors" ON)
+# Off, because a newer compiler's warnings must not stop a user. CI and the presets of tools/lint switch it on.
+option(QUORATE_WERROR "Treat warnings as errors" OFF)
 set(QUORATE_SANITIZE "" CACHE STRING "Value for -fsanitize=, e.g. address,undefined")
 
 include(QuorateCheckOnly)

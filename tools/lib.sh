@@ -120,12 +120,12 @@ say_duration() {
   say "$1 takes $minutes to $((minutes * 2)) minutes with this machine's processors ($cores)"
 }
 
-# build PRESET [TARGET...]
+# build PRESET [TARGET...]. WERROR=ON makes warnings errors, and the build folder remembers that until WERROR=OFF.
 build() {
   local preset=$1
   shift
   say "configuring ($preset)"
-  cmake --preset "$preset" --log-level=WARNING
+  cmake --preset "$preset" --log-level=WARNING ${WERROR:+"-DQUORATE_WERROR=$WERROR"}
   say "building ($preset)"
   cmake --build --preset "$preset" ${1:+--target "$@"}
 }

@@ -6,7 +6,7 @@ if(BUILD_TESTING)
   add_library(quorate::consensus_abi_c99 ALIAS quorate_consensus_abi_c99)
   set_target_properties(quorate_consensus_abi_c99 PROPERTIES C_STANDARD 99 C_EXTENSIONS OFF)
   target_include_directories(quorate_consensus_abi_c99 PRIVATE ${PROJECT_SOURCE_DIR}/engine/include)
-  target_compile_options(quorate_consensus_abi_c99 PRIVATE -Wall -Wextra -Wpedantic -Wconversion -Werror)
+  target_compile_options(quorate_consensus_abi_c99 PRIVATE -Wall -Wextra -Wpedantic -Wconversion $<$<BOOL:${QUORATE_WERROR}>:-Werror>)
 endif()
 
 quorate_module(consensus

@@ -141,10 +141,10 @@ std::size_t Connection::TakeBatch() {
       }
     }
     AppendFrameHeader(batch_, frame);
-    if (frame.body.size() <= kCopiedBytesMax) {
-      batch_ += frame.body;
-    } else {
-      large_.swap(frame.body);  // A move makes GCC 12 warn wrongly.
+    large_ = std::move(frame.body);  // After the check of its size, GCC 12 would warn wrongly.
+    if (large_.size() <= kCopiedBytesMax) {
+      batch_ += large_;
+      large_.clear();
     }
   }
   flushing_ = !batch_.empty();

@@ -22,13 +22,14 @@ has_cargo() {
   ((BASH_REMATCH[1] > 1 || BASH_REMATCH[2] >= cargo_minor_min))
 }
 
+# Whether as_root works. sudo may ask for a password.
+may_be_root() { ((EUID == 0)) || { command -v sudo >/dev/null && sudo true; }; }
+
 as_root() {
   if ((EUID == 0)); then
     "$@"
-  elif command -v sudo >/dev/null; then
-    sudo "$@"
   else
-    die "packages are missing and this is neither root nor has sudo; as root, run: $*"
+    sudo "$@"
   fi
 }
 
@@ -46,7 +47,7 @@ missing_entries() {
   local groups=" $* " group entry
   while read -r group entry _; do
     if [[ $group == rust ]]; then
-      has_cargo || echo "$entry"
+      if [[ $groups == *" rust "* ]] || { [[ $groups == *" build "* ]] && ! has_cargo; }; then echo "$entry"; fi
     elif [[ -n $group && $groups == *" $group "* ]]; then
       is_installed "$entry" || echo "$entry"
     fi
@@ -65,6 +66,15 @@ choose_packages() {
   done
 }
 
+# ask_for_root MISSING GROUP...: ends with the command for an administrator, whose PATH may have a cargo that this user lacks.
+ask_for_root() {
+  local groups=("${@:2}")
+  [[ $1 != *cargo* ]] || groups+=(rust)
+  die "these packages are missing, and this user cannot install them: $1
+Run this command as root, and then try again:
+  $(printf %q "$PWD/tools/install") ${groups[*]}"
+}
+
 # install_packages GROUP...: whatever of tools/dependencies.txt is missing on this machine.
 install_packages() {
   local missing
@@ -74,10 +84,12 @@ install_packages() {
     say "without apt-get nothing is installed; the equivalents of these Debian packages are needed: ${missing[*]}"
     return
   fi
+  may_be_root || ask_for_root "${missing[*]}" "$@"
   as_root env DEBIAN_FRONTEND=noninteractive apt-get update --quiet=2
   mapfile -t missing < <(choose_packages "${missing[@]}")
   ((${#missing[@]})) || return 0
   say "installing ${#missing[@]} packages: ${missing[*]}"
+  rm -f build/apt.log  # It may belong to root.
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet=2 --no-install-recommends \
     "${missing[@]}" >build/apt.log 2>&1 || {
     tail -n 30 build/apt.log >&2
@@ -107,7 +119,7 @@ unpack_servers() (
   # shellcheck source=test/e2e/unpacked.sh
   source test/e2e/unpacked.sh
   unpack sshd && unpack nginx && unpack promtool && return
-  as_root apt-get update --quiet=2
+  may_be_root && as_root apt-get update --quiet=2 || return
   unpack sshd && unpack nginx && unpack promtool
 )
 
@@ -130,4 +142,8 @@ build() {
   cmake --build --preset "$preset" ${1:+--target "$@"}
 }
 
-mkdir -p build
+# Root may install the packages in the clone of a user, who then builds there.
+if [[ ! -d build ]]; then
+  mkdir -p build
+  ((EUID != 0)) || [[ -O . ]] || chown --reference=. build
+fi

@@ -69,6 +69,12 @@ set(built now)
 if(QUORATE_COMMIT)  # A later build is a later version.
   string(APPEND version "+${QUORATE_COMMIT_TIME}.${QUORATE_COMMIT}")
   string(REGEX REPLACE "(....)$" " \\1" built ${QUORATE_COMMIT_TIME})
+  # Each system has other libraries, and its package must replace that of its predecessor.
+  cmake_host_system_information(RESULT system QUERY DISTRIB_ID DISTRIB_VERSION_ID)
+  string(REGEX REPLACE "[^a-z0-9.]" "" system "${system}")
+  if(system)
+    string(APPEND version ".${system}")
+  endif()
 endif()
 set(CPACK_DEBIAN_PACKAGE_VERSION ${version})
 

@@ -1,6 +1,6 @@
 # quorate::asio: the headers of Boost, and the parts of Asio that are not templates. These compile once, not in each unit.
 # All code of one program must agree on that, so a target that uses Asio links this instead of Boost::headers.
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 
 set(source ${PROJECT_BINARY_DIR}/generated/asio.cc)

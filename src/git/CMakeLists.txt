@@ -4,8 +4,9 @@ find_package(PkgConfig REQUIRED)
 find_package(ZLIB REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2>=1.5)
 # Only its library: its flags for the compiler would differ from those of the precompiled headers.
-pkg_check_modules(re2 REQUIRED re2)
 pkg_check_modules(libdeflate REQUIRED libdeflate)
+# On Debian 13, pkg-config needs a minute for the Abseil libraries that RE2 requires.
+find_library(RE2_LIBRARY re2 REQUIRED)
 
 set_source_files_properties(rules/pattern_process.cc rules/pattern_set.cc internal/pattern_dialects.cc internal/pattern_syntax.cc PROPERTIES UNITY_GROUP patterns)
 
@@ -185,7 +186,7 @@ quorate_module(git
   TEST_DEPS env_testing git_testing
   DEPS base env
   EXTERNAL absl::flat_hash_map absl::inlined_vector
-  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${re2_LINK_LIBRARIES} ZLIB::ZLIB)
+  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${RE2_LIBRARY} ZLIB::ZLIB)
 
 quorate_testing(git
   HEADERS testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h

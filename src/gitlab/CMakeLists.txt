@@ -1,8 +1,7 @@
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(re2 REQUIRED re2)
+find_library(RE2_LIBRARY re2 REQUIRED)
 
 # Gitaly's messages take seconds to read, so they are precompiled.
 quorate_module(gitlab COLD
@@ -128,7 +127,7 @@ quorate_module(gitlab COLD
     unknown_fields_test.cc
   TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client peer net grpc git objects query txn access cluster changefeed hooks service
-  PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${re2_LINK_LIBRARIES}
+  PRIVATE_EXTERNAL absl::strings absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto quorate_gitaly_proto ${RE2_LIBRARY}
   PRECOMPILE [["net/asio.h"]] [["gitlab/internal/gitaly.h"]] <nlohmann/json.hpp>)
 if(BUILD_TESTING)
   target_link_libraries(gitlab_test PRIVATE nlohmann_json::nlohmann_json OpenSSL::SSL quorate_gitaly_proto)

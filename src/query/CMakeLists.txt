@@ -3,7 +3,8 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
 # Only their libraries: their flags for the compiler would differ from those of the precompiled headers.
-pkg_check_modules(text REQUIRED gumbo libcmark-gfm re2)
+pkg_check_modules(text REQUIRED gumbo libcmark-gfm)
+find_library(RE2_LIBRARY re2 REQUIRED)
 
 quorate_module(query
   HEADERS
@@ -130,7 +131,7 @@ quorate_module(query
   TEST_DEPS query_testing
   DEPS base env git objects
   EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector
-  PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2 ${text_LINK_LIBRARIES})
+  PRIVATE_EXTERNAL absl::strings fmt::fmt PkgConfig::libgit2 ${text_LINK_LIBRARIES} ${RE2_LIBRARY})
 
 quorate_testing(query
   HEADERS testing/random_history.h testing/test_repo.h

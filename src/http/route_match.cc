@@ -102,6 +102,10 @@ Status Decode(const std::vector<Parameter>& parameters, RouteMatch& match) {
 
 Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
                               std::string_view query) {
+  // A malformed value would count as a missing one, whose default may be the whole server.
+  if (path.starts_with("/api/") && !PercentDecode(query)) {
+    return Error(Code::kInvalidArgument, "the query has a malformed escape");
+  }
   if (path.ends_with("/config/") || path.ends_with("/consumers/")) {
     path.remove_suffix(1);
   }

@@ -45,6 +45,12 @@ TEST(RouteMatchTest, ParametersAreDecoded) {
   EXPECT_EQ(Matched("DELETE", "users/%zz"), "invalid_argument");
 }
 
+TEST(RouteMatchTest, AMalformedQueryIsRefusedByTheApi) {
+  EXPECT_EQ(Matched("DELETE", "hooks/update", "scope=%zz"), "invalid_argument");
+  EXPECT_EQ(Matched("GET", "webhooks", "repository=100%"), "invalid_argument");
+  EXPECT_TRUE(MatchRoute("GET", "/readyz", "load=100%"));
+}
+
 TEST(RouteMatchTest, AQueryMayNameTheRepository) {
   EXPECT_EQ(Matched("GET", "webhooks", "repository=a%2Fb"),
             "webhooks?repository={repository} [a/b] []");

@@ -228,6 +228,18 @@ TEST_F(FetchAnswerTest, ARebasedOrRestoredLargeFileIsNotSentAgain) {
       objects_.Closure({reverted}, {reverted}));
 }
 
+TEST_F(FetchAnswerTest, ATaggedTreeBringsNoFileThatTheClientHas) {
+  const std::string large(300'000, 'x');
+  const git::ObjectId first = objects_.Commit({{"a", large}, {"b", "1"}}, {}, 1);
+  const git::ObjectId second = objects_.Commit({{"b", "1"}}, {first}, 2);
+  const git::ObjectId tree = objects_.Tree({{"a", large}});
+  const git::ObjectId tag = objects_.Tag(tree, git::ObjectType::kTree, "t");
+
+  EXPECT_THAT(Sent({tag}, {first}), UnorderedElementsAre(tag, tree));
+  limits_.is_large = true;
+  EXPECT_THAT(Sent({tag}, {second}), UnorderedElementsAre(tag, tree));
+}
+
 TEST_F(FetchAnswerTest, AShallowClientGetsNoCopyOfItsOldLargeFile) {
   Files files{{"a", std::string(300'000, 'x')}, {"b", "1"}};
   const git::ObjectId shallow = objects_.Commit(files, {}, 1);

@@ -57,10 +57,6 @@ Result<FetchItems> FetchPlanner::Collect(const ForEachTag& for_each_tag) {
                  "a whole history is wanted without bitmaps");
   }
   QUORATE_TRY(collected);
-  for (const auto& named : named_) {
-    QUORATE_TRY(named.second == git::ObjectType::kTree ? new_objects_.AddTree(named.first, {})
-                                                       : Ok());
-  }
   QUORATE_TRY(new_objects_.ApplyFilter(arguments_.large_bytes));
   for (const auto& named : named_) {
     QUORATE_TRY(new_objects_.Add(named.first, named.second));
@@ -90,6 +86,7 @@ Status FetchPlanner::CollectHistory() {
                                              : limits_.compared_commits_max;
   if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
     QUORATE_TRY(CollectCommits(*found));
+    QUORATE_TRY(CollectNamedTrees(*found));
     return limits_.is_large && !commits_.haves().empty() ? SubtractKnown(*found) : Ok();
   }
   CommitWalk walk(objects_);
@@ -103,7 +100,19 @@ Status FetchPlanner::CollectHistory() {
     }
   }
   new_objects_.ForgetSent();
-  return CollectByBitmaps();
+  QUORATE_TRY(CollectByBitmaps());
+  return CollectNamedTrees({});
+}
+
+// A partial clone may lack the trees of its commits, so they are no bases for what it asks for.
+Status FetchPlanner::CollectNamedTrees(const CommitWalk::Commits& sent) {
+  const bool compares = !named_.empty() && arguments_.filter == git::FetchFilter::kNone;
+  const auto bases = compares ? commits_.ClientTrees(sent) : std::vector<git::ObjectId>();
+  for (const auto& named : named_) {
+    QUORATE_TRY(named.second == git::ObjectType::kTree ? new_objects_.AddTree(named.first, bases)
+                                                       : Ok());
+  }
+  return Ok();
 }
 
 // The walk ends at the client's commits. The parents of its shallow ones are among the wants.

@@ -40,6 +40,7 @@ class FetchPlanner {
   Result<CommitWalk::Commits> WalkKnown(CommitWalk& walk, NewObjects& known, std::size_t count_max);
   Status SubtractKnown(const CommitWalk::Commits& sent);
   Status CollectCommits(const CommitWalk::Commits& found);
+  Status CollectNamedTrees(const CommitWalk::Commits& sent);
   Status CollectTags(const ForEachTag& for_each_tag);
   Status CollectTagChain(git::ObjectId id);
   bool stays_shallow() const;

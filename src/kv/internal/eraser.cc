@@ -93,7 +93,11 @@ Status ReleaseLogs(rocksdb::DB& db, const std::vector<rocksdb::ColumnFamilyHandl
 // deletes obsolete files, but does so when deletions are enabled again.
 Status DeleteObsoleteFiles(rocksdb::DB& db) {
   QUORATE_TRY(FromRocksDb(db.DisableFileDeletions(), "delete obsolete files"));
+#if ROCKSDB_MAJOR >= 9
+  return FromRocksDb(db.EnableFileDeletions(), "delete obsolete files");
+#else
   return FromRocksDb(db.EnableFileDeletions(/*force=*/false), "delete obsolete files");
+#endif
 }
 
 }  // namespace

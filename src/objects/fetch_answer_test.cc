@@ -240,6 +240,22 @@ TEST_F(FetchAnswerTest, ATaggedTreeBringsNoFileThatTheClientHas) {
   EXPECT_THAT(Sent({tag}, {second}), UnorderedElementsAre(tag, tree));
 }
 
+TEST_F(FetchAnswerTest, ATaggedFileIsSentOnlyToAClientThatMayLackIt) {
+  const std::string large(300'000, 'x');
+  const git::ObjectId blob = objects_.Add(git::ObjectType::kBlob, large);
+  const git::ObjectId tag = objects_.Tag(blob, git::ObjectType::kBlob, "t");
+  const git::ObjectId with = objects_.Commit({{"a", large}}, {}, 1);
+  const git::ObjectId without = objects_.Commit({{"a", "1"}}, {}, 1);
+  const git::FetchArguments partial{
+      .wants = {tag}, .haves = {with}, .done = true, .filter = git::FetchFilter::kBlobs};
+  limits_.is_large = true;
+
+  EXPECT_THAT(Sent({tag}, {with}), UnorderedElementsAre(tag));
+  EXPECT_THAT(Sent({tag}, {without}), UnorderedElementsAre(tag, blob));
+  EXPECT_THAT(Sent({tag, blob}, {with}), UnorderedElementsAre(tag, blob));
+  EXPECT_THAT(Parse(Fetch(partial).value()).sent, UnorderedElementsAre(tag, blob));
+}
+
 TEST_F(FetchAnswerTest, AShallowClientGetsNoCopyOfItsOldLargeFile) {
   Files files{{"a", std::string(300'000, 'x')}, {"b", "1"}};
   const git::ObjectId shallow = objects_.Commit(files, {}, 1);

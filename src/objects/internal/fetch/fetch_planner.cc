@@ -41,7 +41,11 @@ Status FetchPlanner::AddWant(const git::ObjectId& id) {
   if (type == git::ObjectType::kCommit) {
     return commits_.AddWant(at);
   }
-  named_.emplace_back(at, type);
+  if (type == git::ObjectType::kBlob && at != id && arguments_.filter == git::FetchFilter::kNone) {
+    tagged_blobs_.push_back(at);
+  } else {
+    named_.emplace_back(at, type);
+  }
   return Ok();
 }
 
@@ -86,7 +90,7 @@ Status FetchPlanner::CollectHistory() {
                                              : limits_.compared_commits_max;
   if (const std::optional<CommitWalk::Commits> found = QUORATE_TRY(commits_.FindNew(count_max))) {
     QUORATE_TRY(CollectCommits(*found));
-    QUORATE_TRY(CollectNamedTrees(*found));
+    QUORATE_TRY(CollectNamedContent(*found));
     return limits_.is_large && !commits_.haves().empty() ? SubtractKnown(*found) : Ok();
   }
   CommitWalk walk(objects_);
@@ -101,16 +105,21 @@ Status FetchPlanner::CollectHistory() {
   }
   new_objects_.ForgetSent();
   QUORATE_TRY(CollectByBitmaps());
-  return CollectNamedTrees({});
+  return CollectNamedContent({});
 }
 
 // A partial clone may lack the trees of its commits, so they are no bases for what it asks for.
-Status FetchPlanner::CollectNamedTrees(const CommitWalk::Commits& sent) {
+Status FetchPlanner::CollectNamedContent(const CommitWalk::Commits& sent) {
   const bool compares = !named_.empty() && arguments_.filter == git::FetchFilter::kNone;
   const auto bases = compares ? commits_.ClientTrees(sent) : std::vector<git::ObjectId>();
   for (const auto& named : named_) {
     QUORATE_TRY(named.second == git::ObjectType::kTree ? new_objects_.AddTree(named.first, bases)
                                                        : Ok());
+  }
+  for (const git::ObjectId& blob : tagged_blobs_) {
+    if (!items_.seen.Has(items_.FindOrAdd(blob, git::ObjectType::kBlob))) {
+      QUORATE_TRY(new_objects_.Add(blob, git::ObjectType::kBlob));
+    }
   }
   return Ok();
 }

@@ -40,7 +40,7 @@ class FetchPlanner {
   Result<CommitWalk::Commits> WalkKnown(CommitWalk& walk, NewObjects& known, std::size_t count_max);
   Status SubtractKnown(const CommitWalk::Commits& sent);
   Status CollectCommits(const CommitWalk::Commits& found);
-  Status CollectNamedTrees(const CommitWalk::Commits& sent);
+  Status CollectNamedContent(const CommitWalk::Commits& sent);
   Status CollectTags(const ForEachTag& for_each_tag);
   Status CollectTagChain(git::ObjectId id);
   bool stays_shallow() const;
@@ -53,7 +53,8 @@ class FetchPlanner {
   FetchItems items_{nullptr};
   NewObjects new_objects_{format_, objects_, items_, arguments_.filter};
   std::vector<std::pair<git::ObjectId, git::ObjectType>>
-      named_;  // Wanted objects other than commits.
+      named_;                                // Wanted objects other than commits.
+  std::vector<git::ObjectId> tagged_blobs_;  // Unlike those, left out if the client has them.
 };
 
 }  // namespace quorate::objects::internal

@@ -19,7 +19,8 @@ env::ChildOptions MakeCommand(std::vector<std::string> arguments,
        "LC_CTYPE=C.UTF-8",  // Patterns match letters, not bytes.
        "TZ=UTC",            // A zip has local times, and must be the same on all nodes.
        "GIT_ATTR_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1",
-       "GIT_NO_LAZY_FETCH=1",
+       // From 2.43 on, Git would refuse to repack or send deep trees that a push has brought.
+       "GIT_CONFIG_PARAMETERS='core.maxTreeDepth=1000000'", "GIT_NO_LAZY_FETCH=1",
        "GIT_NO_REPLACE_OBJECTS=1",  // A replacement could lead to a hidden object.
        "GIT_OPTIONAL_LOCKS=0", "GIT_TERMINAL_PROMPT=0"});
   options.pipe_stdin = true;

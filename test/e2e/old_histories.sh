@@ -30,6 +30,12 @@ write_old_history() {
   git -C a update-ref refs/tags/name "$(tag 'a..b c' "tagger $me\nx y\n\nx\n")"
 }
 
+# For `git fast-import`. It has too many objects for the check in process.
+long_and_deep() {
+  printf 'commit refs/heads/main\ncommitter %s\ndata 0\n' "$me"
+  printf 'M 100644 inline %s\ndata 0\n' "$(printf 'n%.0s' {1..5000})" "$(printf 'a/%.0s' {1..2100})f"
+}
+
 # The repository $1 can be had in every way, and is the same.
 same_everywhere() {
   rm -rf mirror shallow later && git clone --quiet --mirror "$url/$1.git" mirror && git clone --quiet --depth 3 "$url/$1.git" shallow &&
@@ -64,6 +70,11 @@ test_expect_success 'what harms a client is refused, unless the repository accep
   blob=$(echo x | object blob) && bad=$(entry 100644 .git "$blob" | object tree) && bad=$(git -C a commit-tree -m bad "$bad") &&
   test_must_fail git -C a push "$url/small.git" "$bad:refs/heads/bad" 2>err && grep "hasDotgit" err &&
   "$QUORATE" repo config set small transfer.fsckObjects false --server "$url" && git -C a push --quiet "$url/small.git" "$bad:refs/heads/bad"'
+
+test_expect_success 'a long name and a deep tree, which Git 2.43 and later refuse, are stored and repacked' '
+  git init --quiet --bare deep && git -C deep config core.maxTreeDepth 4096 && long_and_deep | git -C deep fast-import --quiet &&
+  git -C deep push --quiet "$url/deep.git" main && "$QUORATE" repo gc deep --prune now --server "$url" &&
+  "$QUORATE" repo fsck deep --server "$url"'
 
 test_expect_success 'the server has levels of its own' '
   stop_server && printf "[git]\nfsck = { BadTimezone = \"error\" }\n" >quorate.toml && start_server --config quorate.toml &&

@@ -31,7 +31,9 @@ TEST(FsckLevelsTest, TheTableHasEveryMessageOfTheInstalledGit) {
   for (const std::string& id : ids) {
     const bool known =
         std::ranges::find(kFsckMessages, id, &FsckMessage::id) != kFsckMessages.end();
-    EXPECT_TRUE(known || id == "skipList") << "the table in fsck_levels.h lacks " << id;
+    // Git 2.39 lacks these, so IndexPack switches them off.
+    const bool is_later = id == "largePathname" || id == "badRefName" || id == "badRefFiletype";
+    EXPECT_TRUE(known || is_later || id == "skipList") << "the table in fsck_levels.h lacks " << id;
   }
 }
 

@@ -1,6 +1,7 @@
 #include "objects/internal/receive/index_pack.h"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
+#include "objects/internal/git_step.h"
 #include "objects/internal/prune/links.h"
 #include "objects/internal/read/object_sizes.h"
 
@@ -32,6 +34,26 @@ Error TrailingBytes() {
 Error TooLarge(std::uint64_t object_max) {
   return {Code::kInvalidArgument,
           "an object is larger than " + std::to_string(object_max) + " bytes"};
+}
+
+// A later Git has checks that our table lacks. They would refuse objects that the check in process
+// or another node has accepted, even in a restore. An earlier Git fails if it is given their ids.
+Result<std::string> WithoutLaterChecks(std::string option, env::ChildLauncher& children,
+                                       const GitPlace& place, const std::stop_token& cancelled) {
+  constexpr std::string_view kPrefix = "fsck.";
+  std::istringstream variables(
+      QUORATE_TRY(GitStep::Run(children, place, cancelled, {"help", "--config"}, "")));
+  for (std::string line; std::getline(variables, line);) {
+    if (!line.starts_with(kPrefix)) {
+      continue;
+    }
+    const std::string id = line.substr(kPrefix.size());
+    if (id != "skipList" &&
+        std::ranges::count(git::kFsckMessages, id, &git::FsckMessage::id) == 0) {
+      option += (option == "--strict" ? "=" : ",") + id + "=ignore";
+    }
+  }
+  return option;
 }
 
 bool IsError(std::string_view line) {
@@ -125,7 +147,9 @@ Result<std::unique_ptr<IndexPack>> IndexPack::Start(StoreContext& context, Check
   std::vector<std::string> arguments = {"index-pack", "--stdin", "--fix-thin"};
   GitPlace place = self->Place();
   if (checks != Checks::kNone) {
-    arguments.insert(arguments.end(), {"-v", levels.IndexPackOption()});
+    const std::string strict = QUORATE_TRY(
+        WithoutLaterChecks(levels.IndexPackOption(), context.children, place, cancelled));
+    arguments.insert(arguments.end(), {"-v", strict});
     GitPlace store = QUORATE_TRY(context.ForGit());
     self->hold_ = std::move(store.hold);
     place.alternates = {std::move(store.objects)};

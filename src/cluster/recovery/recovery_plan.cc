@@ -354,7 +354,8 @@ class RecoveryPlanner {
     if (usable.empty()) {
       return;
     }
-    const Candidate& chosen = FindBest(ChooseHistory(repository, usable));
+    const Candidates of_history = ChooseHistory(repository, usable);
+    const Candidate& chosen = FindBest(of_history);
     bool is_uncertain = false;
     for (const Candidate* one : usable) {
       is_uncertain = is_uncertain || HasCommitsOf(chosen, *one) == Containment::kUnknown;

@@ -57,6 +57,8 @@ class ArchiveFixture : public ::testing::Test {
   }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
     world_.wall.Start(std::nullopt, false);  // A new process does not know that the clock was set.
+    // It has also applied its log. Otherwise its first manifest could share an entry with older ones.
+    EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta(), {}));
     Archiver::Deps deps = DepsOf(world_, pool_);
     deps.trial = NewTrial();
     archiver_.emplace(

@@ -228,9 +228,11 @@ Result<RefListing> ListFolder(const GitFolder& folder) {
   return listing;
 }
 
-Result<RefListing> ListRemote(const SourceAddress& address) {
-  const std::string output = QUORATE_TRY(
-      RunGit(WithCredential(address, CallOutside({"ls-remote", "--symref", "--", address.text}))));
+Result<RefListing> ListRemote(const SourceAddress& address, const GitFolder& clone) {
+  // Outside of a repository, Git 2.47 crashes if the caller's settings have a refspec.
+  const GitCall call = CallOutside(
+      {"--git-dir=" + clone.git_dir.string(), "ls-remote", "--symref", "--", address.text});
+  const std::string output = QUORATE_TRY(RunGit(WithCredential(address, call)));
   RefListing listing;
   std::string head;
   for (const std::string_view line : Pieces(output)) {

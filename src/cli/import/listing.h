@@ -38,6 +38,6 @@ struct RefListing {
 
 Result<RefListing> ListFolder(const GitFolder& folder);
 // Does not know the types of the objects, nor a HEAD whose branch does not exist.
-Result<RefListing> ListRemote(const SourceAddress& address);
+Result<RefListing> ListRemote(const SourceAddress& address, const GitFolder& clone);
 
 }  // namespace quorate::cli

@@ -199,7 +199,7 @@ Status ListSource(ImportSource& source) {
   source.listing = QUORATE_TRY(ListFolder(source.folder));
   // A clone guesses a branch for a detached HEAD. Only a bundle knows no better.
   if (!source.address.is_path) {
-    RefListing remote = QUORATE_TRY(ListRemote(source.address));
+    RefListing remote = QUORATE_TRY(ListRemote(source.address, source.folder));
     if (!remote.head.empty()) {
       source.listing.head = remote.head;
     }
@@ -262,7 +262,7 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
 }
 
 Result<RefListing> ImportSource::ListAgain() const {
-  return address.is_path ? ListFolder(folder) : ListRemote(address);
+  return address.is_path ? ListFolder(folder) : ListRemote(address, folder);
 }
 
 }  // namespace quorate::cli

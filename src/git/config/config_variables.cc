@@ -162,6 +162,9 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("receive.certnonceseed", "signed pushes are not implemented"),
     Refused("receive.certnonceslop", "signed pushes are not implemented"),
     Refused("receive.denycurrentbranch", kWorkTree),
+    Refused("receive.fsck.badreffiletype", kNotImplemented),
+    Refused("receive.fsck.badrefname", kNotImplemented),
+    Refused("receive.fsck.largepathname", kNotImplemented),
     Refused("receive.fsck.skiplist", kMachine),
     Obeyed("receive.fsck.*", Type::kFsckSeverity),
     Refused("receive.keepalive", "the server decides it for all repositories"),
@@ -205,6 +208,7 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("uploadpackfilter.*", kUnknown),
 
     // The storage and maintenance of repositories.
+    Refused("bitmappseudomerge.*", kStorage),
     Refused("commitgraph.*", kStorage),
     Refused("feature.*", kStorage),
     Refused("gc.*", kStorage),

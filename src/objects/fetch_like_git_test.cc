@@ -221,6 +221,24 @@ class FetchLikeGitTest : public ObjectStoreFixture {
         .out;
   }
 
+  // In protocol 2, Git 2.39 acknowledges the parent of an earlier have, and Git 2.47 does not.
+  std::string WithoutImpliedAcks(std::string head, const git::FetchArguments& arguments) {
+    std::string earlier;
+    for (const git::ObjectId& have : arguments.haves) {
+      std::string ack;
+      git::AppendPacket(ack, "ACK " + have.ToHex() + "\n");
+      const bool is_implied = earlier.find("\nparent " + have.ToHex()) != std::string::npos;
+      if (const std::size_t at = head.find(ack);
+          !arguments.v0 && is_implied && at != std::string::npos) {
+        head.erase(at, ack.size());
+      }
+      if (have != objects_.unknown()) {
+        earlier += objects_.At(have).content;
+      }
+    }
+    return head;
+  }
+
   void Fetch(const History& history, Client& client, bool skewed) {
     const git::FetchArguments arguments = Choose(history, client);
     const std::string request = RenderRequest(GetParam(), arguments);
@@ -238,7 +256,9 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     }
     // Without multi_ack Git repeats its one acknowledgement for the parents of that commit.
     const bool acks_once = arguments.v0 && arguments.v0->acks == git::V0Choices::Acks::kSingle;
-    EXPECT_EQ(ours.head, acks_once ? WithFirstAckOnly(theirs.head) : theirs.head);
+    EXPECT_EQ(
+        WithoutImpliedAcks(ours.head, arguments),
+        WithoutImpliedAcks(acks_once ? WithFirstAckOnly(theirs.head) : theirs.head, arguments));
     EXPECT_EQ(ours.shallow, theirs.shallow);
     EXPECT_EQ(ours.unshallow, theirs.unshallow);
     EXPECT_EQ(Without(Without(theirs.sent, ours.sent), client.objects), std::set<git::ObjectId>());

@@ -33,7 +33,8 @@ settings.configure(
     ROOT_URLCONF=__name__,
     INSTALLED_APPS=["django.contrib.auth", "django.contrib.contenttypes", "oauth2_provider"],
     MIGRATION_MODULES=dict.fromkeys(["auth", "contenttypes", "oauth2_provider"]),
-    MIDDLEWARE=[f"{__name__}.log_in"],
+    # CommonMiddleware sets Content-Length. Without that, curl 8 takes the end of the connection for a truncation.
+    MIDDLEWARE=["django.middleware.common.CommonMiddleware", f"{__name__}.log_in"],
     PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],
     DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": str(folder / "db")}},
     OAUTH2_PROVIDER={

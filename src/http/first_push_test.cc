@@ -106,8 +106,10 @@ TEST_F(FirstPushTest, ARefusedOneLeavesNoRepositoryBehind) {
       {Deletion("refs/heads/main"), ""},
   };
   for (const Row& row : rows) {
-    EXPECT_THAT(Push({row.command}, row.pack), HasSubstr("\nng refs/")) << row.command;
-    EXPECT_FALSE(IsListed()) << row.command;
+    SCOPED_TRACE(row.command);
+    EXPECT_THAT(Push({row.command}, row.pack), HasSubstr("\nng refs/"));
+    // A task that still holds the repository delays its removal beyond the answer.
+    ServeUntil([this] { return !IsListed(); });
   }
 
   Push({Creation("refs/heads/main")}, one_.pack);

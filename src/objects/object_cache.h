@@ -41,6 +41,8 @@ struct ObjectCache {
   // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader and 0. A ForkMemory has null and a number.
   using IndexKey = std::pair<const void*, std::uint64_t>;
   LruMap<IndexKey, std::shared_ptr<const void>> indexes;
+  // See IsApproved(). There is room for about 9,000 files.
+  LruMap<std::string, bool> approved_files{2 << 20};
 
   // How many middle and large packs the stores may index in process at once, with up to 64 MiB each. `git index-pack`
   // gets the others, so none waits. Set before a store receives packs.

@@ -85,29 +85,6 @@ bool StagedPacks::IsHeld(const std::string& installed_name) const {
   });
 }
 
-bool ApprovedFiles::Contains(const std::vector<git::SpecialFile>& files,
-                             const git::FsckLevels& levels) const {
-  if (files.empty()) {
-    return true;
-  }
-  const MutexLock lock(mutex_);
-  return levels == levels_ && std::ranges::all_of(files, [this](const git::SpecialFile& file) {
-           return files_.contains(file);
-         });
-}
-
-void ApprovedFiles::Add(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels) {
-  constexpr std::size_t kFilesMax = 1024;
-  const MutexLock lock(mutex_);
-  if (files_.size() + files.size() > kFilesMax || levels != levels_) {
-    files_.clear();
-  }
-  levels_ = levels;
-  if (files.size() <= kFilesMax) {
-    files_.insert(files.begin(), files.end());
-  }
-}
-
 StoreContext::StoreContext(std::string root_directory, git::ObjectFormat object_format,
                            env::FileSystem& file_system, env::ChildLauncher& launcher,
                            env::Random& randomness, const ObjectStoreOptions& limits,

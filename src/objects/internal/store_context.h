@@ -16,7 +16,6 @@
 #include "env/child.h"
 #include "env/file_system.h"
 #include "env/random.h"
-#include "git/object/object_check.h"
 #include "git/object/object_id.h"
 #include "objects/damage_watch.h"
 #include "objects/internal/git_child.h"
@@ -75,21 +74,6 @@ class StagedPacks {
   std::set<Sha256Digest> old_;         // Those of named_ that the last ForgetOld() met.
 };
 
-// Remembers files that git accepted as .gitmodules or .gitattributes, so that it need not check
-// them for every push. A file is remembered together with its name, because valid attributes may be
-// invalid modules. Drops everything when it is full, and when a push is checked with other levels.
-// Safe from any thread.
-class ApprovedFiles {
- public:
-  bool Contains(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels) const;
-  void Add(const std::vector<git::SpecialFile>& files, const git::FsckLevels& levels);
-
- private:
-  mutable Mutex mutex_;
-  std::set<git::SpecialFile> files_;
-  git::FsckLevels levels_;  // The levels with which the files were checked.
-};
-
 struct StoreContext {
   StoreContext(std::string root_directory, git::ObjectFormat object_format,
                env::FileSystem& file_system, env::ChildLauncher& launcher, env::Random& randomness,
@@ -139,7 +123,6 @@ struct StoreContext {
   Repacker repack;
   StagedPacks staged_packs;
   std::atomic<int> unsynced_names{0};  // See PlaceStaged().
-  ApprovedFiles approved;
   LfsStore lfs{root, files, random, options.inline_bytes_max};
 
  private:

@@ -79,7 +79,7 @@ IndexedInProcess CheckAndIndex(StoreContext& context, const git::FsckLevels& lev
   if (!checked || !std::ranges::all_of(checked->objects, agrees)) {
     return {};
   }
-  if (!context.approved.Contains(checked->special_files, levels)) {
+  if (!IsApproved(*context.cache, checked->special_files, levels)) {
     return {.unapproved = std::move(checked->special_files)};
   }
   return {.pack = WriteQuarantine(context, pack, std::move(checked->objects), std::move(bases)),

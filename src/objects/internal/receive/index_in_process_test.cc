@@ -152,6 +152,31 @@ TEST_P(IndexInProcessTest, GitChecksEachSettingsFileOnce) {
   }
 }
 
+TEST_P(IndexInProcessTest, AnApprovalHoldsInOtherStoresThatHaveTheFile) {
+  git::PackBuilder sound(GetParam());
+  const git::ObjectId file = sound.Blob("* text\n");
+  sound.Tree({{"100644", ".gitattributes", file}});
+  EXPECT_TRUE(NeedsGit(sound.Finish()));
+  receiver_.reset();
+  store_ = OpenCounted(directory_.path() + "/2");
+
+  EXPECT_FALSE(NeedsGit(sound.Finish()));
+  git::PackBuilder without_file(GetParam());
+  without_file.Tree({{"160000", ".gitattributes", file}});
+  EXPECT_THAT(Refusal(without_file.Finish()), testing::HasSubstr("gitattributesMissing"));
+}
+
+TEST_P(IndexInProcessTest, AnApprovalHoldsOnlyForItsLevels) {
+  git::PackBuilder bad(GetParam());
+  bad.Tree({{"100644", ".gitmodules", bad.Blob("[submodule \"a\"]\npath = a\nurl = -x\n")}});
+  const auto lenient =
+      store_->NewReceiver({}, {.fsck_objects = true, .changes = {{"gitmodulesUrl", "ignore"}}});
+  ASSERT_TRUE(lenient->Write(bad.Finish()));
+  ASSERT_TRUE(lenient->Finish());
+
+  EXPECT_THAT(Refusal(bad.Finish()), testing::HasSubstr("gitmodulesUrl"));
+}
+
 TEST_P(IndexInProcessTest, ADropIsNoticedBeforeAndAfterTheCheck) {
   const auto pack = Receive(Branch().Finish()).value();
   ASSERT_TRUE(store_->Drop(Lsn{2}, first_.commit.raw()));

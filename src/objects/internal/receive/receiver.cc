@@ -124,7 +124,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishSmall() {
   if (!checked) {
     return checked.error();
   }
-  if (!context_.approved.Contains(checked->special_files, levels_)) {
+  if (!IsApproved(*context_.cache, checked->special_files, levels_)) {
     return FinishByGit(checked->special_files);
   }
   ReportChecked(checked->warnings);
@@ -157,7 +157,7 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishByGit(
   QUORATE_TRY(Spill());
   Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
   if (pack && warnings_.empty() && !unapproved.empty()) {
-    context_.approved.Add(unapproved, levels_);
+    Approve(*context_.cache, unapproved, levels_);
   }
   return pack;
 }

@@ -6,8 +6,10 @@
 #include <limits>
 #include <utility>
 
+#include "base/digest.h"
 #include "git/object/object_check.h"
 #include "git/object/parsed_object.h"
+#include "objects/object_cache.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -66,8 +68,13 @@ Result<SmallPackObjects> SmallCheck::Run() {
     for (const git::Reference& reference : checked.references) {
       QUORATE_TRY(CheckReference(reference));
     }
-    small.special_files.insert(small.special_files.end(), checked.special_files.begin(),
-                               checked.special_files.end());
+    for (const git::SpecialFile& file : checked.special_files) {
+      // A submodule of that name needs no object here, but another store may have had it approved.
+      if (!CheckReference({file.id, git::ObjectType::kBlob})) {
+        return Error(Code::kResourceExhausted, "a settings file is not a blob");
+      }
+      small.special_files.push_back(file);
+    }
     small.warnings.insert(small.warnings.end(), checked.warnings.begin(), checked.warnings.end());
   }
   small.bases = std::move(bases_);
@@ -133,6 +140,11 @@ Result<git::Object> Existing(const git::ObjectId& id, Result<std::optional<git::
                 : Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
 }
 
+// Valid attributes may be invalid modules, so the name counts.
+std::string ApprovalKey(const git::SpecialFile& file, const std::string& option) {
+  return Sha256(file.id.ToHex() + std::string(file.name) + option).ToHex();
+}
+
 }  // namespace
 
 git::FindBase StoreBases(ObjectReader& reader) {
@@ -152,6 +164,23 @@ Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLe
                                         const PackReceiver::FindPending& pending,
                                         std::vector<git::UnpackedObject>* bases) {
   return SmallCheck(context, levels, pack, pending, bases).Run();
+}
+
+bool IsApproved(ObjectCache& cache, const std::vector<git::SpecialFile>& files,
+                const git::FsckLevels& levels) {
+  const std::string option = files.empty() ? "" : levels.IndexPackOption();
+  return std::ranges::all_of(files, [&](const git::SpecialFile& file) {
+    return cache.approved_files.Find(ApprovalKey(file, option)).has_value();
+  });
+}
+
+void Approve(ObjectCache& cache, const std::vector<git::SpecialFile>& files,
+             const git::FsckLevels& levels) {
+  const std::string option = levels.IndexPackOption();
+  for (const git::SpecialFile& file : files) {
+    const std::string key = ApprovalKey(file, option);
+    cache.approved_files.Insert(key, true, 2 * key.size());
+  }
 }
 
 }  // namespace quorate::objects::internal

@@ -28,10 +28,17 @@ git::FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
 // that it refers to must be in the pack, in the store or `pending`, and have the right type. Fails
-// like ReadPack(). The caller limits the number of objects. `bases` gets the objects that complete a thin pack.
+// like ReadPack(); kResourceExhausted means that Git must judge the pack. The caller limits the number
+// of objects. `bases` gets the objects that complete a thin pack.
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
                                         const PackReceiver::FindPending& pending,
                                         std::vector<git::UnpackedObject>* bases = nullptr);
+
+// Whether Git has accepted all these files under these names and levels, in any store of the node.
+bool IsApproved(ObjectCache& cache, const std::vector<git::SpecialFile>& files,
+                const git::FsckLevels& levels);
+void Approve(ObjectCache& cache, const std::vector<git::SpecialFile>& files,
+             const git::FsckLevels& levels);
 
 }  // namespace quorate::objects::internal

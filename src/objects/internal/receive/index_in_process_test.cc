@@ -117,6 +117,19 @@ TEST_P(IndexInProcessTest, GitGetsWhatDoesNotFit) {
   EXPECT_FALSE(NeedsGit(Branch().Finish()));
 }
 
+TEST_P(IndexInProcessTest, GitChecksAVeryLargeTree) {
+  std::string entries;
+  for (const std::size_t mebibytes : {3U, 5U}) {
+    while (entries.size() < mebibytes << 20) {
+      const std::string name = std::to_string(10'000'000 + entries.size()) + text_;
+      entries += git::TreeContent({{"100644", name, first_.blob}});
+    }
+    git::PackBuilder builder = Branch();
+    builder.Add(git::ObjectType::kTree, entries);
+    EXPECT_EQ(NeedsGit(builder.Finish()), mebibytes == 5);
+  }
+}
+
 TEST_P(IndexInProcessTest, TheBasesTogetherMustFit) {
   git::PackBuilder builder = Branch();
   for (const char letter : {'a', 'b'}) {

@@ -15,6 +15,10 @@ namespace quorate::objects::internal {
 namespace {
 
 constexpr std::size_t kMemoryBytesMax = 16 << 20;
+// The check of a tree, commit or tag takes up to six times its size.
+constexpr std::size_t kParsedBytesMax = 4 << 20;
+// Beyond this, objects of the store are looked up each time.
+constexpr std::size_t kKnownMax = 200'000;
 // Git applies no shorter delta. ReadPack() does, because a log may already have one.
 constexpr std::uint64_t kGitDeltaBytesMin = 4;
 
@@ -33,6 +37,7 @@ class SmallCheck {
  private:
   Result<git::Object> FindBase(const git::ObjectId& id, std::size_t size_max);
   void TrustEntries(const git::Object& tree);
+  Result<git::ObjectType> FindType(const git::ObjectId& id);
   Status CheckReference(const git::Reference& reference);
 
   StoreContext& context_;
@@ -59,6 +64,9 @@ Result<SmallPackObjects> SmallCheck::Run() {
   for (const git::UnpackedObject& object : small.objects) {
     if (object.stored.base && object.stored.size < kGitDeltaBytesMin) {
       return Error(Code::kInvalidArgument, "bad pack: a delta is too short");
+    }
+    if (object.type != git::ObjectType::kBlob && object.content.size() > kParsedBytesMax) {
+      return Error(Code::kResourceExhausted, "an object is too large to be checked in memory");
     }
     known_.insert_or_assign(object.id, object.type);
   }
@@ -101,7 +109,7 @@ Result<git::Object> SmallCheck::FindBase(const git::ObjectId& id, std::size_t si
 // large directory arrives as a delta on the old version. So its unchanged files need no look-up.
 void SmallCheck::TrustEntries(const git::Object& tree) {
   std::string_view rest = tree.content;
-  while (!rest.empty()) {
+  while (!rest.empty() && known_.size() < kKnownMax) {
     const Result<git::TreeEntry> entry = git::TakeTreeEntry(context_.format, rest);
     if (!entry) {
       return;
@@ -112,24 +120,29 @@ void SmallCheck::TrustEntries(const git::Object& tree) {
   }
 }
 
-Status SmallCheck::CheckReference(const git::Reference& reference) {
-  auto known = known_.find(reference.id);
-  if (known == known_.end()) {
-    const git::Object* const pending = pending_ ? pending_(reference.id) : nullptr;
-    const std::optional<ObjectHead> head =
-        pending != nullptr ? ObjectHead{pending->type, pending->content.size()}
-                           : QUORATE_TRY(context_.reader.FindHead(reference.id));
-    if (!head) {
-      return Error(Code::kInvalidArgument,
-                   "did not receive expected object " + reference.id.ToHex());
-    }
-    known = known_.emplace(reference.id, head->type).first;
+Result<git::ObjectType> SmallCheck::FindType(const git::ObjectId& id) {
+  if (const auto known = known_.find(id); known != known_.end()) {
+    return known->second;
   }
-  if (known->second != reference.type) {
+  if (const git::Object* const pending = pending_ ? pending_(id) : nullptr) {
+    return pending->type;
+  }
+  const std::optional<ObjectHead> head = QUORATE_TRY(context_.reader.FindHead(id));
+  if (!head) {
+    return Error(Code::kInvalidArgument, "did not receive expected object " + id.ToHex());
+  }
+  if (known_.size() < kKnownMax) {
+    known_.emplace(id, head->type);
+  }
+  return head->type;
+}
+
+Status SmallCheck::CheckReference(const git::Reference& reference) {
+  const git::ObjectType type = QUORATE_TRY(FindType(reference.id));
+  if (type != reference.type) {
     return Error(Code::kInvalidArgument, "object " + reference.id.ToHex() + ": expected type " +
                                              std::string(git::TypeName(reference.type)) +
-                                             ", found " +
-                                             std::string(git::TypeName(known->second)));
+                                             ", found " + std::string(git::TypeName(type)));
   }
   return Ok();
 }

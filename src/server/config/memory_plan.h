@@ -13,7 +13,8 @@ struct MemoryPlan {
   std::uint64_t object_cache = 0;
   std::uint64_t bitmap_indexes = 0;
   std::uint64_t advertisement_cache = 0;
-  std::uint64_t requests = 0;  // With their processes.
+  std::uint64_t requests = 0;   // With their processes.
+  std::uint64_t indexings = 0;  // A number: see objects::ObjectCache::indexings_max.
 };
 
 // `usable_bytes` is the memory of the machine or container.

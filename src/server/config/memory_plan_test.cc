@@ -22,5 +22,16 @@ TEST(MemoryPlanTest, ASmallBudgetShrinksOnlyCachesThatWereNotChosen) {
   EXPECT_EQ(PlanMemory(config, 16ULL << 30).requests, 128U << 20);
 }
 
+TEST(MemoryPlanTest, IndexingsAndBitmapsLeaveRoomForTheNode) {
+  Config config;
+  for (config.memory_bytes = 256 << 20; config.memory_bytes < 1LL << 40; config.memory_bytes *= 2) {
+    const MemoryPlan plan = PlanMemory(config, 0);
+    const std::uint64_t promised = plan.object_cache + plan.advertisement_cache + plan.requests +
+                                   plan.bitmap_indexes + plan.indexings * (64 << 20);
+    EXPECT_LE(promised + (64 << 20), plan.budget);
+    EXPECT_EQ(plan.indexings > 0, plan.budget >= 512 << 20);
+  }
+}
+
 }  // namespace
 }  // namespace quorate::server

@@ -32,7 +32,7 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.objects.allocation_bytes_max = memory.budget / 2;  // A delta needs its base, too.
   options.objects.cache =
       std::make_shared<objects::ObjectCache>(memory.object_cache, memory.bitmap_indexes);
-  options.objects.cache->indexings_max = memory.budget / (512 << 20);  // An eighth of the budget.
+  options.objects.cache->indexings_max = memory.indexings;
   options.prune_grace = std::chrono::days(config.prune_days);
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);

@@ -60,9 +60,16 @@ Result<bool> MustWaitForFork(cluster::Node& node, const RequestContext& context,
 
 }  // namespace
 
-Awaitable<Status> AwaitNoInheritedObjects(const Services& services, cluster::Repository& repository,
-                                          std::chrono::seconds extra) {
+Awaitable<Status> AwaitNoInheritedObjects(const Services& services,
+                                          cluster::Repository& repository) {
   constexpr std::chrono::milliseconds kPollInterval(100);
+  if (!repository.objects().has_inherited_objects()) {
+    co_return Ok();
+  }
+  auto measure = [&repository] { return repository.objects().Measure(); };
+  const Result<objects::StoreFigures> store =
+      co_await net::OnPool(services.deps.git, std::move(measure));
+  const std::chrono::seconds extra = TimeForNewFork(store ? *store : objects::StoreFigures());
   const auto polls_max = (std::chrono::minutes(1) + extra) / kPollInterval;
   asio::steady_timer pause(co_await asio::this_coro::executor);
   for (int look = 0; repository.objects().has_inherited_objects(); ++look) {
@@ -87,11 +94,7 @@ Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestCon
   if (!waits || !*waits) {
     co_return waits ? Ok() : Status(waits.error());
   }
-  auto measure = [&repository] { return repository.objects().Measure(); };
-  const Result<objects::StoreFigures> store =
-      co_await net::OnPool(services.deps.git, std::move(measure));
-  const std::chrono::seconds extra = TimeForNewFork(store ? *store : objects::StoreFigures());
-  co_return co_await AwaitNoInheritedObjects(services, repository, extra);
+  co_return co_await AwaitNoInheritedObjects(services, repository);
 }
 
 Status CheckForkIsWritable(const Services& services, const RequestContext& context,

@@ -4,8 +4,6 @@
 // wait until housekeeping has removed the inherited objects, unless the caller could fetch them from the origin.
 #pragma once
 
-#include <chrono>
-
 #include "base/result.h"
 #include "net/asio.h"
 #include "service/request_context.h"
@@ -13,12 +11,11 @@
 
 namespace quorate::service {
 
-// Returns when this replica has no inherited objects. kUnavailable: after a minute and `extra`, or the repository closes.
-Awaitable<Status> AwaitNoInheritedObjects(const Services& services, cluster::Repository& repository,
-                                          std::chrono::seconds extra = {});
+// Returns when this replica has no inherited objects. kUnavailable: after a time that grows with its size, or it closes.
+Awaitable<Status> AwaitNoInheritedObjects(const Services& services,
+                                          cluster::Repository& repository);
 
-// Call one of these before a write looks at objects. The first waits as long as the size of the fork needs. The second fails
-// instead of waiting, and blocks.
+// Call one of these before a write looks at objects. The second fails instead of waiting, and blocks.
 Awaitable<Status> AwaitForkIsWritable(const Services& services, const RequestContext& context,
                                       cluster::Repository& repository);
 Status CheckForkIsWritable(const Services& services, const RequestContext& context,

@@ -18,7 +18,7 @@ namespace quorate::service {
 bool NeedsGuard(const cluster::Repository& repository);
 
 // `request` is the whole body of a fetch. Returns an object that the client asks for and must not get. A new fork may
-// have to finish removing inherited objects first: this waits a minute at most. Errors are those of ReadRepository().
+// have to finish removing inherited objects first. Errors are those of ReadRepository() and AwaitNoInheritedObjects().
 Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& services,
                                                                 cluster::Repository& repository,
                                                                 std::string_view request);

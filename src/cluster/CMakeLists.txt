@@ -50,6 +50,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
     housekeeping/missed_purges.h
+    housekeeping/new_forks.h
     housekeeping/object_tasks.h
     housekeeping/upkeep_due.h
     housekeeping/upkeep_sweep.h
@@ -192,6 +193,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
     housekeeping/missed_purges.cc
+    housekeeping/new_forks.cc
     housekeeping/object_tasks.cc
     housekeeping/upkeep_due.cc
     housekeeping/upkeep_sweep.cc

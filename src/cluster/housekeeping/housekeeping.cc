@@ -37,7 +37,8 @@ Housekeeping::Housekeeping(Deps deps)
       runs_(deps_.env.metrics.GetCounter("quorate_upkeep_runs_total", "Completed repacks.", {})),
       failures_(
           deps_.env.metrics.GetCounter("quorate_upkeep_failures_total", "Failed repacks.", {})),
-      strand_(deps_.env.storage.NewStrand()) {
+      strand_(deps_.env.storage.NewStrand()),
+      new_forks_(deps_.env, deps_.catalog, [this](Partition& fork) { return Prune(fork); }) {
 }
 
 void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
@@ -47,6 +48,9 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
     NoteOutcome(now);
   }
   ForgetClosed(open);
+  if (deps_.prunes()) {
+    new_forks_.Poll(open);
+  }
   const bool reconsiders = reconsiders_.exchange(false);
   nanoseconds longest_wait(0);
   int looks = 0;
@@ -64,6 +68,7 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
 }
 
 void Housekeeping::Stop() {
+  new_forks_.Stop();
   env::AwaitOn(*strand_, [] {});
 }
 
@@ -123,7 +128,7 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
                                                  now - *seen.prune_due < kAwakeForLeader);
   const bool has_failed = seen.failures > 0 && now < seen.not_before;
   const bool stays_awake =
-      (running_ && last_ == partition.id()) ||
+      (running_ && last_ == partition.id()) || new_forks_.HasJob(partition.id()) ||
       (!has_failed && awake_ < kAwakeForUpkeepMax && (awaits_pruning || seen.repacks_left > 0));
   partition.AnswerUpkeepRequests(requests, stays_awake);
   awake_ += stays_awake ? 1 : 0;
@@ -145,19 +150,13 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
   std::ranges::sort(open, {}, [this](const std::shared_ptr<Partition>& partition) {
     return std::pair(partition->id() <= last_, partition->id());
   });
-  for (const std::shared_ptr<Partition>& partition : open) {
-    if (GoesFirst(*partition)) {
-      Start(partition, /*prunes=*/true);
-      return;
-    }
-  }
   if (now < pause_until_) {
     return;
   }
   int looks = 0;
   for (const std::shared_ptr<Partition>& partition : open) {
     Seen& seen = seen_[partition->id()];
-    if (now < seen.not_before) {
+    if (now < seen.not_before || new_forks_.HasJob(partition->id())) {
       continue;
     }
     const bool prunes = MayPrune(*partition, seen);
@@ -168,20 +167,9 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
   }
 }
 
-// Once for each entry: a fork without references keeps its inherited objects, and must not take every turn.
-bool Housekeeping::GoesFirst(Partition& partition) {
-  if (!partition.has_objects() || !partition.objects().has_inherited_objects() || !deps_.prunes()) {
-    return false;
-  }
-  const auto status = partition.transactions().status();
-  Seen& seen = seen_[partition.id()];
-  return status.leading && seen.failures == 0 &&
-         std::exchange(seen.hurried, status.applied) != status.applied;
-}
-
 bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
   return deps_.prunes() && partition.has_objects() && partition.transactions().status().leading &&
-         (seen.prune_due || partition.objects().has_inherited_objects());
+         seen.prune_due;
 }
 
 bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now) {
@@ -212,19 +200,15 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
   last_ = partition->id();
   outcome_ = Outcome();
   strand_->Post([this, partition = std::move(partition), prunes]() mutable {
-    const bool is_new_fork = partition->objects().has_inherited_objects();
-    nanoseconds begun = deps_.env.clock.Monotonic();
+    const nanoseconds begun = deps_.env.clock.Monotonic();
     if (prunes) {
-      Prune(*partition);
+      const Status pruned = Prune(*partition);
+      outcome_->pruned = pruned.has_value();
+      outcome_->failed = !pruned && pruned.error().code() != Code::kNotLeader;
     }
-    begun = is_new_fork ? deps_.env.clock.Monotonic() : begun;
-    // It has the packs of its origin, and is repacked when that is due, if it lives so long.
-    const bool is_ready_fork = is_new_fork && !partition->objects().has_inherited_objects();
-    if (!is_ready_fork && begun >= pause_until_) {
-      Repack(*partition);
-      const nanoseconds ended = deps_.env.clock.Monotonic();
-      pause_until_ = ended + kPauseShare * (ended - begun);
-    }
+    Repack(*partition);
+    const nanoseconds ended = deps_.env.clock.Monotonic();
+    pause_until_ = ended + kPauseShare * (ended - begun);
     partition.reset();
     running_ = false;
   });
@@ -256,14 +240,13 @@ Status Housekeeping::TryPrune(Partition& partition) const {
 }
 
 // The bytes go with the next repack, on every node.
-void Housekeeping::Prune(Partition& partition) {
-  const Status pruned = CatchExceptions([&] { return TryPrune(partition); });
-  outcome_->pruned = pruned.has_value();
+Status Housekeeping::Prune(Partition& partition) const {
+  Status pruned = CatchExceptions([&] { return TryPrune(partition); });
   if (!pruned && pruned.error().code() != Code::kNotLeader) {
-    outcome_->failed = true;
     deps_.env.logger.Warn("objects not removed", {{"partition", partition.id().value},
                                                   {"reason", pruned.error().ToString()}});
   }
+  return pruned;
 }
 
 void Housekeeping::Repack(Partition& partition) {

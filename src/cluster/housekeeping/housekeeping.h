@@ -3,7 +3,7 @@
 //
 // One store at a time on each node, with low priority, and with a pause after each job that is some
 // times as long as the job was. So housekeeping takes a small share of one processor, whatever the load.
-// Only the pruning of a new fork ignores the pause, because pushes wait for it.
+// Only NewForks works beside that, because pushes wait for it.
 //
 // A replica stays awake while it waits for pruning or for the erasure of removed objects (Partition::awaits_upkeep()).
 // After a failure it may sleep, and the sweep opens it again.
@@ -22,6 +22,7 @@
 
 #include "base/ids.h"
 #include "cluster/common/node_env.h"
+#include "cluster/housekeeping/new_forks.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 #include "env/strand.h"
@@ -63,7 +64,6 @@ class Housekeeping {
     std::chrono::nanoseconds since{};  // When it was first seen.
     std::chrono::nanoseconds not_before{};
     bool done = false;  // Nothing to gain until something else is applied.
-    Lsn hurried{};      // The applied entry at which it last went first as a new fork.
     int failures = 0;   // In a row.
     std::optional<std::chrono::nanoseconds> repack_due{};  // Since when.
     std::optional<std::chrono::nanoseconds> prune_due{};   // The same.
@@ -84,18 +84,18 @@ class Housekeeping {
   void Review(Partition& partition, std::chrono::nanoseconds now, int& looks);
   bool IsPruneDue(Partition& partition) const;
   void Choose(std::vector<std::shared_ptr<Partition>> open, std::chrono::nanoseconds now);
-  bool GoesFirst(Partition& partition);
   bool MayPrune(Partition& partition, const Seen& seen) const;
   bool IsRepackDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
   void Start(std::shared_ptr<Partition> partition, bool prunes);
   Status TryPrune(Partition& partition) const;
-  void Prune(Partition& partition);
+  Status Prune(Partition& partition) const;
   void Repack(Partition& partition);
 
   const Deps deps_;
   env::Counter& runs_;
   env::Counter& failures_;
   const std::unique_ptr<env::Strand> strand_;
+  NewForks new_forks_;
 
   // Used by Poll() alone.
   std::map<PartitionId, Seen> seen_;

@@ -21,7 +21,7 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kCore, {"core", core, kNeverBlocks}},  // sequencer and Raft
       {Tasks::kLog, {"log", 1}},                     // the log writer, for which every push waits
       {Tasks::kStorage, {"storage", StorageThreads(p)}},   // apply, sync, repack, opening
-      {Tasks::kRemote, {"remote", 12}},                    // waits for other nodes
+      {Tasks::kRemote, {"remote", 14}},                    // waits for other nodes
       {Tasks::kWatch, {"watch", cluster::kWatchThreads}},  // works while a disk hangs
       {Tasks::kGit, {"git", p + 14}},                      // mostly waits for children and disks
       {Tasks::kCache, {"cache", 4}},                       // the pack cache, whose disk may be slow

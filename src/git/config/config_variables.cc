@@ -208,7 +208,6 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("uploadpackfilter.*", kUnknown),
 
     // The storage and maintenance of repositories.
-    Refused("bitmappseudomerge.*", kStorage),
     Refused("commitgraph.*", kStorage),
     Refused("feature.*", kStorage),
     Refused("gc.*", kStorage),

@@ -68,7 +68,8 @@ TEST(ConfigVariablesTest, EachVariableThatGitKnowsIsObeyedAndDocumentedOrRefused
   ASSERT_GT(documented.size(), 20U);
   for (const std::string& name : names) {
     const std::string refusal = Refusal(name, kNoValue);
-    if (name.starts_with("gitweb.")) {
+    // Git 2.39 lacks the second section, so earlier releases have stored its variables.
+    if (name.starts_with("gitweb.") || name.starts_with("bitmappseudomerge.")) {
       EXPECT_EQ(refusal, "") << name;
     } else if (refusal.find(" must be ") == std::string::npos) {
       EXPECT_NE(refusal.find(" cannot be set: "), std::string::npos) << name;

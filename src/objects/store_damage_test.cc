@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/testing/seeds.h"
 #include "objects/damage_watch.h"
 #include "objects/derived_indexes.h"
 #include "objects/query_source.h"
@@ -265,6 +266,9 @@ TEST_P(StoreDamageTest, TheCheckFollowsATreeThatIsTooLargeForMemory) {
 }
 
 TEST_P(StoreDamageTest, AShortageOfDescriptorsIsNoDamage) {
+  if (kSanitized) {
+    GTEST_SKIP() << "UBSan needs a pipe to check an object's type";
+  }
   rlimit limit{};
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &limit), 0);
   const rlimit none{.rlim_cur = 0, .rlim_max = limit.rlim_max};

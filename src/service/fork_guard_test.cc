@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "git/protocol/pkt_line.h"
 #include "service/commands/fork.h"
 #include "service/commands/import_state.h"
+#include "service/fetch/fetch_guard.h"
 #include "service/testing/service_world.h"
 
 namespace quorate::service {
@@ -46,6 +48,20 @@ TEST_F(ForkGuardTest, AForkWithoutReferencesHasNoObjects) {
 
   EXPECT_NE(Verdict(Push(bob_, "refs/heads/x", Commit("x", {secret_.commit}))), "ok");
   EXPECT_EQ(Verdict(Push(bob_, "refs/heads/x", secret_)), "ok");
+}
+
+TEST_F(ForkGuardTest, AForkThatAwaitsItsFirstReferenceRefusesEveryWant) {
+  ASSERT_EQ(Verdict(Push(ann_, "refs/embargo/fix", secret_)), "ok");
+  ASSERT_TRUE(world_.node->Fork(
+      {.from = "team/tool", .to = "fork", .actor = "ann", .stage_refs = [](auto&&...) -> Status {
+         return Ok();
+       }}));
+  repository_ = world_.Find("fork").value();
+  ASSERT_TRUE(repository_->objects().has_inherited_objects());
+  std::string request;
+  git::AppendPacket(request, "want " + secret_.commit.ToHex() + "\n");
+
+  EXPECT_EQ(Run(FindRefusedWant(services(), *repository_, request)).value(), secret_.commit);
 }
 
 }  // namespace

@@ -60,11 +60,14 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
       unshallowed.insert(claim.id);
     }
   }
+  bool is_empty_fork = false;
   auto forget_tips = [&](const RepositoryView& view) -> Result<bool> {
     if (!objects.has_inherited_objects() && std::ranges::none_of(wants, is_dropped)) {
       return true;  // Usually, so the references need not be read.
     }
+    is_empty_fork = objects.has_inherited_objects();
     QUORATE_TRY(view.snapshot.ForEachRef(view.info.id, "", [&](const txn::Ref& ref) {
+      is_empty_fork = is_empty_fork && !ref.value.symref.empty();
       wants.erase(ref.value.id);
       unshallowed.erase(ref.value.id);
       return !wants.empty() || !unshallowed.empty();
@@ -74,6 +77,9 @@ Awaitable<Result<std::optional<git::ObjectId>>> FindRefusedWant(const Services& 
   const Result<bool> read = co_await ReadRepository(services, repository, std::move(forget_tips));
   if (!read) {
     co_return read.error();
+  }
+  if (is_empty_fork && !wants.empty()) {  // Housekeeping leaves it alone, so a wait would not end.
+    co_return std::optional(*wants.begin());
   }
   if (!wants.empty() || !unshallowed.empty()) {
     const Status ready = co_await AwaitNoInheritedObjects(services, repository);

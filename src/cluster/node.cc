@@ -169,7 +169,6 @@ void Node::Impl::Stop() {
     syncer_->Stop();
     local_tasks_.Stop();
     scanning_.Stop();
-    housekeeping_->Stop();
     static_cast<void>(clock_watch_->Save());  // Otherwise the reading is some minutes older.
     NoteOthersInMarks();
     MarkVolumes();
@@ -182,6 +181,9 @@ void Node::Impl::Stop() {
   meta_tasks_.Stop();
   confirming_.Stop();
   sweeping_.Stop();
+  if (housekeeping_ != nullptr) {
+    housekeeping_->Stop();
+  }
   if (others_ != nullptr) {
     others_->Stop();  // Its last calls may use the meta partition.
   }

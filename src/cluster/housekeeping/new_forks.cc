@@ -19,6 +19,9 @@ void NewForks::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
     }
     if (const auto status = fork->transactions().status(); status.leading) {
       const std::optional<CatalogRecord> record = catalog_.Find(fork->id());
+      if (record && record->state == CatalogRecord::State::kCreating) {
+        continue;  // Its creator may be pruning it, and a second job would read the whole history.
+      }
       const PartitionId origin = record ? record->identity.forked_from : PartitionId{};
       led[fork->id()] = {{.id = fork->id(), .origin = origin, .fork = fork}, status.applied};
     }

@@ -21,7 +21,9 @@ keeps_push() {
   fi
 }
 
-printf '[unsafe]\nfault_points = "txn.before_apply=crash"\n' >"$work/crash"
+# Only the repository stalls: the catalog may get an entry at any time.
+printf '[unsafe]\nfault_points = "txn.before_apply=files:%s"\n' "$work" >"$work/stalls"
+stall=$work/txn.before_apply:2
 
 # The ports stay, because a new address is a change of the catalog.
 # The log has the objects of a small push. A large one waits beside the store.
@@ -33,9 +35,10 @@ for bytes in 10 3000000; do
     start_member $learner && eventually has_copy $learner && eventually caught_up &&
     halt $voter && cp -a "$work/data-$voter" snapshot && start_member $voter &&
     on $learner repo list && eventually caught_up && halt $learner &&
-    start_member $learner --config "$work/crash" && eventually serves $learner main &&
+    start_member $learner --config "$work/stalls" && eventually serves $learner main && exec 9>"$stall" && flock 9 &&
     head -c $bytes /dev/urandom >w/file && git -C w add file && test_commit w last && git -C w push --quiet "${url_of[$voter]}/tool.git" main &&
-    ended $learner && halt $voter && rm -r "$work/data-$voter" && mv snapshot "$work/data-$voter" &&
+    eventually test -s "$stall" && kill -9 "${pid[$learner]}" && ended $learner && exec 9>&- &&
+    halt $voter && rm -r "$work/data-$voter" && mv snapshot "$work/data-$voter" &&
     for _ in 1 2; do start_member $voter && serves $voter main^ && halt $voter || return 1; done'
 
   test_expect_success 'the recovery needs no choice, and keeps the push' '

@@ -12,17 +12,19 @@ namespace {
 
 constexpr std::string_view kHexDigits = "0123456789abcdef";
 
+// A table, because the digits of object ids defeat the prediction of branches.
 int HexValue(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  if (c >= 'a' && c <= 'f') {
-    return c - 'a' + 10;
-  }
-  if (c >= 'A' && c <= 'F') {
-    return c - 'A' + 10;
-  }
-  return -1;
+  static constexpr std::array<int, 256> kValues = [] {
+    constexpr std::string_view kCapitals = "0123456789ABCDEF";
+    std::array<int, 256> values{};
+    values.fill(-1);
+    for (std::size_t i = 0; i < kHexDigits.size(); ++i) {
+      values[static_cast<unsigned char>(kHexDigits[i])] = static_cast<int>(i);
+      values[static_cast<unsigned char>(kCapitals[i])] = static_cast<int>(i);
+    }
+    return values;
+  }();
+  return kValues[static_cast<unsigned char>(c)];
 }
 
 template <class T>

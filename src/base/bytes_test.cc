@@ -28,7 +28,9 @@ TEST(BytesTest, HexRoundTripsAndRefusesWhatIsNotHex) {
   EXPECT_EQ(HexEncode(std::string_view("\x00\x7f\xff", 3)), "007fff");
   EXPECT_EQ(HexDecode("007fFF"), std::string("\x00\x7f\xff", 3));
   EXPECT_EQ(HexDecode("0"), std::nullopt);
-  EXPECT_EQ(HexDecode("0g"), std::nullopt);
+  for (const char beside_digits : std::string_view("/:@G`g\xff")) {
+    EXPECT_EQ(HexDecode(std::string{'0', beside_digits}), std::nullopt);
+  }
 }
 
 TEST(BytesTest, PrintableEscapesControlBytesAndCuts) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -108,11 +109,15 @@ Result<std::string> ObjectNames::Read(std::uint8_t first) const {
     }
     found.push_back(std::move(names));
   }
+  std::ranges::sort(found, std::greater(), [](const std::string& names) { return names.size(); });
   std::vector<std::string_view> all;
   for (const std::string& names : found) {
     std::ranges::copy(Split(names, name_size_), std::back_inserter(all));
   }
-  std::ranges::sort(all);
+  // Most names are those of the largest pack, which has them in order.
+  const auto others = std::ranges::is_sorted_until(all);
+  std::sort(others, all.end());
+  std::ranges::inplace_merge(all, others);
   all.erase(std::unique(all.begin(), all.end()), all.end());
   return Join(all, name_size_);
 }

@@ -75,10 +75,18 @@ Result<std::shared_ptr<const NameSet>> ReadBeyondBottom(StoreContext& context, c
   QUORATE_TRY(context.damage.Reported(VerifyChecksum(context.files, context.format, index)));
   const NameSet all(context.format,
                     QUORATE_TRY(ObjectNames(context.files, context.format, {index}).ReadAll()));
+  if (bottom == nullptr) {
+    return std::make_shared<const NameSet>(all);
+  }
   std::string beyond;
+  std::size_t next = 0;  // The largest pack has nearly the same names, and so needs few searches.
   for (std::size_t i = 0; i < all.count(); ++i) {
-    if (bottom == nullptr || !bottom->Contains(all.At(i))) {
-      beyond += all.At(i);
+    const std::string_view name = all.At(i);
+    const bool is_next = next < bottom->count() && bottom->At(next) == name;
+    if (const std::size_t found = is_next ? next : bottom->Find(name); found != NameSet::kNone) {
+      next = found + 1;
+    } else {
+      beyond += name;
     }
   }
   return std::make_shared<const NameSet>(context.format, std::move(beyond));

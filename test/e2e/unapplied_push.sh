@@ -10,6 +10,8 @@ serves() { same "$(git ls-remote "${url_of[$1]}/tool.git" refs/heads/main | cut 
 applied() { on "$1" cluster status --json | python3 -c 'import json, sys
 print([group["applied"] for group in json.load(sys.stdin)["partitions"]])'; }
 has_copy() { grep 'partition copied" partition=2' "$work/$1.log"; }
+# The catalog records the new replica some seconds later. The snapshot must have that entry.
+is_recorded() { grep --recursive --quiet members/2 "$work/data-$voter/db"; }
 caught_up() { serves "$learner" main && same "$(applied "$learner")" "$(applied "$voter")"; }
 clones_set_aside() { rm -rf copy && git clone --quiet --mirror "$work/data-$1"/partitions/unchosen-* copy; }
 # On a busy machine the commit may arrive with the entry. Then the repository continues from the learner.
@@ -32,7 +34,7 @@ for bytes in 10 3000000; do
   test_expect_success "only the log of $learner has a push, and $voter reaches a later term" '
     free_port >"$work/$voter.http" && free_port >"$work/$learner.http" &&
     rm -rf w && git init --quiet w && test_commit w base && start_member $voter && git -C w push --quiet "$url/tool.git" main &&
-    start_member $learner && eventually has_copy $learner && eventually caught_up &&
+    start_member $learner && eventually has_copy $learner && eventually is_recorded && eventually caught_up &&
     halt $voter && cp -a "$work/data-$voter" snapshot && start_member $voter &&
     on $learner repo list && eventually caught_up && halt $learner &&
     start_member $learner --config "$work/stalls" && eventually serves $learner main && exec 9>"$stall" && flock 9 &&

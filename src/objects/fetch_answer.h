@@ -40,7 +40,7 @@ class FetchAnswer {
   //   kResourceExhausted   the fetch exceeds a limit
   //   kInvalidArgument     only Git should answer: the fetch wants nothing, or a large whole history without
   //                        bitmaps, or an object whose stored deltas are too expensive, or it deepens
-  //                        a shallow commit outside the wanted history
+  //                        a shallow commit outside the wanted history, or it meets a tagged tree or blob
   //   kCancelled           `limits.cancelled` was requested
   //   kNotFound            an object does not exist
   //   otherwise            the error of `source` or `for_each_tag`

@@ -125,6 +125,29 @@ TEST_F(FetchAnswerTest, TagsOfWhatIsSentComeAlongIfTheyAreAskedFor) {
   EXPECT_THAT(Parse(Fetch(arguments).value()).sent, UnorderedElementsAre(after, inner, outer));
 }
 
+TEST_F(FetchAnswerTest, GitDecidesWhetherTheTagOfAComparedFileComesAlong) {
+  const git::ObjectId before = objects_.Commit({{"a", "old"}}, {}, 1);
+  const git::ObjectId after = objects_.Commit({{"a", "new"}}, {before}, 2);
+  const auto tag_file = [this](const std::string& content) {
+    const git::ObjectId blob = objects_.Add(git::ObjectType::kBlob, content);
+    tags_ = {{objects_.Tag(blob, git::ObjectType::kBlob, "t"), blob}};
+    return tags_.front().first;
+  };
+  const git::FetchArguments clone{.wants = {after}, .done = true, .include_tag = true};
+  git::FetchArguments fetch = clone;
+  fetch.haves = {before};
+
+  tag_file("a signing key in no commit");
+  EXPECT_EQ(Refusal(fetch), "answered");
+  tag_file("old");
+  EXPECT_EQ(Refusal(fetch), CodeName(Code::kInvalidArgument));
+  const git::ObjectId tag = tag_file("new");
+  EXPECT_EQ(Refusal(fetch), CodeName(Code::kInvalidArgument));
+  EXPECT_TRUE(Parse(Fetch(clone).value()).sent.contains(tag));
+  fetch.wants.push_back(tag);
+  EXPECT_EQ(Refusal(fetch), "answered");
+}
+
 TEST_F(FetchAnswerTest, AParentThatClaimsToBeNewerIsNotReliedOn) {
   // The file comes with a commit that is dated after its children.
   const git::ObjectId base = objects_.Commit({}, {}, 5);

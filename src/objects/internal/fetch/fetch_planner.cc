@@ -226,13 +226,26 @@ Status FetchPlanner::CollectCommits(const CommitWalk::Commits& found) {
   return looks_further ? new_objects_.RemoveKnown(client_trees) : Ok();
 }
 
+// Git also adds the tag of a tree or blob that it repeats or tries as a delta base. Only Git knows
+// which those are, and they decide which tags a partial clone follows.
 Status FetchPlanner::CollectTags(const ForEachTag& for_each_tag) {
   std::vector<git::ObjectId> tags;
+  bool meets_tagged_content = false;
   QUORATE_TRY(for_each_tag([&](const git::ObjectId& tag, const git::ObjectId& peeled) {
-    if (new_objects_.IsSent(peeled)) {
+    const std::optional<Item> item = items_.Find(peeled);
+    if (!item || !items_.seen.Has(*item)) {
+      return;
+    }
+    if (items_.TypeOf(*item) != git::ObjectType::kCommit && !new_objects_.IsSent(tag)) {
+      meets_tagged_content = true;
+    }
+    if (items_.sent.Has(*item)) {
       tags.push_back(tag);
     }
   }));
+  if (meets_tagged_content && (!commits_.haves().empty() || commits_.has_shallows())) {
+    return Error(Code::kInvalidArgument, "a tag names a file or folder of the compared commits");
+  }
   for (const git::ObjectId& tag : tags) {
     QUORATE_TRY(CollectTagChain(tag));
   }

@@ -1,11 +1,16 @@
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "base/digest.h"
+#include "cluster/rpc/calls.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {
@@ -47,6 +52,102 @@ TEST_F(ClusterTest, ATransferOfTheLeadershipWakesTheGroup) {
 
   EXPECT_TRUE(
       Eventually([&] { return node.admin().TransferLeadership(partition, next).has_value(); }));
+}
+
+// Once it is armed, the leader gets no answer to the next call that closes a replica, and no timeout.
+struct HeldSleep {
+  std::atomic<bool> armed{false};
+  std::atomic<std::uint64_t> closed_node{0};
+  Callback<Result<std::string>> answer;  // Set before `closed_node`.
+};
+
+class SleepHoldingLinks final : public peer::Links {
+ public:
+  SleepHoldingLinks(std::unique_ptr<peer::Links> inner, std::shared_ptr<HeldSleep> held)
+      : inner_(std::move(inner)), held_(std::move(held)) {}
+
+  void Call(NodeId to, peer::Channel channel, std::string method, std::string request,
+            std::chrono::milliseconds timeout, Callback<Result<std::string>> done) override {
+    if (method == internal::kSleep && DecodeFields<internal::SleepRequest>(request).value().close) {
+      done = [held = held_, to, next = std::move(done)](Result<std::string> closed) mutable {
+        if (closed && held->armed.exchange(false)) {
+          held->answer = std::move(next);
+          held->closed_node = to.value;
+        } else {
+          std::move(next)(std::move(closed));
+        }
+      };
+    }
+    inner_->Call(to, channel, std::move(method), std::move(request), timeout, std::move(done));
+  }
+  void CallAddress(std::string address, std::string method, std::string request,
+                   std::chrono::milliseconds timeout, Callback<Result<Answer>> done) override {
+    inner_->CallAddress(address, method, request, timeout, std::move(done));
+  }
+  void Send(NodeId to, peer::Channel channel, std::string message) override {
+    inner_->Send(to, channel, std::move(message));
+  }
+  void SetIdentity(peer::Identity identity) override { inner_->SetIdentity(identity); }
+  void SetAddress(NodeId node, std::string address) override { inner_->SetAddress(node, address); }
+  std::vector<peer::PeerState> Peers() const override { return inner_->Peers(); }
+  bool IsAlive(NodeId node) const override { return inner_->IsAlive(node); }
+  void Stop() override { inner_->Stop(); }
+
+ private:
+  const std::unique_ptr<peer::Links> inner_;
+  const std::shared_ptr<HeldSleep> held_;
+};
+
+class FallingAsleepTest : public ClusterTest {
+ protected:
+  FallingAsleepTest() {
+    idle_close_after_ = std::chrono::milliseconds(500);
+    configure_ = [held = held_](NodeOptions& options) {
+      options.links = [held, make = options.links](
+                          peer::Identity& self,
+                          peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
+        std::unique_ptr<peer::Links> inner = QUORATE_TRY(make(self, std::move(handlers)));
+        return std::unique_ptr<peer::Links>(
+            std::make_unique<SleepHoldingLinks>(std::move(inner), held));
+      };
+    };
+  }
+
+  // REQUIRES: the first two nodes run, and no other.
+  void ReadOnTheClosedMember() {
+    const auto both_sleep = [this] {
+      return nodes_[0]->metrics.Value("quorate_partitions_open") == 0 &&
+             nodes_[1]->metrics.Value("quorate_partitions_open") == 0;
+    };
+    ASSERT_TRUE(Eventually(both_sleep));
+    held_->armed = true;
+    EXPECT_EQ(Read(*nodes_[0], "a", "k"), "1");
+    ASSERT_TRUE(Eventually([this] { return held_->closed_node != 0; }));
+
+    EXPECT_EQ(Read(*nodes_[held_->closed_node - 1], "a", "k"), "1");
+    std::move(held_->answer)(std::string());
+    EXPECT_TRUE(Eventually(both_sleep));
+  }
+
+  const std::shared_ptr<HeldSleep> held_ = std::make_shared<HeldSleep>();
+};
+
+TEST_F(FallingAsleepTest, AVoterWakesWhileItsLeaderWaits) {
+  Replicate("a");
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[1], "a") == 3; }));
+  Stop(2);
+
+  ReadOnTheClosedMember();
+}
+
+TEST_F(FallingAsleepTest, ALearnerWakesWhileItsLeaderWaits) {
+  Start(0);
+  Start(1);
+  ASSERT_TRUE(nodes_[0]->Create("a"));
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "1"));
+  ASSERT_EQ(Read(*nodes_[1], "a", "k"), "1");
+
+  ReadOnTheClosedMember();
 }
 
 TEST_F(ClusterTest, AnIdleGroupReplacesItsLostLeader) {

@@ -190,9 +190,12 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void FindLeader(Hurry hurry);
   // Its next entries wait for packs that are on their way. Any thread.
   bool fetches_for_log() const { return fetches_for_log_; }
-  // Leaves out all ticks until as many calls of ResumeTicks(). Any thread.
-  void SuspendTicks() { ++suspensions_; }
+  // Leaves out all ticks until as many calls of ResumeTicks(), or until NoteLeaderSought(). Any thread.
+  void SuspendTicks();
   void ResumeTicks() { --suspensions_; }
+  bool is_suspended() const { return suspensions_ > 0 && !leader_sought_; }
+  // `member` knows no leader, and learns of this one only by a heartbeat. Any thread.
+  void NoteLeaderSought(ReplicaId member);
   // The call kQuiesce (partition_quiescence.cc). `done` runs on any thread.
   void Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> done);
   // `node` cannot be reached, or its connection was lost. A quiesced replica that relies on it counts time again.
@@ -337,6 +340,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Lsn idle_at_;
 
   std::atomic<int> suspensions_{0};
+  std::atomic<bool> leader_sought_{false};  // Since the first of them began.
+
   std::atomic<int> quiesced_ticks_{0};   // So many ticks are left out.
   std::atomic<bool> woke_alone_{false};  // A commit has ended that, and sent no message of Raft.
   std::atomic<bool> disturbed_{false};   // Since the last tick, something has ended that early.

@@ -94,6 +94,9 @@ void Partition::Step(raft::Message message) {
     if (was_quiesced && candidate && raft_->conf().IsVoter(message.from)) {
       raft_->ForgetLeader(raft_->status().leader);
     }
+    if (is_suspended() && FindCandidacy(message.bytes)) {
+      NoteLeaderSought(message.from);
+    }
     raft_->Step(message);
     // The candidate lacks entries and will lose, so the others need not wait for their turns.
     if (candidate && *candidate < raft_->status().last && campaign_in_ > 0) {
@@ -180,6 +183,22 @@ void Partition::CloseGroup() {
   group_closed_ = true;
 }
 
+void Partition::SuspendTicks() {
+  if (suspensions_++ == 0) {
+    leader_sought_ = false;
+  }
+}
+
+void Partition::NoteLeaderSought(ReplicaId member) {
+  PostToGroup([this, member] {
+    if (is_suspended() && raft_->conf().Contains(member)) {
+      leader_sought_ = true;
+      disturbed_ = true;
+      EndQuiescence();
+    }
+  });
+}
+
 void Partition::Tick() {
   if (raft_ == nullptr) {
     return;
@@ -202,7 +221,7 @@ void Partition::Tick() {
           link_->heartbeats().OnTickRun(raft_->status().leader);
         }
         OpenIfGrown();
-        if (suspensions_ > 0 || TryToQuiesce()) {
+        if (is_suspended() || TryToQuiesce()) {
           return;
         }
         if (raft_->WantsTicks()) {

@@ -114,7 +114,8 @@ bool Hibernation::TrySleep(PartitionId id, std::chrono::nanoseconds unused_since
   // A group with a far member does not stay quiesced. A heartbeat would open the members that have closed.
   partition->SuspendTicks();
   const absl::Cleanup resume = [&partition] { partition->ResumeTicks(); };
-  if (!AllAgree(partition->id(), group, method, /*close=*/true)) {
+  // A client may open a near member again before a far one has answered.
+  if (!AllAgree(partition->id(), group, method, /*close=*/true) || !partition->is_suspended()) {
     return false;
   }
   for (const consensus::PeerProgress& peer : group.progress) {

@@ -33,7 +33,9 @@ void ReplicaGc::Register(RpcServer& rpc) {
 
 void ReplicaGc::OnAsked(const internal::DropReplicaRequest& asked) {
   NoteQuestion(asked.partition, asked.replica);
-  if (deps_.registry.Find(asked.partition) == nullptr) {  // It sleeps.
+  if (const std::shared_ptr<Partition> open = deps_.registry.Find(asked.partition)) {
+    open->NoteLeaderSought(asked.replica);
+  } else {  // It sleeps.
     deps_.repositories.WakeAndCampaign(asked.partition);
   }
 }

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "c4bdf46825ac65d5a02f689b4c6e0d82fa10ec82"
+BASE = "bc7ec3284536098184bb49a6f9277bac7a101009"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

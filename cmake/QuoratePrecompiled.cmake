@@ -2,8 +2,9 @@
 # for each file. Every file still includes what it uses: clang builds (tools/lint) do without precompiled headers and
 # report what is missing.
 #
-#   quorate_precompile(<target>)        the standard library, fmt and Abseil's AnyInvocable
-#   quorate_precompile_test(<target>)   the same and GoogleTest, for targets that link GTest::gtest
+#   quorate_precompile(<target> [-O1])   the standard library, fmt and Abseil's AnyInvocable. Name the target's level of
+#                                        optimization if it has its own: GCC 14 rejects headers of another level
+#   quorate_precompile_test(<target>)    the same headers and GoogleTest, for targets that link GTest::gtest
 #
 # A target with headers of its own to precompile calls target_precompile_headers() instead and adds ${quorate_precompiled}.
 
@@ -20,11 +21,14 @@ set(quorate_precompiled
 set(empty ${PROJECT_BINARY_DIR}/generated/empty.cc)
 file(CONFIGURE OUTPUT ${empty} CONTENT "")
 
-add_library(quorate_precompiled OBJECT ${empty})
-target_link_libraries(quorate_precompiled PRIVATE quorate_options fmt::fmt absl::any_invocable)
-target_precompile_headers(quorate_precompiled PRIVATE ${quorate_precompiled})
+foreach(level "" -O1 -Og)
+  add_library(quorate_precompiled${level} OBJECT EXCLUDE_FROM_ALL ${empty})
+  target_compile_options(quorate_precompiled${level} PRIVATE ${level})
+  target_link_libraries(quorate_precompiled${level} PRIVATE quorate_options fmt::fmt absl::any_invocable)
+  target_precompile_headers(quorate_precompiled${level} PRIVATE ${quorate_precompiled})
+endforeach()
 function(quorate_precompile target)
-  target_precompile_headers(${target} REUSE_FROM quorate_precompiled)
+  target_precompile_headers(${target} REUSE_FROM quorate_precompiled${ARGN})
 endfunction()
 
 if(BUILD_TESTING)

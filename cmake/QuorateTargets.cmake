@@ -2,6 +2,7 @@
 #   quorate_module(<name> HEADERS ... SOURCES ... TESTS ... TEST_DEPS <targets> DEPS <modules>
 #                  EXTERNAL <targets in our headers> PRIVATE_EXTERNAL <targets in .cc files only>
 #                  COLD if it mostly waits for other modules or programs, so that -O1 is enough
+#                  UNOPTIMIZED if even that would only cost build time, so that it gets -Og
 #                  SIMULATED_TESTS if its tests run on simulated time, which excludes sockets
 #                  INJECTED_BUGS <sources for tests that inject bugs; not in a build without tests>
 #                  PRECOMPILE <headers that most of its .cc files include and other modules do not>)
@@ -71,7 +72,7 @@ include(QuorateUnity)
 include(QuorateFuzzer)
 
 function(quorate_module name)
-  cmake_parse_arguments(M "COLD;SIMULATED_TESTS" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
+  cmake_parse_arguments(M "COLD;UNOPTIMIZED;SIMULATED_TESTS" "" "HEADERS;SOURCES;INJECTED_BUGS;TESTS;TEST_DEPS;DEPS;EXTERNAL;PRIVATE_EXTERNAL;PRECOMPILE" ${ARGN})
   list(TRANSFORM M_DEPS PREPEND quorate::)
   if(BUILD_TESTING)
     list(APPEND M_SOURCES ${M_INJECTED_BUGS})
@@ -80,13 +81,19 @@ function(quorate_module name)
     add_library(quorate_${name} STATIC ${M_SOURCES})
     set(scope PUBLIC)
     target_link_libraries(quorate_${name} PRIVATE ${M_PRIVATE_EXTERNAL})
-    if(M_COLD AND NOT QUORATE_SANITIZE)
-      target_compile_options(quorate_${name} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O1>)
+    set(level "")
+    if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+      if(M_UNOPTIMIZED)
+        set(level -Og)
+      elseif(M_COLD AND NOT QUORATE_SANITIZE)
+        set(level -O1)
+      endif()
     endif()
+    target_compile_options(quorate_${name} PRIVATE ${level})
     if(M_PRECOMPILE)
       target_precompile_headers(quorate_${name} PRIVATE ${quorate_precompiled} ${M_PRECOMPILE})
     else()
-      quorate_precompile(quorate_${name})
+      quorate_precompile(quorate_${name} ${level})
     endif()
     quorate_unity(quorate_${name})
   else()

@@ -7,7 +7,8 @@ set_source_files_properties(access/access_command_line.cc cluster/cluster_comman
   help/help_command_line.cc integrations/hook_command_line.cc lfs/lfs_command_line.cc help/manual.cc integrations/mirror_command_line.cc
   repo/quota_command_line.cc repo/repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
-quorate_module(cli
+# The commands mostly wait for the server.
+quorate_module(cli UNOPTIMIZED
   HEADERS
     access/access_command_line.h
     access/access_commands.h
@@ -133,5 +134,3 @@ quorate_module(cli
     import/tasks_test.cc
   DEPS base http_client git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
-# The commands wait for the server, so optimizing them would only cost build time.
-target_compile_options(quorate_cli PRIVATE -Og)

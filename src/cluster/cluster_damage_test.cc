@@ -2,7 +2,10 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
+#include <utility>
 
+#include "cluster/rpc/calls.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 
@@ -71,6 +74,35 @@ TEST_F(ClusterDamageTest, ACheckEndsTheReportOfDamageThatIsMended) {
             0U);
 
   EXPECT_TRUE(Findings(0).damaged.empty());
+}
+
+TEST_F(ClusterDamageTest, ACheckThatStopsOnAnotherNodeLeavesOutOnlyThatReplica) {
+  configure_ = [this](NodeOptions& options) {
+    if (options.peer_address != AddressOf(1)) {
+      return;
+    }
+    options.links = [this](peer::Identity& self,
+                           peer::Handlers handlers) -> Result<std::unique_ptr<peer::Links>> {
+      handlers.on_call = [serve = handlers.on_call](const peer::Identity& from,
+                                                    std::string_view method, std::string request,
+                                                    Callback<Result<std::string>> answer) {
+        if (method == internal::kCheckReplica) {
+          std::move(answer)(Error(Code::kCancelled, "the check was stopped"));
+        } else {
+          serve(from, method, std::move(request), std::move(answer));
+        }
+      };
+      return network_.NewLinks(self, std::move(handlers));
+    };
+  };
+  Replicate("a");
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
+
+  const Result<CheckReport> report = nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {});
+
+  ASSERT_TRUE(report) << report.error().ToString();
+  EXPECT_EQ(report->replicas.at(1).not_checked, "the check was stopped");
+  EXPECT_EQ(report->replicas.at(2).not_checked, "");
 }
 
 TEST_F(ClusterDamageTest, AMissingPackIsReported) {

@@ -131,7 +131,8 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   for (auto& [node, answer] : others) {
     options.on_step(fmt::format("waiting for node {}", node.value));
     const Result<std::string> bytes = internal::AwaitAnswer(answer, env::OnStop(options.cancelled));
-    if (!bytes && bytes.error().code() == Code::kCancelled) {
+    // The other node also answers kCancelled, if its replica closes.
+    if (!bytes && options.cancelled.stop_requested()) {
       StopOthers(others, request);
       return bytes.error();
     }

@@ -61,14 +61,27 @@ TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
   }
   ASSERT_TRUE(Eventually([&] { return SleepsWith(3); }));
 
+  // An election then outlasts several polls of the waker.
+  for (std::size_t a = 0; a < nodes_.size(); ++a) {
+    for (std::size_t b = 0; b < a; ++b) {
+      network_.SetDelay(AddressOf(a), AddressOf(b), std::chrono::milliseconds(100));
+    }
+  }
+
   ASSERT_TRUE(admin().SetReplicas(5));
-  double most = 0;
+  // A finished group is open until it sleeps again, but takes no place from a client.
+  std::size_t most_unfinished = 0;
   EXPECT_TRUE(Eventually([&] {
-    most = std::max(most, nodes_[0]->metrics.Value("quorate_partitions_open").value_or(0));
-    return std::ranges::all_of(*nodes_[0]->node->DescribePartitions(),
-                               [](const auto& one) { return one.voters.size() == 5; });
+    auto unfinished = nodes_[0]->node->DescribePartitions().value();
+    std::erase_if(unfinished, [](const auto& one) { return one.voters.size() == 5; });
+    const auto open = std::ranges::count_if(unfinished, [&](const auto& one) {
+      return !one.repositories.empty() &&
+             nodes_[0]->node->FindOpenRepository(one.repositories.front()) != nullptr;
+    });
+    most_unfinished = std::max(most_unfinished, static_cast<std::size_t>(open));
+    return unfinished.empty();
   }));
-  EXPECT_LE(most, static_cast<double>(kOpenMax));
+  EXPECT_LE(most_unfinished, kOpenMax);
 }
 
 TEST_F(FiveNodesTest, ANewRepositoryHasFiveVotersWhileTwoNodesAreDown) {

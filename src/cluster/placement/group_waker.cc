@@ -1,6 +1,7 @@
 #include "cluster/placement/group_waker.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -11,6 +12,8 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::size_t kSeenAtOnce = 5000;
+// A group without a majority never gets a leader, and must not keep the others waiting.
+constexpr int kStartingPollsMax = 10;
 
 // Copying takes its time, and groups that are not complete stay open. Most places remain for clients.
 int CountUnfinishedMax(std::size_t open_max) {
@@ -31,6 +34,7 @@ void GroupWaker::Poll() {
       QUORATE_INJECTED(injected_bugs, wake_only_among_usable)
           ? nodes_.usable.size()
           : nodes_.usable.size() + nodes_.leaving.size() + nodes_.drained.size();
+  ForgetStarted();
   FollowRenames();
   WakeUnfed();
   if (running + nodes_.read_replicas.size() < 2) {
@@ -43,7 +47,7 @@ void GroupWaker::Poll() {
   if (seen_all_ && closed_.empty()) {
     return;
   }
-  int space = CountUnfinishedMax(deps_.open_max);
+  int space = CountUnfinishedMax(deps_.open_max) - static_cast<int>(starting_.size());
   for (const std::shared_ptr<Partition>& partition : deps_.registry.List()) {
     space -=
         partition->transactions().status().leading && !deps_.placement.IsComplete(partition->id())
@@ -72,12 +76,22 @@ void GroupWaker::Poll() {
   seen_all_ = next.size() < kSeenAtOnce;
 }
 
+// Once a group has a leader, the node of that leader counts it.
+void GroupWaker::ForgetStarted() {
+  for (auto it = starting_.begin(); it != starting_.end();) {
+    const auto open = deps_.registry.Find(it->first);
+    const bool has_leader = open && open->transactions().members().leader != ReplicaId{};
+    it = has_leader || ++it->second > kStartingPollsMax ? starting_.erase(it) : std::next(it);
+  }
+}
+
 void GroupWaker::WakeIfUnfit(PartitionId partition, int& space) {
   if (deps_.registry.Find(partition)) {
     return;
   }
   if (const GroupPlan plan = PlanClosed(partition); !plan.members.complete) {
     deps_.repositories.Wake(partition);
+    starting_.emplace(partition, 0);
     --space;
   } else if (plan.addition && !deps_.roles.IsReadReplica(deps_.roles.self())) {
     unfed_.insert(partition);
@@ -96,7 +110,7 @@ void GroupWaker::FollowRenames() {
   if (nodes_.read_replicas.empty() || QUORATE_INJECTED(injected_bugs, overlook_renames)) {
     return;
   }
-  int space = CountUnfinishedMax(deps_.open_max);
+  int space = CountUnfinishedMax(deps_.open_max) - static_cast<int>(starting_.size());
   for (const PartitionId partition : renamed) {
     if (space > 0) {
       deps_.placement.Reconsider(partition);

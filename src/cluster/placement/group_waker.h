@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -35,6 +36,7 @@ class GroupWaker {
 
  private:
   GroupPlan PlanClosed(PartitionId partition) const;
+  void ForgetStarted();
   void FollowRenames();
   void WakeUnfed();
   void WakeIfUnfit(PartitionId partition, int& space);
@@ -46,6 +48,8 @@ class GroupWaker {
   std::uint64_t closings_ = 0;    // The cursor for Repositories::ClosedSince().
   std::set<PartitionId> closed_;  // Not looked at since.
   std::set<PartitionId> unfed_;   // They sleep without a read replica that should hold them.
+  // Woken here, and without a leader so far. The value is the number of polls since.
+  std::map<PartitionId, int> starting_;
 
   Mutex mutex_;
   std::set<PartitionId> renamed_ QUORATE_GUARDED_BY(mutex_);

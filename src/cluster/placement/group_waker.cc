@@ -80,8 +80,9 @@ void GroupWaker::Poll() {
 void GroupWaker::ForgetStarted() {
   for (auto it = starting_.begin(); it != starting_.end();) {
     const auto open = deps_.registry.Find(it->first);
-    const bool has_leader = open && open->transactions().members().leader != ReplicaId{};
-    it = has_leader || ++it->second > kStartingPollsMax ? starting_.erase(it) : std::next(it);
+    const bool is_starting = open ? open->transactions().members().leader == ReplicaId{}
+                                  : deps_.repositories.HasReplica(it->first);
+    it = is_starting && ++it->second <= kStartingPollsMax ? std::next(it) : starting_.erase(it);
   }
 }
 

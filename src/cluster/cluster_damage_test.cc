@@ -76,7 +76,7 @@ TEST_F(ClusterDamageTest, ACheckEndsTheReportOfDamageThatIsMended) {
   EXPECT_TRUE(Findings(0).damaged.empty());
 }
 
-TEST_F(ClusterDamageTest, ACheckThatStopsOnAnotherNodeLeavesOutOnlyThatReplica) {
+TEST_F(ClusterDamageTest, ACheckThatStopsOnAnotherNodeMayBeRepeated) {
   configure_ = [this](NodeOptions& options) {
     if (options.peer_address != AddressOf(1)) {
       return;
@@ -100,9 +100,9 @@ TEST_F(ClusterDamageTest, ACheckThatStopsOnAnotherNodeLeavesOutOnlyThatReplica) 
 
   const Result<CheckReport> report = nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {});
 
-  ASSERT_TRUE(report) << report.error().ToString();
-  EXPECT_EQ(report->replicas.at(1).not_checked, "the check was stopped");
-  EXPECT_EQ(report->replicas.at(2).not_checked, "");
+  ASSERT_FALSE(report);
+  EXPECT_EQ(report.error().code(), Code::kUnavailable);
+  EXPECT_EQ(report.error().message(), "the check on node 2 was stopped; try again");
 }
 
 TEST_F(ClusterDamageTest, AMissingPackIsReported) {

@@ -128,13 +128,19 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   report.replicas.reserve(others.size() + 1);  // Others point into it.
   report.replicas.push_back({.node = deps_.self, .found = answers.front().objects});
   std::vector<CheckedReplica*> checked = {&report.replicas.front()};
+  Status all_finished = Ok();
   for (auto& [node, answer] : others) {
     options.on_step(fmt::format("waiting for node {}", node.value));
     const Result<std::string> bytes = internal::AwaitAnswer(answer, env::OnStop(options.cancelled));
-    // The other node also answers kCancelled, if its replica closes.
     if (!bytes && options.cancelled.stop_requested()) {
       StopOthers(others, request);
       return bytes.error();
+    }
+    // Its replica has closed, or another check was cancelled. The rest runs to its end, because two checks
+    // that are repeated could stop each other for ever.
+    if (!bytes && bytes.error().code() == Code::kCancelled) {
+      all_finished = Error(Code::kUnavailable,
+                           fmt::format("the check on node {} was stopped; try again", node.value));
     }
     const auto decoded = bytes ? DecodeFields<Checked>(*bytes) : std::optional<Checked>();
     CheckedReplica& replica = report.replicas.emplace_back(CheckedReplica{.node = node});
@@ -146,6 +152,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
       replica.not_checked = bytes ? "its answer cannot be read" : bytes.error().message();
     }
   }
+  QUORATE_TRY(all_finished);
   CompareReferences(answers, checked);
   if (IsComplete(report.replicas.front())) {
     QUORATE_TRY(FindLostLfsFiles(repository, options, report));

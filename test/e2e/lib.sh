@@ -191,6 +191,7 @@ damage() {
   local at=$(($(stat --format %s "$1") / 3))
   local byte
   byte=$(od --address-radix n --skip-bytes "$at" --read-bytes 1 --format u1 "$1" | tr --delete ' ')
+  chmod u+w "$1" || return  # Git's packs are read-only.
   printf '%b' "\\x$(printf '%x' $((byte ^ 255)))" | dd of="$1" bs=1 seek="$at" conv=notrunc status=none
 }
 

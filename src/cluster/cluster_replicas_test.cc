@@ -71,7 +71,7 @@ TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
   ASSERT_TRUE(admin().SetReplicas(5));
   // A finished group is open until it sleeps again, but takes no place from a client.
   std::size_t most_unfinished = 0;
-  EXPECT_TRUE(Eventually([&] {
+  const auto count_unfinished = [&] {
     auto unfinished = nodes_[0]->node->DescribePartitions().value();
     std::erase_if(unfinished, [](const auto& one) { return one.voters.size() == 5; });
     const auto open = std::ranges::count_if(unfinished, [&](const auto& one) {
@@ -79,8 +79,11 @@ TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
              nodes_[0]->node->FindOpenRepository(one.repositories.front()) != nullptr;
     });
     most_unfinished = std::max(most_unfinished, static_cast<std::size_t>(open));
-    return unfinished.empty();
-  }));
+    return unfinished.size();
+  };
+  while (const std::size_t left = count_unfinished()) {
+    ASSERT_TRUE(Eventually([&] { return count_unfinished() < left; }));
+  }
   EXPECT_LE(most_unfinished, kOpenMax);
 }
 

@@ -22,8 +22,14 @@ function(quorate_compress file)
   execute_process(COMMAND gzip --best --no-name --keep --force ${file} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 
+# Replaces each link to SOURCE/FILE in the variable with text that names the file in the source tree.
+function(quorate_name_sources variable)
+  string(REGEX REPLACE "\\[([^][]*)\\]\\(SOURCE/([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source tree)" named "${${variable}}")
+  set(${variable} "${named}" PARENT_SCOPE)
+endfunction()
+
 # Copies the operator's pages and adapts the links that leave their folder. A link into packaging/ leads to the installed
-# examples. Any other target is not installed, so its link becomes text that names the file in the source tree.
+# examples. Any other target is not installed, so its link becomes text.
 function(quorate_copy_pages from to)
   file(REMOVE_RECURSE ${to})
   file(GLOB pages RELATIVE ${from} ${from}/*.md)
@@ -32,7 +38,7 @@ function(quorate_copy_pages from to)
     string(REPLACE "](../../packaging/" "](EXAMPLES/" text "${text}")
     string(REPLACE "](../" "](SOURCE/docs/" text "${text}")
     string(REPLACE "](SOURCE/docs/../" "](SOURCE/" text "${text}")
-    string(REGEX REPLACE "\\[([^][]*)\\]\\(SOURCE/([^)#]*)[^)]*\\)" "\\1 (`\\2` in the source tree)" text "${text}")
+    quorate_name_sources(text)
     string(REPLACE "](EXAMPLES/" "](../examples/" text "${text}")
     file(WRITE ${to}/${page} "${text}")
   endforeach()
@@ -42,5 +48,7 @@ endfunction()
 function(quorate_copy_changelog from to)
   file(READ ${from} text)
   string(REPLACE "](docs/operating/" "](operating/" text "${text}")
+  string(REPLACE "](docs/" "](SOURCE/docs/" text "${text}")
+  quorate_name_sources(text)
   file(WRITE ${to} "${text}")
 endfunction()

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "bc7ec3284536098184bb49a6f9277bac7a101009"
+BASE = "4caf0c75d8abf03fbcff64dec22bfcdefb23b9af"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

@@ -28,7 +28,7 @@ def pushes(bench: Bench, new: Quorate, old: Quorate) -> None:
     time.sleep(10)  # Otherwise only the first server would pay for the housekeeping after those pushes.
     costs = [cpu_per_push(bench, server) for server in (new, old, old, new)]
     cost = [(costs[0] + costs[3]) / 2, (costs[1] + costs[2]) / 2]
-    bench.row("CPU per small push, 16 connections, upkeep included", f"{cost[0] / cost[1]:.2f}x", "", f"{cost[0]:.2f} ms / {cost[1]:.2f} ms")
+    bench.row("CPU per small push, 16 connections, upkeep included", f"{cost[1] / cost[0]:.2f}x", "", f"{cost[0]:.2f} ms / {cost[1]:.2f} ms")
     for repositories in (16, 1):
         a, b, _ = bench.compare(new, old, "push", "rate", prefix="push", connections=16, repositories=repositories,
                                 prebuilt=int(1500 * bench.seconds))

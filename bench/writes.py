@@ -84,8 +84,8 @@ class Writes:
             commits.append(git("commit-tree", "-p", commits[-1], "-m", name, tree, folder=self.client).strip())
         return commits[1:]
 
-    def fork_row(self, change: list[str]) -> None:
-        names = [f"writes-fork{number}" for number in range(FORKS)]
+    def fork_row(self, which: str, change: list[str]) -> None:
+        names = [f"writes-{which}-fork{number}" for number in range(FORKS)]
 
         def fork_push_delete() -> None:
             for name in names:
@@ -101,7 +101,7 @@ class Writes:
             git("clone", "--quiet", "--bare", "writes.git", f"{name}.git", folder=self.peer.repositories)
             theirs += sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
             theirs += self.push_to_peer(name, "main", change)
-        self.row("fork, push to it, delete", ours / FORKS, theirs / FORKS, 1)
+        self.row(f"fork, push to it, delete, the {which} {FORKS}", ours / FORKS, theirs / FORKS, 1)
 
 
 def write_rows(bench: Bench, quorate: Quorate, peer: HttpBackend, folder: pathlib.Path, source: pathlib.Path, revision: str, quick: bool) -> None:
@@ -123,4 +123,5 @@ def write_rows(bench: Bench, quorate: Quorate, peer: HttpBackend, folder: pathli
             tip, rest = commits[-1], rest[size * len(commits) :]
     for size, count, target in FILE_PUSHES[: 1 if quick else None]:
         writes.push_row(f"push of a file of {size:,} kB", f"files-{size}", writes.add_files(tip, size, 1 if quick else count), target)
-    writes.fork_row(writes.add_files(tip, 1, 1))
+    for which in ("first", "next"):
+        writes.fork_row(which, writes.add_files(tip, 1, 1))

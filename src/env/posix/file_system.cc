@@ -21,6 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kReadBytesMax = 1 << 20;  // For one read().
+constexpr std::size_t kSmallReadBytes = 4096;
 constexpr off_t kWriteOutBytes = 4 << 20;
 // Of the end of a file that is written behind. More would push what others read out of the cache.
 constexpr off_t kCachedBytes = 128 << 20;
@@ -139,13 +140,22 @@ Result<std::size_t> ReadSome(const FileDescriptor& file, char* buffer, std::size
   }
 }
 
+// Only an estimate: the file may grow, and those of /proc report no size.
+std::size_t EstimateBytesAfter(const FileDescriptor& file, std::uint64_t offset) {
+  struct stat stats {};
+  const auto size = ::fstat(file.fd(), &stats) == 0 ? static_cast<std::uint64_t>(stats.st_size) : 0;
+  return size - std::min(size, offset);
+}
+
 // Up to `size_max` bytes; fewer at the end of the file.
 Result<std::string> ReadUpTo(const FileDescriptor& file, std::uint64_t offset, std::size_t size_max,
                              const std::string& path) {
+  const std::size_t expected = size_max > kSmallReadBytes ? EstimateBytesAfter(file, offset) : 0;
   std::string bytes;
   while (bytes.size() < size_max) {
     const std::size_t before = bytes.size();
-    const std::size_t want = std::min(kReadBytesMax, size_max - before);
+    const std::size_t rest = expected - std::min(expected, before);
+    const std::size_t want = std::min({kReadBytesMax, size_max - before, rest + kSmallReadBytes});
     bytes.resize(before + want);
     const std::size_t got =
         QUORATE_TRY(ReadSome(file, bytes.data() + before, want, offset + before, path));

@@ -78,6 +78,19 @@ TEST_F(PosixFileSystemTest, RangesEndWithTheFile) {
   EXPECT_EQ(files_.ReadRange(Path("a"), 99, 5).value(), "");
 }
 
+TEST_F(PosixFileSystemTest, ASmallFileNeedsLittleMemory) {
+  ASSERT_TRUE(files_.WriteFile(Path("a"), "0123456789"));
+  EXPECT_LT(files_.ReadFile(Path("a")).value().capacity(), 10'000U);
+  EXPECT_LT(files_.ReadRange(Path("a"), 2, 1 << 20).value().capacity(), 10'000U);
+}
+
+TEST_F(PosixFileSystemTest, AFileThatReportsNoSizeIsReadToItsEnd) {
+  ASSERT_EQ(files_.FileSize("/proc/self/smaps").value(), 0U);
+  const std::string maps = files_.ReadFile("/proc/self/smaps").value();
+  EXPECT_GT(maps.size(), 10'000U);
+  EXPECT_NE(maps.find("[stack]"), std::string::npos);
+}
+
 TEST_F(PosixFileSystemTest, MissingThingsAreNotFound) {
   EXPECT_EQ(files_.ReadFile(Path("a")).error().code(), Code::kNotFound);
   EXPECT_EQ(files_.ReadRange(Path("a"), 0, 1).error().code(), Code::kNotFound);

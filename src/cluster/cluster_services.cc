@@ -166,6 +166,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                     .catalog = local_.catalog,
                     .placement = placement_,
                     .publisher = publisher_,
+                    .provisioner = provisioner_,
                     .lagging = lagging_,
                     .health = health_,
                     .repositories = local_.repositories,

@@ -176,6 +176,29 @@ TEST_F(ClusterTest, ARepositoryThatWasClosedAloneGetsItsCopyWhenTheOtherNodeRetu
   EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[1], "a") == 1; }));
 }
 
+TEST_F(ClusterTest, AGroupStaysAwakeWhileAMemberCopiesIt) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  configure_ = [](NodeOptions& options) { options.copy_bytes_per_second = 1; };  // It never ends.
+  World& source = Start(0);
+  ASSERT_TRUE(source.Create("a"));
+  ASSERT_TRUE(Push(source, "a", "text"));
+  std::shared_ptr<Repository> in_use = Open(source, "a");
+  Start(1);
+  ASSERT_TRUE(Eventually([&] {
+    const auto cluster = nodes_[1]->node->admin().DescribeCluster();
+    return cluster && !cluster->transfers.empty();
+  }));
+  const std::weak_ptr<Repository> open = std::exchange(in_use, nullptr);
+
+  const auto rounds = [&source] {
+    return source.metrics.Value("quorate_task_runs_total", {{"task", "hibernate"}}).value();
+  };
+  const auto before = rounds();
+  ASSERT_TRUE(Eventually([&] { return rounds() > before + 10; }));
+
+  EXPECT_FALSE(open.expired());
+}
+
 TEST_F(ClusterTest, RequestsWaitUntilOtherGroupsSleep) {
   configure_ = [](NodeOptions& options) { options.open_partitions_max = 4; };
   Replicate("first");

@@ -155,6 +155,12 @@ Result<std::string> Hibernation::Answer(std::string_view method, const std::stri
   const auto call = DecodeFields<internal::SleepRequest>(request);
   const auto partition = call ? FindOpen(call->partition) : std::shared_ptr<Partition>();
   if (partition == nullptr) {
+    // A source that closes stops making packs for the copy, and no longer protects its files from a repack.
+    // Copies that wait in line here do not count: there may be more of them than a node can keep open.
+    if (call && std::ranges::count(deps_.provisioner.Transfers(), call->partition,
+                                   &TransferDescription::partition) > 0) {
+      return Error(Code::kUnavailable, "this replica is being copied");
+    }
     return std::string();  // It sleeps.
   }
   const std::chrono::nanoseconds before =

@@ -1,7 +1,7 @@
 // Hibernation closes groups that nobody uses, on all their nodes: then they cost nothing.
 //
-// The leader asks the other members first. Any of them may refuse, because its clients read there. The
-// next request of a client opens the replica of its node, which campaigns; its messages open the others.
+// The leader asks the other members first. Any of them may refuse, because its clients read there or it copies
+// the repository. The next request of a client opens the replica of its node, which campaigns; its messages open the others.
 //
 // Safe from any thread. Everything blocks.
 #pragma once
@@ -25,6 +25,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/descriptor_publisher.h"
 #include "cluster/placement/placement.h"
+#include "cluster/replication/replica_provisioner.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
 #include "peer/links.h"
@@ -41,6 +42,7 @@ class Hibernation {
     const Catalog& catalog;
     const Placement& placement;
     const DescriptorPublisher& publisher;
+    const ReplicaProvisioner& provisioner;
     LaggingReplicas& lagging;
     const NodeHealth& health;
     Repositories& repositories;

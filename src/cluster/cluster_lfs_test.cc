@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -11,10 +12,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "cluster/testing/cluster_fixture.h"
+#include "env/testing/file_system_wrapper.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
@@ -47,6 +50,12 @@ class ClusterLfsTest : public ClusterTest {
     const Result<txn::Snapshot> snapshot = txn::AwaitSnapshot(repository->transactions());
     return snapshot && txn::FindLfsFile(*snapshot, Sha256(bytes)).value() &&
            repository->objects().lfs().Check(Sha256(bytes), [](std::size_t) { return Ok(); });
+  }
+  Status DropLog(std::size_t node) {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
+    QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
+    QUORATE_TRY(repository->EraseRemoved(repository->transactions().status().applied));
+    return Ok();
   }
   bool ReportsDamage(std::size_t node) {
     const ClusterDescription cluster = nodes_[node]->node->admin().DescribeCluster().value();
@@ -105,16 +114,52 @@ TEST_F(ClusterLfsTest, ACopyOfAReplicaLinksTheFilesThatItHad) {
   Stop(2);
   ASSERT_TRUE(Upload(0, Content(1)));
   ASSERT_TRUE(Upload(1, "small"));
-  for (std::size_t node = 0; node < 2; ++node) {
-    const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
-    ASSERT_TRUE(txn::AwaitSnapshot(repository->transactions()));
-    ASSERT_TRUE(
-        repository->EraseRemoved(repository->transactions().status().applied));  // Drops the log.
-  }
+  ASSERT_TRUE(DropLog(0) && DropLog(1));
   Start(2);
   ASSERT_TRUE(Eventually([&] { return Serves(2, Content(1)) && Serves(2, "small"); }));
   EXPECT_NE(PathOf(2, Content(0)), old_path);
   EXPECT_TRUE(std::filesystem::equivalent(PathOf(2, Content(0)), witness));
+}
+
+class SlowLfsDisk final : public env::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  Status Sync(const std::string& path) override {
+    if (path.find("/lfs/") != std::string::npos && std::filesystem::is_regular_file(path)) {
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+      ++synced;
+    }
+    return below().Sync(path);
+  }
+
+  std::atomic<std::uint64_t> synced{0};
+};
+
+TEST_F(ClusterLfsTest, ACopyThatKeepsManyFilesShowsProgressAndCanBeStopped) {
+  constexpr std::uint64_t kFiles = 100;  // Of three bytes.
+  log_bytes_kept_ = 0;
+  Replicate("art");
+  for (std::uint64_t file = 0; file < kFiles; ++file) {
+    ASSERT_TRUE(Upload(0, std::to_string(100 + file)));
+  }
+  ASSERT_TRUE(Eventually([&] { return Serves(2, "199"); }));
+  Stop(2);
+  ASSERT_TRUE(Write(*nodes_[0], "art", "missed", "1"));
+  ASSERT_TRUE(DropLog(0) && DropLog(1));
+
+  World& slow = Prepare(2);
+  SlowLfsDisk disk(slow.files);
+  slow.node = Node::Open(slow.options, slow.EnvWith(disk, launcher_, slow.logger)).value();
+  EXPECT_TRUE(Eventually([&] {
+    const auto cluster = slow.node->admin().DescribeCluster();
+    return cluster && std::ranges::any_of(cluster->transfers, [](const TransferDescription& copy) {
+             return copy.bytes == 3 * kFiles && copy.bytes_done > 0;
+           });
+  }));
+  Stop(2);
+
+  EXPECT_LT(disk.synced, kFiles);
 }
 
 TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {

@@ -33,15 +33,13 @@ class LfsCopier {
     // Links come first, so that one sync of the journal covers many.
     QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) {
       all_ += file.size;
-      if (has_old) {
-        static_cast<void>(
-            deps_.to.Link(request_.old->objects().lfs(), file.id));  // Otherwise it is sent.
-      }
-      return Ok();
+      const bool is_linked = has_old && deps_.to.Link(request_.old->objects().lfs(), file.id);
+      return is_linked ? CheckCancelled() : Ok();  // Otherwise it is sent.
     }));
     QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) -> Status {
       if (deps_.to.Adopt(file.id, file.size)) {
         done_ += file.size;
+        QUORATE_TRY(Report(done_));
       } else {
         missing_.push_back(file);
       }
@@ -54,6 +52,21 @@ class LfsCopier {
  private:
   static constexpr std::size_t kLocalPieceBytes = 1 << 20;
   static constexpr std::size_t kExpectedFilesMax = 4096;
+
+  Status CheckCancelled() const {
+    if (request_.cancelled && request_.cancelled()) {
+      return Error(Code::kCancelled, "the copy of a partition was cancelled");
+    }
+    return Ok();
+  }
+
+  Status Report(std::uint64_t done) const {
+    QUORATE_TRY(CheckCancelled());
+    if (request_.on_progress) {
+      request_.on_progress(done, all_);
+    }
+    return Ok();
+  }
 
   Status CopyMissing() {
     std::vector<objects::StoredFile> expected;
@@ -112,12 +125,7 @@ class LfsCopier {
 
   Result<bool> CopyWith(const txn::LfsFile& file, const objects::ReadLfsPiece& read) {
     const auto counted = [&](std::uint64_t offset) -> Result<std::string> {
-      if (request_.cancelled && request_.cancelled()) {
-        return Error(Code::kCancelled, "the copy of a partition was cancelled");
-      }
-      if (request_.on_progress) {
-        request_.on_progress(done_ + offset, all_);
-      }
+      QUORATE_TRY(Report(done_ + offset));
       std::string piece = offset < file.size ? QUORATE_TRY(read(offset)) : "";
       sent_ += piece.size();
       return piece;

@@ -134,8 +134,11 @@ add_test(NAME e2e.earlier_cluster COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/co
 set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKIP_RETURN_CODE 77)
 add_test(NAME e2e.soak COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py $<TARGET_FILE:quorate> --minutes 1)
 set_tests_properties(e2e.soak PROPERTIES LABELS ${slow_unless_sanitized} TIMEOUT 900)
+if(QUORATE_SANITIZE)  # walk/README.md says why.
+  set(options_of_removed_replica --clusters 4)
+endif()
 foreach(name tables stalled_apply lost_race leader_change lagging_replica leaving_replica removed_replica no_replica)
-  add_test(NAME walk.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk/walk.py ${name} $<TARGET_FILE:quorate>)
+  add_test(NAME walk.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/walk/walk.py ${name} $<TARGET_FILE:quorate> ${options_of_${name}})
   set_tests_properties(walk.${name} PROPERTIES LABELS "e2e;extended" TIMEOUT 900)
 endforeach()
 set_tests_properties(walk.tables walk.stalled_apply PROPERTIES LABELS e2e)

@@ -26,7 +26,7 @@ MEMORY = Path("/dev/shm")
 
 
 class Walk:
-    def __init__(self, cluster, options):
+    def __init__(self, cluster, options, share):
         self.cluster, self.options, self.condition = cluster, options, CONDITIONS[options.condition](cluster)
         self.findings, self.excused, self.refused = set(), set(), []
         groups = {}
@@ -36,6 +36,7 @@ class Walk:
                 groups.setdefault((sample.is_rpc, sample.at) if shares else sample.name, []).append(sample)
         cases = [Case(cluster, number, samples) for number, samples in enumerate(groups.values())]
         self.cases = sorted(filter(self.condition.concerns, cases), key=lambda case: (case.writes, case.writes and case.sample.uses_spare))
+        self.cases = self.cases[share :: options.clusters]
 
     def run(self):
         for case in self.cases:
@@ -90,14 +91,14 @@ class Walk:
                 print(line, end="")
 
 
-def walk(options):
+def walk(options, share):
     # Nodes move their leaderships away from a busy disk.
     fits = "TMPDIR" not in os.environ and os.access(MEMORY, os.W_OK) and shutil.disk_usage(MEMORY).free > 4 << 30
     folder = Path(tempfile.mkdtemp(prefix="quorate-walk.", dir=MEMORY if fits else None))
     cluster = Cluster(options.binary, folder, Neighbours())
     try:
         cluster.start()
-        return Walk(cluster, options).run()
+        return Walk(cluster, options, share).run()
     finally:
         cluster.kill()
         if options.logs:
@@ -112,6 +113,7 @@ def main():
     parser.add_argument("condition", choices=["tables", *CONDITIONS], help="'tables' only checks that every row has a sample or a reason")
     parser.add_argument("binary", nargs="?", default="build/dev/src/server/quorate")
     parser.add_argument("--only", default="", metavar="PATTERN", help="the samples whose names match")
+    parser.add_argument("--clusters", type=int, choices=range(1, 9), default=1, help="divide the samples among so many clusters, which run in turn")
     parser.add_argument("--logs", type=Path, metavar="FOLDER", help="keep the logs of the nodes there")
     parser.add_argument("--verbose", action="store_true", help="print the time and the answer of each write")
     options = parser.parse_args()
@@ -119,7 +121,7 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     if options.condition == "tables":
         return "\n".join(check_tables()) or 0
-    return 0 if walk(options) else 1
+    return 0 if all(walk(options, share) for share in range(options.clusters)) else 1
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@ META = 1
 LEADER, ENTRY, OTHER, OUTSIDER, SPARE = 1, 2, 3, 4, 5
 POINTS = [
     *("txn.before_apply", "txn.before_barrier", "txn.before_commit", "txn.commit_answer", "txn.reader_waits"),
-    *("cluster.await_requests", "cluster.deliver", "cluster.release_replica"),
+    *("cluster.await_requests", "cluster.deliver", "cluster.release_replica", "cluster.release_silent"),
 ]
 CONFIG = """
 [server]

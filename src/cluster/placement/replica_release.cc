@@ -20,6 +20,11 @@ constexpr std::chrono::seconds kReleaseTimeout(1);
 constexpr std::chrono::seconds kRequestsMax(10);
 constexpr std::chrono::minutes kLongTransferMax(10);
 
+// A node that does not answer holds up no change, unless a test says so.
+bool WaitsForSilent(NodeId node) {
+  return !QUORATE_FAULT_STATUS(fmt::format("cluster.release_silent:{}", node.value));
+}
+
 }  // namespace
 
 void ReplicaRelease::Register(RpcServer& rpc) {
@@ -48,9 +53,11 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
   request.set_partition(partition.value);
   return std::ranges::none_of(change.changes, [&](const consensus::ConfChange::Single& step) {
     const NodeId node = NodeOf(step.replica);
-    if (partition == kMetaPartition || step.kind != consensus::ConfChangeKind::kRemove ||
-        !deps_.links.Reaches(node)) {
+    if (partition == kMetaPartition || step.kind != consensus::ConfChangeKind::kRemove) {
       return false;
+    }
+    if (!deps_.links.Reaches(node)) {
+      return WaitsForSilent(node);
     }
     // That replica may be the only source for files that the leader has lost.
     const std::shared_ptr<Partition> own = deps_.registry.Find(partition);
@@ -60,11 +67,13 @@ bool ReplicaRelease::MayChange(PartitionId partition, const consensus::ConfChang
     const auto response = internal::ParseResponse<proto::ReleaseResponse>(
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kReleaseReplica,
                               request.SerializeAsString(), kReleaseTimeout));
-    if (response &&
-        !QUORATE_FAULT_STATUS(fmt::format("cluster.release_replica:{}", partition.value))) {
+    if (!response) {
+      return WaitsForSilent(node);
+    }
+    if (!QUORATE_FAULT_STATUS(fmt::format("cluster.release_replica:{}", partition.value))) {
       return true;
     }
-    return response && response->in_use() && QUORATE_FAULT_STATUS("cluster.await_requests");
+    return response->in_use() && QUORATE_FAULT_STATUS("cluster.await_requests");
   });
 }
 

@@ -135,6 +135,7 @@ set_tests_properties(e2e.earlier_cluster PROPERTIES LABELS slow TIMEOUT 1200 SKI
 add_test(NAME e2e.soak COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/soak/soak.py $<TARGET_FILE:quorate> --minutes 1)
 set_tests_properties(e2e.soak PROPERTIES LABELS ${slow_unless_sanitized} TIMEOUT 900)
 if(QUORATE_SANITIZE)  # walk/README.md says why.
+  set(options_of_leaving_replica --clusters 4)
   set(options_of_removed_replica --clusters 4)
 endif()
 foreach(name tables stalled_apply lost_race leader_change lagging_replica leaving_replica removed_replica no_replica)

@@ -47,6 +47,34 @@ TEST_F(ClusterDamageTest, ScrubbingRepairsASleepingReplica) {
   EXPECT_TRUE(Open(*nodes_[2], "a")->objects().Find(push->commit, 1000).value());
 }
 
+TEST_F(ClusterDamageTest, OneOfFiveReplicasIsReplacedOnceALostNodeIsRemoved) {
+  ScrubEvery(std::chrono::seconds(1));
+  Replicate("a");
+  Start(3);
+  Start(4);
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->admin().SetReplicas(5).has_value(); }));
+  ASSERT_TRUE(Eventually([&] {
+    return VotersOf(*nodes_[4], "a") == 5 && nodes_[4]->node->meta().members().voters.size() == 5;
+  }));
+  const Result<git::SmallPush> push = Push(*nodes_[0], "a", "text");
+  ASSERT_TRUE(push);
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(2); }));
+  Stop(4);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  Rot(ListPacks(Data(2)).at(0));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[2]->logger.Count("damaged replica not replaced") > 0; }));
+
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{5}).has_value(); }));
+
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[2]->logger.Count("replacing a damaged replica") > 0; }));
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(2); })) << "the damaged files are deleted";
+  EXPECT_TRUE(Open(*nodes_[2], "a")->objects().Find(push->commit, 1000).value());
+  EXPECT_EQ(Open(*nodes_[2], "a")->transactions().members().voters.size(), 5U);
+}
+
 TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();

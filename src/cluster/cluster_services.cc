@@ -84,6 +84,7 @@ ClusterServices::ClusterServices(Base base, const Network& network, Local local)
                   .records = base_.records,
                   .registry = base_.registry,
                   .catalog = local_.catalog,
+                  .nodes = network_.nodes,
                   .repositories = local_.repositories,
                   .survey = survey_,
                   .links = network_.links}),

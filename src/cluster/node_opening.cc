@@ -388,6 +388,7 @@ Status Node::Impl::OpenRepositories() {
       .self = id(),
       .views = data_->views(),
       .links = others_ == nullptr ? nullptr : others_->links(),
+      .is_removed = [this](NodeId node) { return others_->IsRemoved(node); },
       .forget_answers = [this] { object_tasks_->ForgetCopies(); },
       .on_intact = [this](PartitionId partition) { scrubber_->NoteIntact(partition); },
       .on_damaged = [this](PartitionId partition) { scrubber_->NoteDamaged(partition); }});

@@ -157,13 +157,9 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   if (IsComplete(report.replicas.front())) {
     QUORATE_TRY(FindLostLfsFiles(repository, options, report));
   }
-  // Without the damaged one, the others must still be most. So all voters must answer. A learner may be waiting for its
-  // copy from the damaged one.
-  const bool all = std::ranges::all_of(report.replicas, [&members](const CheckedReplica& one) {
-    return one.not_checked.empty() || std::ranges::count(members.voters, one.node, NodeOf) == 0;
-  });
   const Lsn applied = repository.transactions().status().applied;
-  if (!all || !HasIntactSource(checked, answers, begun_at, applied)) {
+  if (!HaveVotersAnswered(report, members.voters) ||
+      !HasIntactSource(checked, answers, begun_at, applied)) {
     return report;
   }
   // Of two that stop at the same entry none would be replaced: the entry might be the cause.
@@ -178,6 +174,21 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   report.replace_here =
       NeedsCopyOfReplica(report.replicas.front()) && !options.cancelled.stop_requested();
   return report;
+}
+
+// A silent voter may be fenced, and two replicas that stop at the same entry are not replaced. But a removed node never
+// returns, so it need not answer if the others are a majority without the damaged replica. Nor need a learner, which may
+// be waiting for its copy from the damaged replica.
+bool ReplicaChecks::HaveVotersAnswered(const CheckReport& report,
+                                       const std::vector<ReplicaId>& voters) const {
+  std::vector<NodeId> silent;
+  for (const CheckedReplica& one : report.replicas) {
+    if (!one.not_checked.empty() && std::ranges::count(voters, one.node, NodeOf) > 0) {
+      silent.push_back(one.node);
+    }
+  }
+  return silent.empty() ||
+         (2 * (silent.size() + 1) < voters.size() && std::ranges::all_of(silent, deps_.is_removed));
 }
 
 // Their checks take a thread each, perhaps for hours.

@@ -43,6 +43,8 @@ class ReplicaChecks {
     NodeId self;
     std::string views;   // A folder for views (git/view.h).
     peer::Links* links;  // Null: there are no other nodes.
+    // The node has been removed from the cluster. Only called if there are other nodes.
+    std::function<bool(NodeId)> is_removed;
     // Answers that were made of damaged objects.
     std::function<void()> forget_answers;
     // A check has found no damage in the replica of this node.
@@ -67,6 +69,7 @@ class ReplicaChecks {
   using Checked = internal::CheckReplicaResponse;
 
   Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);
+  bool HaveVotersAnswered(const CheckReport& report, const std::vector<ReplicaId>& voters) const;
   Result<std::string> Ask(NodeId node, std::string_view method, PartitionId partition,
                           const std::stop_token& cancelled);
   Status WaitUntilComplete(NodeId node, PartitionId partition, const std::stop_token& cancelled);

@@ -130,7 +130,7 @@ void SetAsideReplicas::ReportUnchosen(PartitionId number, const std::string& nam
   }
 }
 
-// Deleting is safe if the repository is gone, or if the group has as many voters as it had, all of them serve,
+// Deleting is safe if the repository is gone, or if the group has enough voters, all of them serve,
 // and they have every change and every LFS file of this data.
 bool SetAsideReplicas::MayDelete(PartitionId number) {
   if (deps_.records.FindUnchosen(number)) {
@@ -152,7 +152,7 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
   }
   const bool discarded = discarded_.contains(number);
   lock.Unlock();
-  const std::vector<NodeId> voters = FindVoters(partition);
+  const std::vector<NodeId> voters = WithoutLostVoter(FindVoters(partition));
   const auto serving =
       std::ranges::count_if(voters, [&](NodeId node) { return Serves(node, partition); });
   if (serving == 0 || (!has_moved && serving < std::ssize(voters))) {
@@ -289,6 +289,19 @@ std::vector<NodeId> SetAsideReplicas::FindVoters(PartitionId partition) {
   }
   const auto group = groups_->find(partition);
   return group == groups_->end() ? std::vector<NodeId>() : group->second.voters;
+}
+
+// One of five voters keeps its vote after the removal of its node, until another node can take it. It never serves again,
+// and the other four survive a failure. If this node is not among them, it may be about to take that vote.
+std::vector<NodeId> SetAsideReplicas::WithoutLostVoter(const std::vector<NodeId>& voters) const {
+  std::vector<NodeId> others = voters;
+  for (const auto& [node, record] : deps_.nodes.List()) {
+    if (record.state == NodeRecord::State::kRemoved) {
+      std::erase(others, node);
+    }
+  }
+  const bool suffice = others.size() > kDefaultReplicas && std::ranges::count(others, self()) > 0;
+  return suffice ? others : voters;
 }
 
 // A replica that sleeps wakes, for the next time.

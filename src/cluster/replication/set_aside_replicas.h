@@ -18,6 +18,7 @@
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/node_table.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/replication/lfs_handover.h"
@@ -37,6 +38,7 @@ class SetAsideReplicas {
     LocalRecords& records;
     const PartitionRegistry& registry;
     const Catalog& catalog;
+    const NodeTable& nodes;
     Repositories& repositories;
     const GroupSurvey& survey;
     peer::Links& links;
@@ -65,6 +67,7 @@ class SetAsideReplicas {
   std::set<PartitionId> ListKeptNumbers() const QUORATE_REQUIRES(mutex_);
   Result<std::size_t> DiscardHere();
   std::vector<NodeId> FindVoters(PartitionId partition);
+  std::vector<NodeId> WithoutLostVoter(const std::vector<NodeId>& voters) const;
   bool Serves(NodeId node, PartitionId partition);
   NodeId self() const { return deps_.records.identity()->node; }
 

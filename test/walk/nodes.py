@@ -168,11 +168,11 @@ class Cluster:
         wait_for(f"node {number}", self.nodes[number].is_ready)
 
     def add_spare(self):
-        """Its removal never ends, because it has a replica that cannot leave."""
+        """Its removal never ends, because it has a replica that cannot leave, even if the node answers late."""
         for number in range(len(self.nodes) + 1, SPARE + 1):
             self.add(number)
         partition = clients.http(self.nodes[SPARE], "POST", "/api/v1/repositories", {"name": "anchor"}).json()["partition"]
-        self.anchor = Fault(self.nodes.values(), f"cluster.release_replica:{partition}")
+        self.anchor = Fault(self.nodes.values(), f"cluster.release_replica:{partition}", f"cluster.release_silent:{SPARE}")
 
     def api(self, method, path, body=None):
         return clients.http(self.nodes[LEADER], method, "/api/v1" + path, body).json()

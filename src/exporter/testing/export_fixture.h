@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -14,6 +15,7 @@
 
 #include "archive/testing/archive_fixture.h"
 #include "base/mutex.h"
+#include "cluster/meta/catalog.h"
 #include "exporter/archive_export.h"
 #include "exporter/node_export.h"
 #include "git/command.h"
@@ -67,9 +69,18 @@ class ExportFixture : public archive::OneRepositoryFixture, public Reporter {
     }));
   }
 
-  // Restarts the node, and returns a copy of its data directory from in between.
+  // The node answers a creation or deletion before the catalog has applied it, and a stop does not wait for that.
+  bool HasAppliedCatalog() {
+    const auto records = cluster::ReadCatalog(txn::AwaitSnapshot(world_.node->meta()).value());
+    return std::ranges::all_of(records.value(), [](const auto& named) {
+      return named.second.state == cluster::CatalogRecord::State::kReady;
+    });
+  }
+
+  // Restarts the node, and returns a copy of its data directory from in between. The catalog of the copy has no tail.
   std::string CopyData() {
     std::string copy = folder_.path() + "/copy-" + std::to_string(++restores_);
+    EXPECT_TRUE(world_.node == nullptr || Eventually([this] { return HasAppliedCatalog(); }));
     repository_.reset();
     world_.Close();
     std::filesystem::copy(world_.options.data_directory, copy,

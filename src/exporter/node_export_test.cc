@@ -189,6 +189,24 @@ TEST_F(NodeExportTest, TheTailOfTheCatalogCreatesRenamesAndDeletes) {
   EXPECT_EQ(TryNode(data, "gone").error().code(), Code::kNotFound);
 }
 
+TEST_F(NodeExportTest, AReplicaThatWentBeforeTheCatalogAppliedItsDeletionIsNotLacking) {
+  const std::uint64_t partition = world_.Create("gone").value()->partition().value;
+  const std::string data = CopyData();
+  kv::WriteBatch batch;
+  for (const kv::Family family : {kv::Family::kLog, kv::Family::kRaft, kv::Family::kState}) {
+    batch.DeleteRange(family, Key(partition), Key(partition + 1));
+  }
+  WriteStore(data, std::move(batch));
+  std::filesystem::remove_all(fmt::format("{}/partitions/{}", data, partition));
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kExported}, {"gone", Outcome::kLacking}}));
+
+  ASSERT_TRUE(world_.Delete("gone"));
+  AddTails(data, 1, 2);
+
+  EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kUnchanged}}));
+  EXPECT_EQ(TryNode(data, "gone").error().code(), Code::kNotFound);
+}
+
 TEST_F(NodeExportTest, AForkHasOnlyItsOwnObjects) {
   const git::ObjectId first = Push(*repository_, "first");
   Push(*repository_, "hidden", {first});

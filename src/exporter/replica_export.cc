@@ -210,7 +210,8 @@ class ReplicaExport {
 
 bool IsDeleted(const NamedPartition& named, const StoppedData& data) {
   const auto replica = data.FindReplica(named.partition);
-  return replica && HasKey(data.ReadState(replica->number), cluster::kRemovedKey);
+  return replica ? HasKey(data.ReadState(replica->number), cluster::kRemovedKey)
+                 : named.ends_in_tail;
 }
 
 Status ExportReplica(const NamedPartition& named, const StoppedData& data, const StoredNames& names,

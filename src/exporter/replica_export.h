@@ -9,7 +9,8 @@
 
 namespace quorate::exporter {
 
-// Whether the node's replica has applied the deletion of its repository. The catalog follows later. Blocks.
+// Whether the node's replica has applied the deletion of its repository, or is gone while the tail of the catalog has that
+// deletion. Both happen before the catalog applies it. Blocks.
 bool IsDeleted(const NamedPartition& named, const StoppedData& data);
 
 // Causes one report. Fails like Destination::Add(). Blocks.

@@ -51,6 +51,7 @@ class NameMerger {
       return;
     }
     if (changes_in_tail) {
+      named->ends_in_tail = true;
       named->warning =
           fmt::format("the deletion of {} may be unacknowledged, so it is exported", name);
       named->name =

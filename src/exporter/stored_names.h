@@ -24,6 +24,7 @@ struct NamedPartition {
   std::uint64_t identity = 0;  // cluster::RepositoryIdentity::random
   bool is_unfinished = false;  // A fork or copy that no client could find yet.
   bool is_nameless = false;    // The catalog has no record of it.
+  bool ends_in_tail = false;   // The tail of the catalog deletes it.
   std::string warning{};
 };
 

@@ -442,7 +442,7 @@ void ClusterServices::FollowDelays() {
 
 // No group writes to a removed node, so its requests would wait for ever, and keep it from stopping.
 void ClusterServices::GiveUpIfRemoved() {
-  if (network_.nodes.List()[self_].state == NodeRecord::State::kRemoved) {
+  if (network_.nodes.IsRemoved(self_)) {
     local_.give_up();
   }
 }

@@ -421,7 +421,7 @@ void Joiner::HeedRefusals() {
 }
 
 void Joiner::NoteRemoved() {
-  if (deps_.nodes.List()[self()].state != NodeRecord::State::kRemoved) {
+  if (!deps_.nodes.IsRemoved(self())) {
     deps_.env.logger.Info("this node is removed from its cluster, and can be stopped", {});
     deps_.nodes.SetRemovedHere(self());
   }

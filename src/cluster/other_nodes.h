@@ -56,9 +56,7 @@ class OtherNodes {
     descriptors_.OnKey(key, value);
   }
   std::size_t replicas() const { return nodes_.replicas(); }
-  bool IsRemoved(NodeId node) const {
-    return nodes_.List()[node].state == NodeRecord::State::kRemoved;
-  }
+  bool IsRemoved(NodeId node) const { return nodes_.IsRemoved(node); }
   std::shared_ptr<const txn::Pace> pace() const { return pace_; }
   // RollbackDetector::durable()
   std::uint64_t durable() const { return rollback_.durable(); }

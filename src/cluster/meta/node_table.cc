@@ -200,6 +200,12 @@ std::optional<NodeRecord::Role> NodeTable::FindRole(NodeId node) const {
   return found == nodes_.end() ? std::nullopt : std::optional(found->second.role);
 }
 
+bool NodeTable::IsRemoved(NodeId node) const {
+  const MutexLock lock(mutex_);
+  const auto found = nodes_.find(node);
+  return found != nodes_.end() && found->second.state == NodeRecord::State::kRemoved;
+}
+
 std::size_t NodeTable::replicas() const {
   const MutexLock lock(mutex_);
   return replicas_.value_or(kDefaultReplicas);

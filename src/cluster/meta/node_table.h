@@ -81,6 +81,8 @@ class NodeTable {
   // Nothing: this node has not heard of it yet.
   std::optional<NodeRecord::Role> FindRole(NodeId node) const;
   bool IsReadReplica(NodeId node) const { return FindRole(node) == NodeRecord::Role::kReadReplica; }
+  // False for a node that this one has not heard of yet.
+  bool IsRemoved(NodeId node) const;
   // The voters that each repository should have.
   std::size_t replicas() const;
 

@@ -295,11 +295,7 @@ std::vector<NodeId> SetAsideReplicas::FindVoters(PartitionId partition) {
 // and the other four survive a failure. If this node is not among them, it may be about to take that vote.
 std::vector<NodeId> SetAsideReplicas::WithoutLostVoter(const std::vector<NodeId>& voters) const {
   std::vector<NodeId> others = voters;
-  for (const auto& [node, record] : deps_.nodes.List()) {
-    if (record.state == NodeRecord::State::kRemoved) {
-      std::erase(others, node);
-    }
-  }
+  std::erase_if(others, [this](NodeId node) { return deps_.nodes.IsRemoved(node); });
   const bool suffice = others.size() > kDefaultReplicas && std::ranges::count(others, self()) > 0;
   return suffice ? others : voters;
 }

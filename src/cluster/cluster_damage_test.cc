@@ -75,6 +75,25 @@ TEST_F(ClusterDamageTest, OneOfFiveReplicasIsReplacedOnceALostNodeIsRemoved) {
   EXPECT_EQ(Open(*nodes_[2], "a")->transactions().members().voters.size(), 5U);
 }
 
+TEST_F(ClusterDamageTest, OneOfThreeReplicasKeepsServingBesideARemovedNode) {
+  ScrubEvery(std::chrono::seconds(1));
+  Replicate("a");
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(1) && VotersOf(*nodes_[1], "a") == 3; }));
+  Stop(2);
+  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{3}).has_value(); }));
+  ASSERT_TRUE(txn::AwaitSnapshot(nodes_[1]->node->meta()));
+
+  Rot(ListPacks(Data(1)).at(0));
+
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[1]->logger.Count("damaged replica not replaced") > 0; }));
+  EXPECT_EQ(nodes_[1]->logger.Count("replica fenced"), 0U);
+  EXPECT_TRUE(Write(*nodes_[0], "a", "k", "the group has a majority"));
+}
+
 TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();

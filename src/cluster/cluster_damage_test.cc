@@ -94,6 +94,26 @@ TEST_F(ClusterDamageTest, OneOfThreeReplicasKeepsServingBesideARemovedNode) {
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "the group has a majority"));
 }
 
+TEST_F(ClusterDamageTest, TwoReplicasThatChecksStopAtOnceAreReplaced) {
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  Replicate("a");
+  const Result<git::SmallPush> push = Push(*nodes_[0], "a", "text");
+  ASSERT_TRUE(push);
+  for (const std::size_t index : {1U, 2U}) {
+    ASSERT_EQ(Read(*nodes_[index], "a", "k"), "1");
+    ASSERT_TRUE(Eventually([&] { return HasIntactPacks(index); }));
+    Rot(ListPacks(Data(index)).at(0));
+  }
+
+  nodes_[1]->node->ReplaceReplica(*Open(*nodes_[1], "a"));
+  nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], "a"));
+
+  ASSERT_TRUE(Eventually([&] { return HasIntactPacks(1) && HasIntactPacks(2); }));
+  for (const std::size_t index : {1U, 2U}) {
+    EXPECT_TRUE(Open(*nodes_[index], "a")->objects().Find(push->commit, 1000).value());
+  }
+}
+
 TEST_F(ClusterDamageTest, DamageWithoutAnIntactReplicaIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();

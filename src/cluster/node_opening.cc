@@ -384,6 +384,7 @@ Status Node::Impl::OpenRepositories() {
                                                                   .housekeeping = *housekeeping_});
   replica_checks_ = std::make_unique<ReplicaChecks>(ReplicaChecks::Deps{
       .env = env_,
+      .registry = registry_,
       .repositories = *repositories_,
       .self = id(),
       .views = data_->views(),

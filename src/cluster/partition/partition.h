@@ -127,6 +127,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool has_others() const;
   // Whether this replica has applied the deletion of its repository.
   bool is_deleted() const { return deleted_; }
+  // Any thread. A check has found damage in this replica and none in another one, so no entry of the log has caused it.
+  void NoteFailedCheck() { failed_check_ = true; }
+  bool has_failed_check() const { return failed_check_; }
 
   // Any thread. Writes its objects to files. After a sync that begins later, the objects of all
   // entries up to the result are durable, once this entry is applied. Blocks.
@@ -315,6 +318,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool alone_at_start_ = true;
   bool grown_ = false;  // Since then. On the core strand.
   std::atomic<bool> deleted_{false};
+  std::atomic<bool> failed_check_{false};
 
   const std::unique_ptr<env::Strand> strand_;
   std::unique_ptr<env::Strand> storage_;

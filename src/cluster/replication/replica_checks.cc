@@ -7,6 +7,7 @@
 
 #include "base/digest.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/partition/partition.h"
 #include "cluster/replication/inventory_audit.h"
 #include "cluster/replication/lfs_checks.h"
 #include "cluster/replication/replica_repair.h"
@@ -162,7 +163,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
       !HasIntactSource(checked, answers, begun_at, applied)) {
     return report;
   }
-  // Of two that stop at the same entry none would be replaced: the entry might be the cause.
+  // One at a time, so that the others go on serving.
   for (CheckedReplica& replica : report.replicas) {
     if (NeedsCopyOfReplica(replica) && replica.node != deps_.self) {
       Replace(repository.partition(), options, replica);
@@ -276,6 +277,9 @@ Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::st
 }
 
 void ReplicaChecks::GiveUp(Repository& repository) {
+  if (const auto partition = deps_.registry.Find(repository.partition())) {
+    partition->NoteFailedCheck();
+  }
   env::AwaitDone([&](env::Task done) {
     repository.transactions().GiveUp("objects are missing or damaged", std::move(done));
   });

@@ -26,6 +26,7 @@
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/rpc_server.h"
@@ -39,6 +40,7 @@ class ReplicaChecks {
   // All outlive it.
   struct Deps {
     const NodeEnv& env;
+    const PartitionRegistry& registry;
     Repositories& repositories;
     NodeId self;
     std::string views;   // A folder for views (git/view.h).
@@ -56,7 +58,7 @@ class ReplicaChecks {
 
   Result<CheckReport> Run(Repository& repository, const CheckOptions& options);
 
-  // The replica of this node is damaged.
+  // The replica of this node is damaged, and another one is intact.
   void GiveUp(Repository& repository);
   // The same for a replica that does not open. False: its group does not serve without it, so it stays.
   bool GiveUpUnreadable(PartitionId partition, const Error& why, const std::stop_token& cancelled);

@@ -66,6 +66,10 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
     QUORATE_TRY(deps_.records.SaveFence(number, *applied));  // For `quorate recover`.
   }
 
+  // Two concurrent checks can stop two replicas at the same entry.
+  const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  const bool suspects_entry = open == nullptr || !open->has_failed_check();
+
   // The members are those that this replica knew of.
   std::vector<ReplicaId> others = members.voters;
   others.insert(others.end(), members.learners.begin(), members.learners.end());
@@ -77,7 +81,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
     if (!answer) {
       continue;
     }
-    if (answer->damaged && (!applied || answer->applied == *applied)) {
+    if (answer->damaged && suspects_entry && (!applied || answer->applied == *applied)) {
       return Error(Code::kCorruption, "another replica is damaged at the same entry");
     }
     if (answer->damaged && other < stored.identity.replica) {

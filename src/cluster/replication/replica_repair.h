@@ -5,7 +5,7 @@
 //
 //   one of them serves, and none is damaged ──► copy its state, and set the damaged data aside
 //   another one is damaged at the same entry ──► replace nothing: the entry may be the cause
-//   another one is damaged elsewhere ──► the lower replica goes first
+//   another one is damaged elsewhere, or a check has found this damage ──► the lower replica goes first
 //
 // SetAsideReplicas decides when the damaged data is deleted.
 #pragma once

@@ -9,8 +9,8 @@
 
 namespace quorate::exporter {
 
-// Whether the node's replica has applied the deletion of its repository, or is gone while the tail of the catalog has that
-// deletion. Both happen before the catalog applies it. Blocks.
+// Whether the repository is deleted, although the applied catalog still names it: the node's replica has applied the
+// deletion, or the node has no replica and the tail of its catalog has the deletion. Blocks.
 bool IsDeleted(const NamedPartition& named, const StoppedData& data);
 
 // Causes one report. Fails like Destination::Add(). Blocks.

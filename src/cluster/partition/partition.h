@@ -127,7 +127,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool has_others() const;
   // Whether this replica has applied the deletion of its repository.
   bool is_deleted() const { return deleted_; }
-  // Any thread. A check has found damage in this replica and none in another one, so no entry of the log has caused it.
+  // Any thread. This replica stops because a check has found damage in it, and has found another replica intact.
   void NoteFailedCheck() { failed_check_ = true; }
   bool has_failed_check() const { return failed_check_; }
 

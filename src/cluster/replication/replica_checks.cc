@@ -177,7 +177,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   return report;
 }
 
-// A silent voter may be fenced, and two replicas that stop at the same entry are not replaced. But a removed node never
+// A silent voter may be fenced, and would not be replaced if another one stopped at the same entry. But a removed node never
 // returns, so it need not answer if the others are a majority without the damaged replica. Nor need a learner, which may
 // be waiting for its copy from the damaged replica.
 bool ReplicaChecks::HaveVotersAnswered(const CheckReport& report,

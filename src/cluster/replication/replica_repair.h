@@ -4,8 +4,8 @@
 // The others of its group continue without it, and this node asks them how they are:
 //
 //   one of them serves, and none is damaged ──► copy its state, and set the damaged data aside
-//   another one is damaged at the same entry ──► replace nothing: the entry may be the cause
-//   another one is damaged elsewhere, or a check has found this damage ──► the lower replica goes first
+//   another one is damaged at the same entry, and no check has stopped this one ──► replace nothing: the entry may be the cause
+//   another one is damaged in any other case ──► the lower replica goes first
 //
 // SetAsideReplicas decides when the damaged data is deleted.
 #pragma once

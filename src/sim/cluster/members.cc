@@ -102,6 +102,7 @@ void SimulationRun::RemoveLost() {
 }
 
 void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
+  const auto overdue = std::chrono::steady_clock::now() + std::chrono::minutes(1);
   Eventually([&]() -> std::string {
     const std::shared_ptr<NodeLife> life = through.life();
     const Status removed = life->node().admin().RemoveNode(id);
@@ -109,7 +110,9 @@ void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
       return {};
     }
     if (!removed) {
-      DeleteLostAsAdvised(removed.error().message(), *life);
+      DeleteLost(*life, removed.error().message());
+    } else if (std::chrono::steady_clock::now() > overdue) {
+      DeleteLost(*life, std::nullopt);  // The node may have the last copy of their LFS files.
     }
     return fmt::format("node {} has not left: {}", id.value,
                        removed ? "it leaves" : removed.error().ToString());

@@ -199,7 +199,7 @@ class SimulationRun {
   void LoseTwoDisks();
   void FinishLeaving();
   void RemoveLost();
-  void DeleteLostAsAdvised(const std::string& refusal, NodeLife& through);
+  void DeleteLost(NodeLife& through, const std::optional<std::string>& refusal);
   void ExpectRemoval(NodeId id, const SimulatedNode& through);
 
   // read_replicas.cc

@@ -174,9 +174,12 @@ SimulatedArchive::Moment SimulatedArchive::AllowForClocks(const std::vector<Mome
   std::int64_t latest = time;
   for (const WrongClock& clock : wrong_clocks_) {
     const std::int64_t to = clock.to.value_or(TrueTime());
+    // A segment refutes the time of a change only if it was written more than kClockSlack earlier.
+    const bool may_be_unrefuted =
+        clock.from + clock.ahead <= time + archive::kClockSlack && time < to + clock.ahead;
     moment.may_be_unplaced =
-        moment.may_be_unplaced ||
-        (std::abs(clock.ahead) > archive::kClockSlack && index + 1 < moments.size());
+        moment.may_be_unplaced || (std::abs(clock.ahead) > archive::kClockSlack &&
+                                   (index + 1 < moments.size() || may_be_unrefuted));
     if (std::abs(clock.ahead) > archive::kClockErrorUnseenMax) {
       continue;
     }

@@ -43,7 +43,7 @@ void SimulationRun::CheckTargets() {
   if (place_.failure()) {
     return;
   }
-  // The clocks are right and the archive has everything, so this moment cannot fail.
+  // The clocks are right and the archive has everything, so this moment may fail only shortly before a time that a clock showed.
   const std::size_t events = moments_.size();
   if (targets_->archive.has_had_wrong_clock()) {
     std::this_thread::sleep_for(kUntilManifest);

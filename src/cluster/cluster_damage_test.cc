@@ -8,6 +8,7 @@
 #include "cluster/rpc/calls.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
+#include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {

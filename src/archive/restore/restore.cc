@@ -19,12 +19,15 @@
 #include "archive/restore/lfs_restore.h"
 #include "archive/restore/replay.h"
 #include "archive/storage/bucket.h"
+#include "archive/write/positions.h"
 #include "base/codes.h"
 #include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "env/wall_clock.h"
+#include "git/object/lfs_pointer.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"
+#include "txn/lfs_records.h"
 #include "txn/run_transaction.h"
 #include "txn/usage.h"
 
@@ -151,6 +154,7 @@ class Restorer {
     // Meanwhile the repository has objects that no reference needs yet.
     QUORATE_TRY(Mark(cluster::kRestoreKey,
                      std::string(options_.refuses_pushes ? kRestoreIsRunning : kRestoreIsOpen)));
+    QUORATE_TRY(RecordPurges(/*has_all_files=*/false));
     Status applied = ApplyAll();
     if (!applied && applied.error().code() == Code::kCorruption) {
       QUORATE_TRY(files_.CheckIsThere());
@@ -172,9 +176,32 @@ class Restorer {
     }
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
     QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
+    // The later time makes a new base due, after which the archived bytes expire.
+    QUORATE_TRY(RecordPurges(/*has_all_files=*/true));
     const Status files = lfs_.Report();
     QUORATE_TRY(applied ? files : applied);
     return options_.is_trial ? CheckResult() : Ok();
+  }
+
+  // An id of SHA-256 may name an LFS file that was uploaded again, and a later time would purge that once more.
+  Status RecordPurges(bool has_all_files) {
+    if (!options_.is_archived_meanwhile) {
+      return Ok();
+    }
+    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
+    const std::chrono::microseconds now = node_.wall_clock().Now();
+    std::map<std::chrono::microseconds, std::vector<git::ObjectId>> by_time;
+    for (const git::ObjectId& id : std::set(archived_.purged.begin(), archived_.purged.end())) {
+      const std::optional<Sha256Digest> file = git::ParseLfsId(id.ToHex());
+      const auto& times = archived_.purged_lfs_files;
+      const bool may_be_file = file && times.contains(*file) &&
+                               (!has_all_files || QUORATE_TRY(txn::FindLfsFile(snapshot, *file)));
+      by_time[may_be_file ? std::chrono::microseconds(times.at(*file)) : now].push_back(id);
+    }
+    for (const auto& [time, ids] : by_time) {
+      QUORATE_TRY(RecordPurge(node_.meta(), repository_.partition(), ids, time, {}));
+    }
+    return Ok();
   }
 
   // The closure rule has held for each pack. This is the second witness, and it also follows the purges.

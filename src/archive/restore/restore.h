@@ -31,6 +31,8 @@ struct RestoreOptions {
   bool gives_up = false;
   // The node serves clients, and CheckTakesPushes() refuses them until the restore has ended.
   bool refuses_pushes = false;
+  // The node's archiver may copy purged objects before the restore has removed them, so their purges are recorded again.
+  bool is_archived_meanwhile = false;
   // The result is thrown away (trial.h). Git then checks its packs and their connectivity, and its LFS files are hashed.
   bool is_trial = false;
   // The result keeps purged objects and those of its origin. For a caller that serves nothing, and leaves them out itself.

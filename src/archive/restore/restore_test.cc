@@ -494,6 +494,24 @@ TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {
               ElementsAre(HasSubstr("was purged")));
 }
 
+TEST_F(RestoreTest, ACopyThatWasArchivedBeforeItsPurgeComesBackWithoutTheObject) {
+  const git::ObjectId secret = Push(*repository_, "password");
+  const git::ObjectId clean = Push(*repository_, "clean");
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+
+  const RestoreOptions options{.is_archived_meanwhile = true, .keeps_all_objects = true};
+  ASSERT_TRUE(RestoreRepository(files_, ReadContents(files_, {}).value().repositories.at(0),
+                                options, *world_.node, *world_.Create("copy").value())
+                  .end);
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["copy"].end);
+  EXPECT_EQ(RestoredMain("copy"), clean);
+  EXPECT_FALSE(RestoredHas("copy", secret));
+}
+
 TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
   const git::ObjectId main = Push(*repository_, "public");
   const git::ObjectId hidden = Push(*repository_, "private", {main}, "refs/hidden/x");

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/common/replica_holds.h"
+#include "cluster/common/versions.h"
 #include "env/wait.h"
 #include "env/wall_clock.h"
 #include "hooks/webhook_state.h"
@@ -159,10 +160,16 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
   const auto skip = [this](Lsn upto) {
     return hooks::SkipChanges(services_.deps.node.access(), *repository_, upto);
   };
-  return archive::RestoreRepository(
-      files_, archived_,
-      {.until = until_, .skip = skip, .on_step = on_step, .refuses_pushes = true},
-      services_.deps.node, *repository_);
+  cluster::Node& node = services_.deps.node;
+  const bool records_purges = !services_.options.archive.target.empty() &&
+                              node.version_in_use() >= cluster::kVersionOfManifests;
+  return archive::RestoreRepository(files_, archived_,
+                                    {.until = until_,
+                                     .skip = skip,
+                                     .on_step = on_step,
+                                     .refuses_pushes = true,
+                                     .is_archived_meanwhile = records_purges},
+                                    node, *repository_);
 }
 
 Status Restoration::Suspend() const {

@@ -16,6 +16,7 @@
 #include <random>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -327,14 +328,32 @@ TEST_F(LfsArchiveTest, AWrongClockNeitherUndoesNorRepeatsAPurge) {
   EXPECT_THAT(RestoredKeys(), IsEmpty());
 }
 
+// All manifests of the wrong clock have one entry.
+TEST_F(LfsArchiveTest, APurgeIsDatedByTheOnlyEntryOfAWrongClock) {
+  Upload(*repository_, {"uploaded again"});
+  Drop(*repository_, "uploaded again");
+  ArchiveAll();
+  world_.clock.ahead = days(365);
+  const auto id =
+      git::ObjectId::FromHex(git::ObjectFormat::kSha256, Sha256("uploaded again").ToHex());
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {id.value()},
+                          world_.clock.WallUnix(), {}));
+  std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  ArchiveAll();
+  world_.clock.ahead = days(0);
+  ArchiveAll();
+  Upload(*repository_, {"uploaded again"});
+  ArchiveAll();
+
+  ExpectRestorable(KeysOf(*repository_));
+}
+
 TEST_F(LfsArchiveTest, ARightClockMayShowWhatAWrongOneHasShown) {
   using std::chrono::hours;
   using std::chrono::minutes;
   Upload(*repository_, {"uploaded again"});
   for (const minutes ahead : {minutes(0), minutes(hours(4) + minutes(5)), minutes(10)}) {
     world_.clock.ahead = ahead;
-    // A real start writes an entry too, which orders the manifests.
-    ASSERT_TRUE(world_.Create(std::to_string(ahead.count())));
     ArchiveAll();
   }
   world_.clock.ahead = hours(1);

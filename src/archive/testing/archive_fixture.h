@@ -19,6 +19,7 @@
 #include "archive/restore/server_restore.h"
 #include "archive/storage/folder.h"
 #include "archive/write/archiver.h"
+#include "archive/write/positions.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
@@ -57,7 +58,8 @@ class ArchiveFixture : public ::testing::Test {
   }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
     world_.wall.Start(std::nullopt, false);  // A new process does not know that the clock was set.
-    // It has also applied its log. Otherwise its first manifest could share an entry with older ones.
+    // It has also begun a term with an entry. Manifests of one entry are ordered by their times, which may be wrong.
+    EXPECT_TRUE(CommitKeys(world_.node->meta(), {{"test/starts", std::to_string(++starts_)}}, {}));
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta(), {}));
     Archiver::Deps deps = DepsOf(world_, pool_);
     deps.trial = NewTrial();
@@ -231,6 +233,7 @@ class ArchiveFixture : public ::testing::Test {
   std::optional<Archiver> archiver_;
   std::optional<cluster::World> restored_;
   int restores_ = 0;
+  int starts_ = 0;
 };
 
 // The node has the repository "a".

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "archive/testing/archive_fixture.h"
+#include "cluster/common/paused_tasks.h"
 
 namespace quorate::archive {
 namespace {
@@ -17,11 +18,17 @@ using ::testing::Pair;
 class RehearserTest : public OneRepositoryFixture {
  protected:
   void SetUp() override {
+    // Days pass here, so the node would open sleeping repositories to prune them.
+    ASSERT_TRUE(cluster::SetPausedTasks({"find_prunable"}));
     OneRepositoryFixture::SetUp();
     main_ = Push(*repository_, "first");
     Configure("true");
     ArchiveAll();
     RunOn(0);
+  }
+  void TearDown() override {
+    OneRepositoryFixture::TearDown();
+    EXPECT_TRUE(cluster::SetPausedTasks({}));
   }
   void Configure(const std::string& value) {
     Commit(*repository_, [&](txn::Transaction& transaction) {

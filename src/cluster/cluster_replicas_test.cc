@@ -51,6 +51,23 @@ TEST_F(FiveNodesTest, ASleepingRepositoryFollowsTheNumberOfReplicas) {
   EXPECT_TRUE(Eventually([&] { return SleepsWith(3); }));
 }
 
+TEST_F(FiveNodesTest, FullNodesGoBackToThreeReplicas) {
+  idle_close_after_ = std::chrono::milliseconds(500);
+  StartAll();
+  ASSERT_TRUE(admin().SetReplicas(5));
+  ASSERT_TRUE(Eventually([&] { return SleepsWith(5); }));
+  for (const auto& node : nodes_) {
+    node->mounts.SetSpace("", env::FreeSpace{.bytes = 0, .files = 1 << 30});
+  }
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::none_of(nodes_[0]->node->DescribeNodes(),
+                                [](const NodeDescription& node) { return node.problems.empty(); });
+  }));
+
+  ASSERT_TRUE(admin().SetReplicas(3));
+  EXPECT_TRUE(Eventually([&] { return SleepsWith(3); }));
+}
+
 TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
   constexpr std::size_t kOpenMax = 32;
   configure_ = [](NodeOptions& options) { options.open_partitions_max = kOpenMax; };

@@ -243,7 +243,9 @@ class Planner {
     if (!unwanted_voters_.empty() && good_voters_.size() % 2 == 1) {
       return DropUnwanted({});
     }
-    if (!meta_ && !nodes_.others && good_voters_.size() >= nodes_.replicas &&
+    // Full nodes do not delay this, because it may be the only way to free their disks.
+    const bool all_run = !nodes_.others || (!nodes_.full.empty() && !nodes_.silent);
+    if (!meta_ && all_run && good_voters_.size() >= nodes_.replicas &&
         GoodMembers() > nodes_.replicas) {
       return DropSurplus();
     }
@@ -494,11 +496,14 @@ class Planner {
                                                     : WaitForLog(staying);
   }
 
-  // A follower in the zone with most voters, if possible one that lags. The rank spreads the relief over the nodes.
+  // A follower in the zone with most voters, if possible one that is full or lags. One that is both would never catch
+  // up, so it goes whatever its zone. The rank spreads the relief over the nodes.
   ReplicaId ChooseSurplus(const std::vector<ReplicaId>& voters) const {
     const std::vector<NodeId> members = NodesOf(voters);
     return std::ranges::max(voters, {}, [&](ReplicaId voter) {
-      return std::tuple(voter != group_.leader, CountInZoneOf(NodeOf(voter), members, nodes_.zones),
+      const bool is_full = Has(nodes_.full, voter);
+      return std::tuple(voter != group_.leader, is_full && !MayVote(voter),
+                        CountInZoneOf(NodeOf(voter), members, nodes_.zones), is_full,
                         !MayVote(voter), Rank(NodeOf(voter), group_.partition.value));
     });
   }

@@ -50,8 +50,8 @@ struct ReadReplica {
   friend bool operator==(const ReadReplica&, const ReadReplica&) = default;
 };
 
-// In the order of ids. Nodes that were not heard of for a short while, or whose disks are full, are in
-// none of the lists: their replicas stay where they are.
+// In the order of ids. Nodes that were not heard of for a short while are in none of the lists: their replicas stay where
+// they are.
 struct NodesForReplicas {
   std::vector<NodeId> usable;   // They can take replicas. The leader's is among them, or leaves.
   std::vector<NodeId> leaving;  // They run, and should have none soon.
@@ -61,9 +61,11 @@ struct NodesForReplicas {
   // Only for the catalog: nodes that are gone, but were not removed. They keep their replicas, which learn and do not
   // vote as soon as others can.
   std::vector<NodeId> absent{};
-  // Some nodes are in none of the lists. A group loses no vote and no copy on their account.
+  // Some nodes are full, or in none of the lists. A group loses no vote and no needed copy on their account.
   bool others = false;
   bool silent = false;  // Some of those are away, and expected back.
+  // They run, and their disks are full. They lose only surplus replicas, and those that move.
+  std::vector<NodeId> full{};
   Zones zones{};
   // The only voter of the catalog, if it has one and that may lead. It gets the votes of all groups, so that the
   // other node may fail.

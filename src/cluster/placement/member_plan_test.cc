@@ -369,6 +369,34 @@ TEST_F(MemberPlanTest, AGroupWithAVoterTooManyIsNotComplete) {
   EXPECT_FALSE(plan.complete);
 }
 
+TEST_F(MemberPlanTest, FullNodesDropSurplusReplicasUnlessANodeIsAway) {
+  NodesForReplicas nodes = Nodes(5);
+  nodes.replicas = 5;
+  Settle(nodes);
+  nodes = {.usable = {}, .leaving = {}, .gone = {}, .others = true, .full = Voters()};
+  nodes.silent = true;
+  EXPECT_FALSE(PlanMembers(group_, nodes).change);
+
+  nodes.silent = false;
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters().size(), 3U);
+}
+
+TEST_F(MemberPlanTest, AFullVoterThatLagsIsSurplusWhateverItsZone) {
+  NodesForReplicas nodes = Nodes(5);
+  nodes.replicas = 5;
+  Settle(nodes);
+  nodes = Nodes(3);
+  nodes.others = true;
+  nodes.full = {NodeId{4}, NodeId{5}};
+  nodes.zones = {{NodeId{4}, "b"}, {NodeId{5}, "c"}};
+  for (consensus::PeerProgress& peer : group_.progress) {
+    peer.recent_active = NodeOf(peer.id) <= NodeId{3};
+  }
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), nodes.usable);
+}
+
 TEST_F(MemberPlanTest, TheLastNodeCannotLeave) {
   const MemberPlan plan = Settle({.usable = {}, .leaving = {NodeId{1}}, .gone = {}});
   EXPECT_FALSE(plan.complete);

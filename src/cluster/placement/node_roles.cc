@@ -81,6 +81,9 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
     } else {
       nodes.others = true;
       nodes.silent = nodes.silent || !alive;
+      if (alive) {
+        nodes.full.push_back(node);
+      }
     }
   }
   const auto is_member = [&known](NodeId node) {

@@ -100,7 +100,7 @@ void Placement::PlaceMembers() {
   ForgetClosedFeeds();
   is_catalog_current_.reset();
   if (nodes.usable.size() + nodes.leaving.size() + nodes.gone.size() + nodes.drained.size() +
-          nodes.read_replicas.size() <
+          nodes.full.size() + nodes.read_replicas.size() <
       2) {
     return;
   }

@@ -375,6 +375,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/learner_rounds_test.cc
     placement/member_plan_test.cc
     placement/move_plan_test.cc
+    placement/relief_test.cc
     placement/replica_sizes_test.cc
     recovery/damaged_log_test.cc
     recovery/history_test.cc

@@ -1,6 +1,7 @@
 // Nodes of a cluster whose disks are full.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -90,6 +91,25 @@ TEST_F(ClusterDiskTest, ReplicasLeaveANodeThatStaysFull) {
   }));
   EXPECT_TRUE(Eventually(
       [&] { return nodes_[2]->logger.Count("replica removed: its group has replaced it") > 0; }));
+}
+
+TEST_F(ClusterDiskTest, OneNewNodeRelievesThreeFullOnes) {
+  Resume("balance");
+  Replicate("a");
+  for (std::size_t index = 0; index < 3; ++index) {
+    Fill(index);
+  }
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::none_of(nodes_[0]->node->DescribeNodes(),
+                                [](const NodeDescription& node) { return node.problems.empty(); });
+  }));
+
+  World& fourth = Start(3);
+  EXPECT_TRUE(Eventually([&] {
+    const std::vector<NodeId> voters = VotersOfLast(fourth);
+    return voters.size() == 3 && voters.back() == NodeId{4};
+  }));
+  EXPECT_EQ(Read(fourth, "a", "k"), "1");
 }
 
 TEST_F(ClusterDiskTest, ACopyThatDoesNotFitWaitsForRoom) {

@@ -25,6 +25,9 @@ constexpr double kDifferenceLeft = 0.1;
 // Nodes without space cannot be divided by.
 constexpr double kShareMin = 0.001;
 
+// Replicas below this size count as empty. Relief must not pass them from one full node to the next.
+constexpr std::uint64_t kReliefMargin = 1 << 20;
+
 // Of one node, or of one replica.
 struct Load {
   double replicas = 0;
@@ -144,8 +147,9 @@ class ReplicaPlanner {
       if (partition == kMetaPartition || !MayMove(group) || !group.learners.empty()) {
         continue;
       }
+      const std::uint64_t needed = group.bytes + (CountFull(group.voters) > 0 ? kReliefMargin : 0);
       for (const auto& [to, node] : nodes_) {
-        if (!group.HasMember(to) && (!node->spare || group.bytes < *node->spare)) {
+        if (!group.HasMember(to) && !node->is_full && (!node->spare || needed < *node->spare)) {
           Consider(group, to, /*begun=*/false);
         }
       }
@@ -157,6 +161,7 @@ class ReplicaPlanner {
   // Compared field by field.
   struct Gain {
     bool begun = false;
+    bool relieves = false;
     int zones = 0;
     double balance = 0;     // Beyond what is needed.
     bool follower = false;  // The replica that goes does not lead.
@@ -167,7 +172,13 @@ class ReplicaPlanner {
   bool MayMove(const SurveyedGroup& group) const {
     const auto runs = [this](NodeId node) { return nodes_.contains(node); };
     return !group.stays && group.voters.size() == replicas_ &&
-           std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs);
+           std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs) &&
+           CountFull(group.learners) == 0;
+  }
+
+  std::size_t CountFull(const std::vector<NodeId>& nodes) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(nodes, [this](NodeId node) { return nodes_.at(node)->is_full; }));
   }
 
   // Each pair of voters in one zone costs more than a voter in a leader zone is worth.
@@ -185,14 +196,22 @@ class ReplicaPlanner {
   void Consider(const SurveyedGroup& group, NodeId to, bool begun) {
     const Load replica = loads_.Of(group);
     const double needed = begun ? 0 : loads_.GainNeeded(replica);
+    const std::size_t full = CountFull(group.voters);
+    const bool refuses_pushes = full > group.voters.size() / 2;
     for (const NodeId from : group.voters) {
+      const bool relieves = nodes_.at(from)->is_full;
+      if (full > 0 && !relieves) {
+        continue;  // The group needs its replicas that have space.
+      }
       std::vector<NodeId> after = group.voters;
       std::ranges::replace(after, from, to);
       const Gain gain{.begun = begun,
+                      .relieves = relieves,
                       .zones = ScoreZones(after) - ScoreZones(group.voters),
                       .balance = loads_.Gain(replica, from, to, begun) - needed,
                       .follower = group.leader != from};
-      const bool better = gain.zones > 0 || (gain.zones == 0 && gain.balance > 0);
+      const bool better = relieves ? gain.zones >= 0 || refuses_pushes
+                                   : gain.zones > 0 || (gain.zones == 0 && gain.balance > 0);
       if (better && (!best_ || gain > best_gain_)) {
         best_ = ReplicaMove{.partition = group.partition, .move = {.from = from, .to = to}};
         best_gain_ = gain;

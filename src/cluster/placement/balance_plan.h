@@ -5,6 +5,9 @@
 // leader zone, then a lower Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
 // more than copying its data is worth.
 //
+// Relief comes before all that: a replica on a full node moves to any node on which it fits. That never fills its target,
+// so these steps end too. They spread a group less evenly only if it cannot take pushes otherwise.
+//
 // Pure. The node that leads the meta partition asks.
 #pragma once
 
@@ -26,6 +29,7 @@ struct BalancedNode {
   // Bytes that fit on its disks; nothing if unknown. Without them all nodes count as equally large.
   std::optional<std::uint64_t> spare{};
   bool in_leader_zone = false;
+  bool is_full = false;  // It refuses pushes, and takes no replica.
 
   friend bool operator==(const BalancedNode&, const BalancedNode&) = default;
 };
@@ -39,7 +43,7 @@ struct ReplicaMove {
 // little lowers it. Without the catalog.
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
 
-// `nodes` are those that run and can take replicas. Only groups with `replicas` voters, all among these nodes, are
+// `nodes` are those that run and should have replicas. Only groups with `replicas` voters, all among these nodes, are
 // touched. A move that has begun comes first: its new replica is in the group, and does not vote yet.
 std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
                                            const std::vector<BalancedNode>& nodes,

@@ -135,8 +135,10 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
       (votes(group.move->to) && voters.size() == nodes.replicas)) {
     return view;
   }
+  // A full voter may be silent, but only while the others are a majority without it (lagging_replicas.h).
   view.waits = !std::ranges::all_of(voters, [&](ReplicaId voter) {
-    return !is_other(voter) || (is_usable(voter) && IsActive(group, voter));
+    return !is_other(voter) || Has(nodes.full, voter) ||
+           (is_usable(voter) && IsActive(group, voter));
   });
   if (view.waits) {
     return view;
@@ -199,8 +201,7 @@ class Planner {
                   "a change of its members needs a majority of both the old and the new voters"};
     }
     if (waits_) {
-      return {.waits_for =
-                  "an ordered move goes first, and waits for a voter that is down or full"};
+      return {.waits_for = "an ordered move goes first, and waits for a voter that is down"};
     }
     if (!unwanted_learners_.empty()) {
       return Change({{consensus::ConfChangeKind::kRemove, unwanted_learners_.front()}});

@@ -21,9 +21,10 @@ bool CanMove(const SurveyedGroup& group, const MemberMove& move,
   const auto runs = [&nodes](NodeId node) {
     return std::ranges::find(nodes, node, &BalancedNode::node) != nodes.end();
   };
-  return runs(move.to) && std::ranges::all_of(group.voters, [&](NodeId node) {
-           return node == move.from || runs(node);
-         });
+  const auto target = std::ranges::find(nodes, move.to, &BalancedNode::node);
+  return target != nodes.end() && !target->is_full &&
+         std::ranges::all_of(group.voters,
+                             [&](NodeId node) { return node == move.from || runs(node); });
 }
 
 }  // namespace

@@ -148,12 +148,16 @@ std::vector<BalancedNode> NodeRoles::ListToBalance() const {
   for (const NodeId node : may_lead) {
     best = std::min(best, FitnessOf(node));
   }
+  std::vector<NodeId> running;
+  std::ranges::merge(known.usable, known.full, std::back_inserter(running));
   std::vector<BalancedNode> nodes;
-  for (const NodeId node : known.usable) {
+  nodes.reserve(running.size());
+  for (const NodeId node : running) {
     nodes.push_back({.node = node,
                      .zone = known.zones.at(node),
                      .may_lead = std::ranges::count(may_lead, node) > 0 && FitnessOf(node) == best,
-                     .in_leader_zone = std::ranges::count(preferred, node) > 0});
+                     .in_leader_zone = std::ranges::count(preferred, node) > 0,
+                     .is_full = std::ranges::count(known.full, node) > 0});
   }
   return nodes;
 }

@@ -44,9 +44,9 @@ class NodeRoles {
   // The others that may lead and are fitter than `bound`, the fittest first.
   using Successors = std::map<Fitness, std::vector<NodeId>>;
   Successors ListFitterThan(Fitness bound) const;
-  // Those that run and can take replicas.
+  // Those that run and should have replicas, also the full ones.
   std::vector<BalancedNode> ListToBalance() const;
-  // Their number without this one.
+  // The number of other nodes that can take replicas.
   std::size_t CountFree(NodeId without) const;
 
   NodeId self() const { return deps_.self; }

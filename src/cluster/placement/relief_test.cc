@@ -1,0 +1,107 @@
+// Seeded clusters whose disks the data fills, and the moves that the balancer plans for them.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/prng.h"
+#include "cluster/placement/balance_plan.h"
+
+namespace quorate::cluster {
+namespace {
+
+// All nodes have all groups, and have just run out of space.
+class FilledCluster {
+ public:
+  FilledCluster(Prng& prng, std::size_t replicas, bool has_zones) : replicas_(replicas) {
+    std::vector<NodeId> voters;
+    voters.reserve(replicas);
+    while (voters.size() < replicas) {
+      voters.push_back(NodeId{voters.size() + 1});
+    }
+    for (std::uint64_t id = 2 + replicas + prng.Below(30); id >= 2; --id) {
+      groups_[PartitionId{id}] = {
+          .partition = PartitionId{id}, .voters = voters, .bytes = kSmallest << prng.Below(10)};
+    }
+    for (const NodeId node : voters) {
+      AddNode(has_zones ? std::to_string(node.value) : "", Held(node) - prng.Below(kSmallest));
+    }
+  }
+
+  void AddNode(const std::string& zone, std::uint64_t disk) {
+    nodes_.push_back({.node = NodeId{nodes_.size() + 1}, .zone = zone});
+    disks_.push_back(disk);
+  }
+
+  // Returns the number of moves.
+  int Balance() {
+    constexpr int kMovesMax = 1000;
+    int moves = 0;
+    while (const auto next = PlanReplicaMove(groups_, Measure(), replicas_)) {
+      std::ranges::replace(groups_.at(next->partition).voters, next->move.from, next->move.to);
+      EXPECT_FALSE(IsFull(next->move.to));
+      if (++moves == kMovesMax) {
+        ADD_FAILURE() << "it never ends";
+        break;
+      }
+    }
+    return moves;
+  }
+
+  bool TakesPushes() const {
+    return std::ranges::all_of(groups_, [this](const auto& one) {
+      const auto full =
+          std::ranges::count_if(one.second.voters, [this](NodeId node) { return IsFull(node); });
+      return static_cast<std::size_t>(full) <= replicas_ / 2;
+    });
+  }
+
+  std::uint64_t Held(NodeId node) const {
+    std::uint64_t held = 0;
+    for (const auto& [partition, group] : groups_) {
+      held += group.HasMember(node) ? group.bytes : 0;
+    }
+    return held;
+  }
+
+ private:
+  static constexpr std::uint64_t kSmallest = 4 << 20;
+
+  bool IsFull(NodeId node) const { return Held(node) >= disks_[node.value - 1]; }
+
+  std::vector<BalancedNode> Measure() const {
+    std::vector<BalancedNode> nodes = nodes_;
+    for (BalancedNode& node : nodes) {
+      node.is_full = IsFull(node.node);
+      node.spare = node.is_full ? 0 : disks_[node.node.value - 1] - Held(node.node);
+    }
+    return nodes;
+  }
+
+  const std::size_t replicas_;
+  Groups groups_;
+  std::vector<BalancedNode> nodes_;
+  std::vector<std::uint64_t> disks_;  // Of nodes_.
+};
+
+TEST(ReliefTest, OneNodeWithAnEqualDiskBringsPushesBack) {
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    SCOPED_TRACE(seed);
+    Prng prng(seed);
+    const bool has_zones = prng.OneIn(2);
+    FilledCluster cluster(prng, prng.OneIn(2) ? 3 : 5, has_zones);
+    ASSERT_FALSE(cluster.TakesPushes());
+    EXPECT_EQ(cluster.Balance(), 0);
+
+    cluster.AddNode(has_zones ? "1" : "", cluster.Held(NodeId{1}));
+    cluster.Balance();
+    ASSERT_TRUE(cluster.TakesPushes());
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cluster

@@ -24,6 +24,10 @@ namespace {
 constexpr std::chrono::milliseconds kHandlesTimeout(1000);
 constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 
+Error BeingRecovered() {
+  return {Code::kUnavailable, "the cluster is being recovered; try again"};
+}
+
 }  // namespace
 
 void Node::Impl::UseVersion(std::uint32_t version) {
@@ -486,10 +490,14 @@ std::vector<NodeId> Node::ShareAccess() {
 }
 
 Status Node::CheckWritable() const {
-  if (impl_->recovery().held()) {
-    return Error(Code::kUnavailable, "the cluster is being recovered; try again");
-  }
-  return impl_->guard().Check();
+  return impl_->recovery().held() ? Status(BeingRecovered()) : impl_->guard().Check();
+}
+
+// Full voters store the entry if their group needs them.
+Status Node::CheckMayDelete(std::size_t references) const {
+  constexpr std::uint64_t kBytesPerDeletion = 1024;  // In the log, the state and the history.
+  return impl_->recovery().held() ? Status(BeingRecovered())
+                                  : impl_->guard().CheckInNeed(references * kBytesPerDeletion);
 }
 
 Status Node::CheckWritable(Repository& repository) const {

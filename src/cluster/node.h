@@ -200,6 +200,8 @@ class Node {
   Status CheckWritable() const;
   // The same for the nodes that must store a push to this repository.
   Status CheckWritable(Repository& repository) const;
+  // The same for a write that only deletes so many references. That may use a part of the disk's reserve.
+  Status CheckMayDelete(std::size_t references) const;
   // The bytes that may be written before pushes are refused. Blocks.
   std::uint64_t SpareBytes() const;
 

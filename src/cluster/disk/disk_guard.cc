@@ -7,18 +7,28 @@
 namespace quorate::cluster {
 
 Status DiskGuard::Check() const {
+  return CheckFree(options_.reserve);
+}
+
+Status DiskGuard::CheckInNeed(std::uint64_t bytes) const {
+  const env::FreeSpace& reserve = options_.reserve;
+  return CheckFree(
+      {.bytes = std::min(reserve.bytes, reserve.bytes / 2 + bytes), .files = reserve.files / 2});
+}
+
+Status DiskGuard::CheckFree(env::FreeSpace needed) const {
   if (TimeToSample()) {
     Sample();
   }
-  if (const std::uint64_t bytes = bytes_; bytes < options_.reserve.bytes) {
+  if (const std::uint64_t bytes = bytes_; bytes < needed.bytes) {
     return Error(Code::kResourceExhausted,
                  fmt::format("disk is almost full: {} MiB free, {} MiB are kept", bytes >> 20,
-                             options_.reserve.bytes >> 20));
+                             needed.bytes >> 20));
   }
-  if (const std::uint64_t files = files_; files < options_.reserve.files) {
+  if (const std::uint64_t files = files_; files < needed.files) {
     return Error(Code::kResourceExhausted,
                  fmt::format("disk is almost full: space for {} more files, {} are kept", files,
-                             options_.reserve.files));
+                             needed.files));
   }
   return Ok();
 }

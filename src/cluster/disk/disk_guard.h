@@ -35,6 +35,10 @@ class DiskGuard {
   // others use its answer.
   Status Check() const;
 
+  // The same for work that frees space and first writes so many bytes. It may use half of the reserve. The other half
+  // is the last room of the log.
+  Status CheckInNeed(std::uint64_t bytes) const;
+
   // Bytes that may be written before pushes are refused.
   std::uint64_t Spare() const;
   // As of the last sample, without a question to the system.
@@ -46,6 +50,7 @@ class DiskGuard {
   void Sample() const;
 
  private:
+  Status CheckFree(env::FreeSpace needed) const;
   bool TimeToSample() const;
 
   const DiskGuardOptions options_;

@@ -53,6 +53,17 @@ TEST_F(DiskGuardTest, RefusesBeforeNoMoreFilesCanBeMade) {
   EXPECT_EQ(Answer(), "ok");
 }
 
+TEST_F(DiskGuardTest, WorkThatFreesSpaceGetsHalfOfTheReserve) {
+  disks_.SetSpace("", FreeSpace{.bytes = 40 << 20, .files = 500});
+  EXPECT_NE(Answer(), "ok");
+  EXPECT_TRUE(guard_.CheckInNeed(8 << 20));
+  EXPECT_FALSE(guard_.CheckInNeed(9 << 20));
+
+  disks_.SetSpace("", FreeSpace{.bytes = 40 << 20, .files = 499});
+  guard_.Sample();
+  EXPECT_FALSE(guard_.CheckInNeed(0));
+}
+
 TEST_F(DiskGuardTest, TheFullestFileSystemDecides) {
   disks_.SetSpace("", FreeSpace{.bytes = 1 << 30, .files = 5000});
   disks_.SetSpace("/usr", FreeSpace{.bytes = 1 << 20, .files = 5000});

@@ -152,6 +152,11 @@ class PlanStager {
   Lsn checked_drop_{};
 };
 
+bool OnlyDeletes(const RefPlan& plan) {
+  return !plan.head && plan.held.empty() &&
+         std::ranges::all_of(plan.moves, [](const RefMove& move) { return move.value.IsZero(); });
+}
+
 }  // namespace
 
 Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryHandle& repository,
@@ -161,11 +166,13 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
   PlanStager stager(*repository, objects);
   const auto stage = [&](txn::Transaction& transaction) -> Status {
-    QUORATE_TRY(node.CheckWritable(*repository));
     const RefPlan planned =
         QUORATE_TRY(plan(QUORATE_TRY(RepositoryReader::Open(worker, context, repository,
                                                             {.snapshot = &transaction.snapshot()}))
                              ->repo()));
+    QUORATE_TRY(objects == nullptr && OnlyDeletes(planned)
+                    ? node.CheckMayDelete(planned.moves.size())
+                    : node.CheckWritable(*repository));
     QUORATE_TRY(stager.Stage(planned, transaction));
     return worker.Pace();
   };

@@ -36,6 +36,8 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
     co_await RefuseUnprepared(request, prepared.error());
     co_return;
   }
+  const std::optional<std::size_t> only_deletes =
+      request.expects_pack() ? std::nullopt : std::optional(request.commands.size());
   NameTransaction(std::move(request));
   // The first attempt of a forwarded push has a new id. If a repeat overtakes it, the commit finds that.
   Status looked = Ok();
@@ -43,7 +45,9 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
     looked = co_await LookForEarlierAttempt();
   }
   // A full disk refuses new pushes. A repeated push needs no space and still gets its answer.
-  const Status writable = services_.deps.node.CheckWritable(*repository_);
+  const cluster::Node& node = services_.deps.node;
+  const Status writable =
+      only_deletes ? node.CheckMayDelete(*only_deletes) : node.CheckWritable(*repository_);
   if (!writable && !push_->repeated()) {
     push_->RefuseAll(writable.error());
   }

@@ -312,6 +312,7 @@ Status Node::Impl::OpenRepositories() {
           .openings_max = options_.openings_max,
           .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
           .spare_bytes = [this] { return guard_.Spare(); },
+          .spare_bytes_in_need = [this] { return guard_.LastSpareInNeed(); },
           .byte_limits = [this](PartitionId id) { return quotas_->LimitsOf(id); },
           .may_use_reserve =
               [this](PartitionId id) { return others_->services().lagging().SpaceForCopy(id) > 0; },

@@ -18,6 +18,7 @@ struct ChildLimits {
   std::uint64_t memory_bytes =
       0;  // Further allocations fail. Files that are mapped for reading do not count.
   std::uint64_t processor_seconds = 0;  // It is then killed.
+  std::uint64_t file_bytes = 0;         // SIGXFSZ kills it if it writes a file beyond that size.
   int nice = 0;                         // Added to that of this process.
 };
 

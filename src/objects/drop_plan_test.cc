@@ -121,6 +121,44 @@ TEST_P(DropPlanTest, ARepackErasesNothingThatIsDroppedWhileItRuns) {
   EXPECT_FALSE(GitHas(later));
 }
 
+TEST_P(DropPlanTest, ErasingNeedsRoomOnlyForWhatStays) {
+  git::ObjectId gone;
+  Install(Large(4, 100'000, &gone));
+  const git::ObjectId kept = Push("kept");
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+  DropAllBut({kept});
+
+  const auto repack = [&](std::uint64_t in_need) {
+    return store_->Repack(
+        {.durable = newest_, .everything = true, .bytes_max = 0, .bytes_max_in_need = in_need});
+  };
+  EXPECT_EQ(repack(100).error().message(),
+            "erasing removed objects needs 1 MiB more free space on the disk");
+  EXPECT_TRUE(GitHas(gone));
+  EXPECT_TRUE(repack(10'000));
+  EXPECT_FALSE(GitHas(gone));
+  ExpectSound({kept});
+}
+
+TEST_P(DropPlanTest, ErasingStopsAtItsLimitIfADeltaLosesItsBase) {
+  Prng prng(1);
+  std::string text(200'000, ' ');
+  std::ranges::generate(text, [&prng] { return static_cast<char>(prng.Next()); });
+  const git::ObjectId gone = Small(text + "longer").commit;
+  Install(Small(text + "longer").pack);
+  const git::ObjectId kept = Push(text);
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+  ASSERT_LT(store_->Measure().value().bytes, 2 * text.size());
+  DropAllBut({kept});
+
+  const Result<RepackReport> report =
+      store_->Repack({.durable = newest_, .bytes_max = 0, .bytes_max_in_need = 50'000});
+  EXPECT_EQ(report.error().message(), "git pack-objects failed: the disk is full");
+  EXPECT_TRUE(GitHas(gone));
+  EXPECT_LT(store_->Measure().value().bytes, text.size() + 50'000);
+  ExpectSound({kept});
+}
+
 TEST_P(DropPlanTest, ARepackDoesNotReadAllNamesOfASharedPackWithDroppedObjects) {
   const git::SmallPush gone = DropFromOnePack();
   ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), directory_.path() + "/shared"));

@@ -33,6 +33,8 @@ struct RepackRequest {
   bool everything = false;
   // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
+  // The same for erasing removed objects, which frees space afterwards. No new pack grows beyond it. 0: `bytes_max`.
+  std::uint64_t bytes_max_in_need = 0;
   // Ends the work early: Repack() fails with kCancelled, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step, without its end.

@@ -43,6 +43,14 @@ if [[ -n ${really_full:-} ]]; then
     git -C a push --quiet "$url/r.git" main~1:refs/heads/small && rm -rf b && git clone --quiet "$url/r.git" b && git -C b fsck --strict &&
     same "$(remote_ref r refs/heads/large)" "$(git -C a rev-parse HEAD)"'
 
+  test_expect_success 'deleting a branch and pruning it frees a full disk' '
+    git init --quiet f && test_commit f base && git -C f checkout --quiet -b film && head -c 12000000 /dev/urandom >f/film && git -C f add film &&
+    git -C f commit --quiet --message film && git -C f push --quiet "$url/f.git" main film && git -C f checkout --quiet main && test_commit f next &&
+    free=$(df --output=avail --block-size=1 "$data" | tail -n 1) && head -c "$((free - 62000000))" /dev/zero >"$data/ballast" && eventually spare_is "== 0" &&
+    test_must_fail git -C f push "$url/f.git" main && git -C f push --quiet "$url/f.git" :film &&
+    "$QUORATE" repo gc f --prune now --server "$url" && eventually spare_is "> 0" && git -C f push --quiet "$url/f.git" main &&
+    rm "$data/ballast" && rm -rf b && git clone --quiet "$url/f.git" b && git -C b fsck --strict'
+
   test_expect_success 'a push that would fill the disk is cut off, and leaves nothing' '
     head -c 230000000 /dev/urandom >a/huge && git -C a add huge && git -C a commit --quiet --message huge &&
     test_must_fail git -C a push "$url/r.git" HEAD:refs/heads/huge >out 2>&1 && eventually nothing_comes_in && git -C a reset --quiet --hard HEAD~1 &&

@@ -3,6 +3,8 @@
 #include <absl/cleanup/cleanup.h>
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -36,6 +38,28 @@ class NoPeers final : public raft::Transport {
 
 env::Labels PartitionLabels(PartitionId id) {
   return {{"partition", std::to_string(id.value)}};
+}
+
+// The node has one reserve, so one erasure at a time may use it.
+Result<objects::RepackReport> RepackWithinSpace(objects::ObjectStore& objects,
+                                                objects::RepackRequest request,
+                                                const PartitionOptions& options) {
+  static std::atomic<bool> reserve_is_taken{false};
+  request.bytes_max_in_need = request.bytes_max;
+  Result<objects::RepackReport> report = objects.Repack(request);
+  if (report || report.error().code() != Code::kResourceExhausted || !objects.has_dropped() ||
+      !options.spare_bytes_in_need) {
+    return report;
+  }
+  if (!env::RetryUntil(
+          {.pause = std::chrono::milliseconds(50), .cancelled = env::OnStop(request.cancelled)},
+          [] { return !reserve_is_taken.exchange(true); })) {
+    return Error(Code::kCancelled, "the repack was cancelled");
+  }
+  const absl::Cleanup release = [] { reserve_is_taken = false; };
+  request.bytes_max = options.spare_bytes();
+  request.bytes_max_in_need = options.spare_bytes_in_need();
+  return objects.Repack(request);
 }
 
 }  // namespace
@@ -365,7 +389,8 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .cancelled = cancelled.get_token(),
       .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());
-  const objects::RepackReport report = QUORATE_TRY(objects_->Repack(request));
+  const objects::RepackReport report =
+      QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_));
   if (report.packs_joined > 0) {
     RecordJoined();
   }

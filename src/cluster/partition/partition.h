@@ -71,6 +71,8 @@ struct PartitionOptions {
   std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
   std::function<std::uint64_t()>
       spare_bytes{};  // What housekeeping and copies may write; null: any number.
+  // What the erasure of removed objects may write, as of the last call of `spare_bytes`; null: the same.
+  std::function<std::uint64_t()> spare_bytes_in_need{};
   // Quotas::LimitsOf(); null: none.
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};
   // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.

@@ -354,6 +354,7 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .transactions = options_.transactions,
                    .on_appended = options_.on_appended,
                    .spare_bytes = options_.spare_bytes,
+                   .spare_bytes_in_need = options_.spare_bytes_in_need,
                    .byte_limits = options_.byte_limits,
                    .may_use_reserve = options_.may_use_reserve,
                    .may_quiesce = options_.may_quiesce,

@@ -48,7 +48,8 @@ struct RepositoriesOptions {
   int openings_max = 1;              // NodeOptions::openings_max
   std::size_t waiters_max = 10'000;  // For one repository; beyond, kResourceExhausted.
   std::function<void(std::size_t)> on_appended{};
-  std::function<std::uint64_t()> spare_bytes{};  // As PartitionOptions has it.
+  std::function<std::uint64_t()> spare_bytes{};          // As PartitionOptions has it.
+  std::function<std::uint64_t()> spare_bytes_in_need{};  // The same.
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // The same.
   std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
   std::function<bool()> may_quiesce{};                                    // The same.

@@ -14,6 +14,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <system_error>
 #include <vector>
 
@@ -76,6 +77,13 @@ void LimitChild(pid_t child, const ChildOptions& options) {
   if (limits.processor_seconds > 0) {  // At the hard limit the kernel kills without a core file.
     const rlimit time{limits.processor_seconds, limits.processor_seconds};
     ::prlimit(child, RLIMIT_CPU, &time, nullptr);
+  }
+  // Linux compares the limit as a signed number.
+  if (limits.file_bytes > 0 && limits.file_bytes <= std::numeric_limits<std::int64_t>::max()) {
+    const rlimit none{0, 0};  // The signal would leave a core file on a disk without space.
+    const rlimit size{limits.file_bytes, limits.file_bytes};
+    ::prlimit(child, RLIMIT_CORE, &none, nullptr);
+    ::prlimit(child, RLIMIT_FSIZE, &size, nullptr);
   }
   // If the machine runs out of memory, the kernel kills a child before the node.
   std::ofstream(fmt::format("/proc/{}/oom_score_adj", child)) << 1000;

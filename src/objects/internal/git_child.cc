@@ -16,6 +16,7 @@ env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> argum
     options.environment.push_back("GIT_ALLOC_LIMIT=" + std::to_string(place.allocation_max));
   }
   options.limits.processor_seconds = place.processor_seconds_max;
+  options.limits.file_bytes = place.file_bytes_max;
   options.directory = place.git_dir;
   return options;
 }

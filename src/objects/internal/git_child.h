@@ -18,6 +18,7 @@ struct GitPlace {
   std::uint64_t allocation_max = 0;         // Bytes of one allocation; 0: no limit.
   std::shared_ptr<const void> hold{};       // Keeps the files of a store: see GitReaders.
   std::uint64_t processor_seconds_max = 0;  // 0: no limit.
+  std::uint64_t file_bytes_max = 0;         // The same.
 };
 
 // stdin, stdout and stderr of the process are pipes.

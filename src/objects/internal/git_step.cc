@@ -1,5 +1,6 @@
 #include "objects/internal/git_step.h"
 
+#include <csignal>
 #include <utility>
 
 #include "git/complaints.h"
@@ -9,6 +10,7 @@ namespace {
 
 constexpr std::size_t kOutputPieceBytes = 64 << 10;
 constexpr std::size_t kGitMessageBytesMax = 300;
+constexpr int kKilledForFileSize = 128 + SIGXFSZ;
 
 // The first argument after the options "-c NAME=VALUE".
 std::string CommandOf(const std::vector<std::string>& arguments) {
@@ -46,7 +48,8 @@ Status GitStep::Finish(const Sink& sink) {
   if (cancelled_.stop_requested()) {
     return Error(Code::kCancelled, what_ + " was stopped");
   }
-  if (status != 0 && git::Complains(said, git::Complaint::kDiskIsFull)) {
+  if (status == kKilledForFileSize ||
+      (status != 0 && git::Complains(said, git::Complaint::kDiskIsFull))) {
     return Error(Code::kResourceExhausted, what_ + " failed: the disk is full");
   }
   return status == 0 ? Ok() : Status(Error(Code::kInternal, what_ + " failed: " + said));

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "env/device_error.h"
+#include "env/posix/hard_link.h"
 #include "git/pack/chunk_table.h"
 #include "git/pack/multi_pack_file.h"
 #include "git/pack/pack_format.h"
@@ -122,7 +123,10 @@ Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::strin
       return env::IsShortage(objects) ? objects.error() : bytes.error();
     }
     if (objects && bytes) {
-      packs.push_back({.name = stem, .objects = *objects, .bytes = *bytes});
+      packs.push_back({.name = stem,
+                       .objects = *objects,
+                       .bytes = *bytes,
+                       .is_shared = env::HasOtherNames(directory + "/" + stem + ".pack")});
     }
   }
   return packs;

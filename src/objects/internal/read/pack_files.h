@@ -17,6 +17,7 @@ struct PackFile {
   std::string name;  // Without a suffix.
   std::uint64_t objects = 0;
   std::uint64_t bytes = 0;
+  bool is_shared = false;  // The file has another name, usually in a fork or its origin.
 };
 
 // The packs that git sees in `directory`, ordered by name. Leaves out those that cannot be read: one

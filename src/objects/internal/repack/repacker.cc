@@ -193,7 +193,9 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   std::string joint = packs.empty() ? "" : packs.front().name;
   if (!packs.empty() &&
       (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name))) {
-    if (CountBytes(packs) > request.bytes_max) {
+    if (CountBytes(packs) > request.bytes_max && without_dropped) {
+      packs = QUORATE_TRY(ChooseErasable(with_dropped, request));
+    } else if (CountBytes(packs) > request.bytes_max) {
       return Error(Code::kResourceExhausted,
                    "joining packs needs " + std::to_string(CountBytes(packs) >> 20) +
                        " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +
@@ -393,7 +395,11 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
 Result<std::string> Repacker::WritePack(const std::string& objects,
                                         const std::vector<std::string>& options,
                                         const std::string& input, const RepackRequest& request) {
-  const GitPlace place{context_.git_dir(), objects, {}, 0, context_.git_readers.Enter()};
+  // An object whose delta base is dropped may become far larger than it was.
+  const GitPlace place{.git_dir = context_.git_dir(),
+                       .objects = objects,
+                       .hold = context_.git_readers.Enter(),
+                       .file_bytes_max = request.bytes_max_in_need};
   std::vector<std::string> arguments = {"-c", "pack.threads=1", "pack-objects", "-q",
                                         "--delta-base-offset"};
   arguments.insert(arguments.end(), options.begin(), options.end());

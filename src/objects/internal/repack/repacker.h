@@ -71,6 +71,8 @@ class Repacker {
   Result<std::string> LayOut(const std::string& checksum, const RepackRequest& request);
   Result<std::vector<PackFile>> FindDropped(const std::vector<PackFile>& packs,
                                             const RepackRequest& request);
+  Result<std::vector<PackFile>> ChooseErasable(const std::vector<PackFile>& with_dropped,
+                                               const RepackRequest& request);
   Result<std::string> NamesWithoutDropped(const std::vector<PackFile>& packs);
   bool IsDropDurable(const RepackRequest& request) const;
   Status ForgetDropped(Lsn newest, const RepackRequest& request);

@@ -1,9 +1,12 @@
 // How the bytes of objects leave the packs, after an entry of the log has removed the objects.
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <limits>
+#include <map>
 #include <type_traits>
 #include <utility>
 
-#include "env/posix/hard_link.h"
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_index.h"
 #include "objects/internal/repack/pack_layout.h"
@@ -84,6 +87,14 @@ std::uint64_t CountDroppedBytes(const PackFile& pack, const git::PackIndex& inde
   return std::min(bytes, pack.bytes);
 }
 
+Result<std::uint64_t> CountLiveBytes(const StoreContext& context, const PackFile& pack,
+                                     const NameSet& dropped) {
+  return WithIndexOf(context, pack, [&](const git::PackIndex& index) {
+    return pack.bytes -
+           CountDroppedBytes(pack, index, OffsetsOfDropped(context.format, index, dropped));
+  });
+}
+
 }  // namespace
 
 // Dropped objects stay in a pack while the log names it, or while a fork shares it.
@@ -93,13 +104,7 @@ Result<std::uint64_t> Repacker::MeasureLiveBytes() {
   const NameSet dropped(context_.format, context_.dropped.Names());
   std::uint64_t bytes = 0;
   for (const PackFile& pack : QUORATE_TRY(List())) {
-    bytes += pack.bytes;
-    if (!dropped.empty()) {
-      const auto count = [&](const git::PackIndex& index) {
-        return CountDroppedBytes(pack, index, OffsetsOfDropped(context_.format, index, dropped));
-      };
-      bytes -= QUORATE_TRY(WithIndexOf(context_, pack, count));
-    }
+    bytes += dropped.empty() ? pack.bytes : QUORATE_TRY(CountLiveBytes(context_, pack, dropped));
   }
   return bytes;
 }
@@ -115,14 +120,46 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
       context_.inventory.Compare());  // An older list may name objects that were pushed again.
   const NameSet dropped(context_.format, context_.dropped.Names());
   for (const PackFile& pack : packs) {
-    const std::string path = context_.packs() + "/" + pack.name;
     const std::uint64_t common = QUORATE_TRY(CountDropped(context_, pack, dropped));
-    const bool shared = !request.unshares && env::HasOtherNames(path + ".pack");
+    const bool shared = !request.unshares && pack.is_shared;
     if (common > 0 && (!shared || common * kShareWorthIt >= pack.objects)) {
       found.push_back(pack);
     }
   }
   return found;
+}
+
+// For a disk without room for all. Those that need least come first, and free space for the others in the next run.
+Result<std::vector<PackFile>> Repacker::ChooseErasable(const std::vector<PackFile>& with_dropped,
+                                                       const RepackRequest& request) {
+  constexpr std::uint64_t kIndexBytesPerObject = 100;  // In its own index, and those of all packs.
+  const NameSet dropped(context_.format, context_.dropped.Names());
+  std::multimap<std::uint64_t, const PackFile*> by_need;
+  for (const PackFile& pack : with_dropped) {
+    const std::uint64_t live = pack.objects - QUORATE_TRY(CountDropped(context_, pack, dropped));
+    by_need.emplace(
+        QUORATE_TRY(CountLiveBytes(context_, pack, dropped)) + live * kIndexBytesPerObject, &pack);
+  }
+  std::vector<PackFile> chosen;
+  std::uint64_t used = 0;
+  std::uint64_t lacking = std::numeric_limits<std::uint64_t>::max();
+  for (const auto& [need, pack] : by_need) {
+    // A shared file stays on the disk until its last store has replaced it, which only a person can arrange.
+    const std::uint64_t room = std::max(
+        request.bytes_max, pack->is_shared && !request.unshares ? 0 : request.bytes_max_in_need);
+    if (used + need <= room) {
+      used += need;
+      chosen.push_back(*pack);
+    } else {
+      lacking = std::min(lacking, used + need - room);
+    }
+  }
+  if (chosen.empty()) {
+    return Error(Code::kResourceExhausted,
+                 fmt::format("erasing removed objects needs {} MiB more free space on the disk",
+                             (lacking >> 20) + 1));
+  }
+  return chosen;
 }
 
 // As `git pack-objects` reads them.

@@ -354,6 +354,25 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
   }
 }
 
+void AdviseOnFullDisks(const ClusterDescription& cluster, std::vector<std::string>& advice) {
+  const auto is_full = [](const NodeDescription& node) {
+    return node.spare_bytes == 0U && !node.read_replica;
+  };
+  const auto full = static_cast<std::size_t>(std::ranges::count_if(cluster.nodes, is_full));
+  if (full == 0) {
+    return;
+  }
+  // A full node stores no deletion of a branch while the other voters are a majority.
+  const std::size_t nodes = CountNodesThatMayVote(cluster.nodes);
+  const bool takes_deletions =
+      nodes < kDefaultReplicas || full > std::min(nodes, cluster.replicas) / 2;
+  advice.push_back(fmt::format(
+      "To get space, {}{}{}delete a repository, or enlarge the disk.",
+      takes_deletions ? "delete a branch and run `quorate repo gc NAME --prune now`, " : "",
+      nodes >= cluster.replicas ? "add a node, " : "",
+      cluster.replicas > kDefaultReplicas ? "run `quorate cluster replicas 3`, " : ""));
+}
+
 // Lists each failure once, with its nodes: all of them report a target that they cannot write.
 void AddArchiveFailures(const NodeReports& reports, ClusterDescription& cluster) {
   std::map<std::pair<std::string, std::string>, std::vector<std::uint64_t>> nodes_of;
@@ -663,6 +682,7 @@ std::vector<std::string> Advise(const ClusterDescription& cluster) {
     AdviseOnLinksOf(cluster, node, advice);
     AdviseOnNode(node, cluster.nodes.size() > 1, advice);
   }
+  AdviseOnFullDisks(cluster, advice);
   constexpr std::size_t kNamed = 5;
   const auto& failing = cluster.archive ? cluster.archive->failing : ArchiveDescription().failing;
   for (std::size_t i = 0; i < std::min(failing.size(), kNamed); ++i) {

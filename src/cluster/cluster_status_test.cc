@@ -221,7 +221,8 @@ TEST_F(ClusterStatusTest, ALostMajorityComesFirst) {
   reports_[NodeId{1}].spare_bytes = 0;
   EXPECT_THAT(Advice(), ElementsAre(testing::AllOf(HasSubstr("Most replicas of partition 7"),
                                                    HasSubstr("start nodes 2 and 3 again")),
-                                    HasSubstr("Node 1 refuses pushes")));
+                                    HasSubstr("Node 1 refuses pushes"),
+                                    HasSubstr("To get space, add a node, delete a repository")));
   EXPECT_FALSE(partition().available);
 }
 

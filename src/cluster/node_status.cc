@@ -1,9 +1,12 @@
 // What a node says of itself, its repositories and its cluster.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -23,6 +26,18 @@ std::optional<CatalogRecord> FindByAnyName(const Catalog& catalog, const std::st
 
 bool Reaches(NodeId self, OtherNodes* others, NodeId node) {
   return node == self || (others != nullptr && others->links()->IsAlive(node));
+}
+
+void WarnOfShortages(const Housekeeping& housekeeping, const Repositories& repositories,
+                     std::vector<std::string>& warnings) {
+  int left = 3;
+  for (const auto& [partition, reason] : housekeeping.ListShortages()) {
+    if (left > 0 && repositories.HasReplica(partition)) {
+      --left;
+      warnings.push_back(
+          fmt::format("cannot free the space of partition {}: {}", partition.value, reason));
+    }
+  }
 }
 
 }  // namespace
@@ -116,6 +131,9 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   report.process = options_.describe_process();
   WarnOfClock(env_.wall, report.process->warnings);
   WarnOfRecovery(ReportRecovery(*records_, *data_, *catalog_), id(), report.process->warnings);
+  if (report.spare_bytes == 0U) {
+    WarnOfShortages(*housekeeping_, *repositories_, report.process->warnings);
+  }
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {
       report.fenced.push_back(open->id());

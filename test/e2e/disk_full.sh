@@ -7,6 +7,7 @@ if ((EUID != 0)) && unshare --map-root-user --mount true 2>/dev/null; then
 fi
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
+resume_tasks choose_repack
 
 mkdir -p "$data"
 if mount -t tmpfs -o size=240m quorate-e2e "$data" 2>/dev/null; then
@@ -50,6 +51,13 @@ if [[ -n ${really_full:-} ]]; then
     test_must_fail git -C f push "$url/f.git" main && git -C f push --quiet "$url/f.git" :film &&
     "$QUORATE" repo gc f --prune now --server "$url" && eventually spare_is "> 0" && git -C f push --quiet "$url/f.git" main &&
     rm "$data/ballast" && rm -rf b && git clone --quiet "$url/f.git" b && git -C b fsck --strict'
+
+  names_shortage() { "$QUORATE" cluster status --server "$url" | grep "cannot free the space of partition .* needs [0-9]* MiB more"; }
+  test_expect_success 'the status says how much room an erasure lacks' '
+    head -c 9000000 /dev/urandom >f/stays && git -C f add stays && git -C f commit --quiet --message stays && git -C f checkout --quiet -b small && test_commit f small &&
+    git -C f push --quiet "$url/g.git" main small && git -C f push --quiet "$url/g.git" :small &&
+    free=$(df --output=avail --block-size=1 "$data" | tail -n 1) && head -c "$((free - 38000000))" /dev/zero >"$data/ballast" &&
+    test_must_fail "$QUORATE" repo gc g --prune now --server "$url" 2>out && grep "MiB more" out && eventually names_shortage && rm "$data/ballast"'
 
   test_expect_success 'a push that would fill the disk is cut off, and leaves nothing' '
     head -c 230000000 /dev/urandom >a/huge && git -C a add huge && git -C a commit --quiet --message huge &&

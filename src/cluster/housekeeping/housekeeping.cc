@@ -183,6 +183,7 @@ bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now
     return false;
   }
   if (*need == objects::RepackNeed::kNone) {
+    NoteShortage(partition.id(), std::nullopt);
     seen.done = quiesced;  // What is in memory may still become a pack.
     seen.repacks_left = 0;
     seen.repack_due.reset();
@@ -252,6 +253,9 @@ Status Housekeeping::Prune(Partition& partition) const {
 void Housekeeping::Repack(Partition& partition) {
   const Result<objects::RepackReport> report =
       CatchExceptions([&] { return partition.RepackObjects({}); });
+  const bool lacks_room = !report && report.error().code() == Code::kResourceExhausted &&
+                          partition.objects().has_dropped();
+  NoteShortage(partition.id(), lacks_room ? std::optional(report.error().message()) : std::nullopt);
   if (!report) {
     if (report.error().code() != Code::kCancelled && report.error().code() != Code::kUnavailable) {
       failures_.Add();
@@ -278,6 +282,20 @@ void Housekeeping::Repack(Partition& partition) {
                                            {"packs", report->packs_joined},
                                            {"objects", report->objects}});
   }
+}
+
+void Housekeeping::NoteShortage(PartitionId partition, std::optional<std::string> reason) {
+  const MutexLock lock(mutex_);
+  if (reason) {
+    shortages_.insert_or_assign(partition, *std::move(reason));
+  } else {
+    shortages_.erase(partition);
+  }
+}
+
+std::map<PartitionId, std::string> Housekeeping::ListShortages() const {
+  const MutexLock lock(mutex_);
+  return shortages_;
 }
 
 }  // namespace quorate::cluster

@@ -18,9 +18,11 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
+#include "base/mutex.h"
 #include "cluster/common/node_env.h"
 #include "cluster/housekeeping/new_forks.h"
 #include "cluster/meta/catalog.h"
@@ -57,6 +59,8 @@ class Housekeeping {
   void ReconsiderAll() { reconsiders_ = true; }
   // Any thread. For how long an open replica has been due for a repack, as of the last Poll().
   std::chrono::nanoseconds longest_repack_wait() const { return longest_repack_wait_; }
+  // Any thread. Why the last erasure of removed objects did not fit on the disk, by partition.
+  std::map<PartitionId, std::string> ListShortages() const;
 
  private:
   struct Seen {
@@ -90,6 +94,7 @@ class Housekeeping {
   Status TryPrune(Partition& partition) const;
   Status Prune(Partition& partition) const;
   void Repack(Partition& partition);
+  void NoteShortage(PartitionId partition, std::optional<std::string> reason);
 
   const Deps deps_;
   env::Counter& runs_;
@@ -107,6 +112,9 @@ class Housekeeping {
   std::atomic<bool> running_{false};
   std::atomic<bool> reconsiders_{false};
   std::atomic<std::chrono::nanoseconds> longest_repack_wait_{};
+
+  mutable Mutex mutex_;
+  std::map<PartitionId, std::string> shortages_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -805,7 +805,7 @@ paths:
       summary: Prune and repack
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}, unshare: {type: boolean}}}}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.

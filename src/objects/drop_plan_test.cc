@@ -159,6 +159,31 @@ TEST_P(DropPlanTest, ErasingStopsAtItsLimitIfADeltaLosesItsBase) {
   ExpectSound({kept});
 }
 
+TEST_P(DropPlanTest, ASharedPackStaysUntilItIsUnshared) {
+  git::ObjectId kept;
+  Install(Large(1, 200'000, &kept));
+  const git::ObjectId gone = Push("gone");
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+  const std::string fork = directory_.path() + "/shared";
+  ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), fork));
+  const git::ObjectId own = Push("own", {kept});
+  DropAllBut({own});
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+  EXPECT_TRUE(env::HasOtherNames(fork));
+  EXPECT_FALSE(Has(gone));
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .unshares = true, .everything = true}));
+  EXPECT_FALSE(env::HasOtherNames(fork));
+  EXPECT_FALSE(GitHas(gone));
+
+  ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), fork + "-2"));
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .unshares = true, .everything = true}));
+  EXPECT_FALSE(env::HasOtherNames(fork + "-2")) << "even if it is the only pack";
+  ExpectSound({own});
+}
+
 TEST_P(DropPlanTest, ARepackDoesNotReadAllNamesOfASharedPackWithDroppedObjects) {
   const git::SmallPush gone = DropFromOnePack();
   ASSERT_TRUE(env::MakeHardLink(PathOfOnly(".pack"), directory_.path() + "/shared"));

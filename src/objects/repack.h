@@ -27,9 +27,9 @@ struct RepackRequest {
   Lsn durable_here{};
   // What the references point at. The bitmap and the commit-graph begin there.
   std::vector<git::ObjectId> tips{};
-  // Objects that were dropped leave packs that other stores share, too.
+  // Objects that were dropped leave packs that other stores share, too. With `everything`, no pack stays shared.
   bool unshares = false;
-  // Joins all packs into one, however large they are.
+  // Joins all packs into one, however large they are, except those that other stores share.
   bool everything = false;
   // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();

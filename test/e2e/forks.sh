@@ -34,6 +34,13 @@ test_expect_success 'a fork has the branches and tags of its origin, and takes n
   after=$(used_bytes) && ((after - before < 1000000)) && git clone --quiet "$url/ann/tool.git" fork && git -C fork fsck --strict &&
   test_must_fail repo fork team/tool ann/tool 2>said && grep "exists already" said && test_must_fail repo fork none other 2>said && grep "no repository none" said'
 
+test_expect_success 'gc keeps it shared, unless it is told otherwise' '
+  large_files() { find "$data/partitions" -name "pack-*.pack" -size +2M -printf "%i\n" | sort -u | wc -l; }
+  repo fork team/tool cy/tool && git -C fork checkout --quiet -b topic && test_commit fork topic &&
+  git -C fork push --quiet "$url/cy/tool.git" topic && git -C fork checkout --quiet main &&
+  repo gc cy/tool && repo gc team/tool && same "$(large_files)" 1 &&
+  repo gc cy/tool --unshare && same "$(large_files)" 2 && repo fsck cy/tool && repo delete cy/tool'
+
 test_expect_success 'each goes its own way, and may be deleted' '
   test_commit fork mine && git -C fork push --quiet "$url/ann/tool.git" HEAD:main && test_commit w theirs && git -C w push --quiet "$url/team/tool.git" main &&
   theirs=$(git -C w rev-parse main) && test_must_fail git -C fork fetch --quiet "$url/ann/tool.git" "$theirs" 2>said && grep "not our ref" said &&

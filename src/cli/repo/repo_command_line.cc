@@ -30,6 +30,7 @@ struct RepoArguments {
   std::string fork;
   bool force = false;
   bool without_archive = false;
+  bool unshare = false;
   bool json = false;
 };
 
@@ -180,13 +181,15 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       repo, "gc", "Prune unreachable objects and repack now. The server also does this by itself.",
       [&arguments](ApiClient& c) {
         return RepoGc(c, arguments.name, arguments.prune, arguments.without_archive,
-                      arguments.json);
+                      arguments.unshare, arguments.json);
       });
   gc->add_option("--prune", arguments.prune,
                  "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
                  "Default: git.prune_days of the server.");
   gc->add_flag("--without-archive", arguments.without_archive,
                "Also remove what the archive does not have yet.");
+  gc->add_flag("--unshare", arguments.unshare,
+               "Also repack what it shares with its forks or its origin. That takes disk space.");
   CLI::App* renew = line.AddClientCommand(
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });

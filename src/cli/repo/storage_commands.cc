@@ -194,8 +194,11 @@ Status RepoPurge(ApiClient& client, const std::string& name,
 }
 
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
-              bool without_archive, bool json) {
+              bool without_archive, bool unshare, bool json) {
   Json request = Json::object();
+  if (unshare) {
+    request["unshare"] = true;
+  }
   if (without_archive) {
     request["without_archive"] = true;
   }

@@ -26,7 +26,7 @@ struct StorageDescription {
 };
 
 struct RepackOptions {
-  bool everything = false;  // Joins all packs into one.
+  bool everything = false;  // objects::RepackRequest::everything
   bool unshares = false;    // objects::RepackRequest::unshares
   // Ends the work early, and no harm is done.
   std::stop_token cancelled{};

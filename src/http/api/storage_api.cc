@@ -197,13 +197,19 @@ Json FsckJson(const cluster::CheckReport& report) {
   return json;
 }
 
-Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
-                    std::chrono::microseconds grace, bool without_archive, const JobHandle& job) {
+struct GcOptions {
+  std::chrono::microseconds grace{};
+  bool without_archive = false;
+  bool unshares = false;
+};
+
+Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const GcOptions& options,
+                    const JobHandle& job) {
   const Result<cluster::PruneReport> removed =
-      node.Prune(repository, {.grace = grace,
+      node.Prune(repository, {.grace = options.grace,
                               .cancelled = job.cancelled,
                               .on_step = job.on_step,
-                              .without_archive = without_archive});
+                              .without_archive = options.without_archive});
   if (!removed && removed.error().code() == Code::kOutcomeUnknown) {
     return removed.error();
   }
@@ -211,8 +217,10 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository,
     job.on_step("nothing removed: " + removed.error().message());
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
-  Result<objects::RepackReport> joined =
-      repository.Repack({.everything = true, .cancelled = job.cancelled, .on_step = job.on_step});
+  Result<objects::RepackReport> joined = repository.Repack({.everything = true,
+                                                            .unshares = options.unshares,
+                                                            .cancelled = job.cancelled,
+                                                            .on_step = job.on_step});
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
@@ -311,20 +319,20 @@ Result<Job> PurgeObjects(Request& request) {
 
 Result<Job> JoinPacks(Request& request) {
   constexpr std::uint64_t kSecondsMax = std::numeric_limits<std::uint32_t>::max();
-  const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request.body, {"prune_seconds", "without_archive"}));
-  const bool without_archive = QUORATE_TRY(json.Flag("without_archive")).value_or(false);
-  if (without_archive) {
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(request.body, {"prune_seconds", "without_archive", "unshare"}));
+  GcOptions options{.grace = request.node().prune_grace()};
+  options.without_archive = QUORATE_TRY(json.Flag("without_archive")).value_or(false);
+  options.unshares = QUORATE_TRY(json.Flag("unshare")).value_or(false);
+  if (options.without_archive) {
     QUORATE_TRY(service::Authorize(request.node().access(), request.context,
                                    service::Action::kManageCluster));
   }
-  std::chrono::microseconds grace = request.node().prune_grace();
   if (const auto seconds = QUORATE_TRY(json.Count("prune_seconds"))) {
-    grace = std::chrono::seconds(std::min(*seconds, kSecondsMax));
+    options.grace = std::chrono::seconds(std::min(*seconds, kSecondsMax));
   }
-  return Job{.repository = request.repository,
-             .work = [&request, grace, without_archive](const JobHandle& job) {
-               return Repack(request.node(), *request.repository, grace, without_archive, job);
+  return Job{.repository = request.repository, .work = [&request, options](const JobHandle& job) {
+               return Repack(request.node(), *request.repository, options, job);
              }};
 }
 

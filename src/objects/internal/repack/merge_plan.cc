@@ -1,7 +1,9 @@
 #include "objects/internal/repack/merge_plan.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
@@ -43,7 +45,20 @@ bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
   return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
 }
 
+std::vector<PackFile> WithoutShared(std::vector<PackFile> packs) {
+  // An origin that is forked after each push shares all its packs, and must not collect them without end.
+  constexpr std::ptrdiff_t kSharedPacksMax = 24;
+  // No index may name a pack from small pushes, so those are always joined.
+  const auto shared = std::ranges::stable_partition(packs, [](const PackFile& pack) {
+    return !pack.is_shared || pack.bytes < kSharedBytesMin || IsFromSmallPushes(pack);
+  });
+  std::ranges::stable_sort(shared, {}, &PackFile::bytes);
+  packs.erase(packs.end() - std::min(std::ssize(shared), kSharedPacksMax), packs.end());
+  return packs;
+}
+
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
+  packs = WithoutShared(std::move(packs));
   std::ranges::sort(packs, [](const PackFile& a, const PackFile& b) {
     return std::pair(!IsFromSmallPushes(a), WeightOf(a)) <
            std::pair(!IsFromSmallPushes(b), WeightOf(b));

@@ -8,10 +8,17 @@
 
 namespace quorate::objects::internal {
 
+// Each repository of a family may write so much of a shared pack again.
+inline constexpr std::uint64_t kSharedBytesMin = 32 << 10;
+
+// Leaves out the largest packs that other stores share. Each of those stores would otherwise get a copy of its own.
+std::vector<PackFile> WithoutShared(std::vector<PackFile> packs);
+
 // Returns the packs to join into one, or nothing if the packs are few already: then each has at
 // least twice the weight of the next smaller one, and none came from small pushes. The weight counts objects and bytes.
 //
-// So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often.
+// So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often. Shared packs stay
+// outside of the series.
 std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 
 // The same for a store whose `index` is still good. Replacing one of its packs means writing it again, which costs

@@ -37,6 +37,19 @@ TEST(MergePlanTest, ASeriesStays) {
   EXPECT_EQ(Chosen({Kept(400), Kept(10), Kept(100)}), Sizes());
 }
 
+TEST(MergePlanTest, OnlyTheLargestSharedPacksStay) {
+  std::vector<PackFile> packs = {Kept(1), Kept(1)};
+  for (std::uint64_t objects = 100; objects < 124; ++objects) {
+    packs.push_back(
+        {.name = "pack-a", .objects = objects, .bytes = objects << 10, .is_shared = true});
+  }
+  EXPECT_EQ(Chosen(packs), (Sizes{1, 1}));
+
+  packs.push_back({.name = "pack-b", .objects = 200, .bytes = 200 << 10, .is_shared = true});
+  packs.push_back({.name = "pack-c", .objects = 300, .bytes = 300 << 10, .is_shared = true});
+  EXPECT_EQ(Chosen(packs), (Sizes{1, 1, 100, 101}));
+}
+
 TEST(MergePlanTest, WhatBreaksTheSeriesIsJoinedWithAllThatIsSmaller) {
   EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15)}), Sizes({10, 15}));
   EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15), Kept(40)}), Sizes({10, 15, 40}));

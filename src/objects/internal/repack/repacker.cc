@@ -66,6 +66,15 @@ std::vector<PackFile> ChooseJoin(StoreContext& context, const std::vector<PackFi
              : ChooseMergeBeside(removable, index);
 }
 
+std::vector<PackFile> UnionOfPacks(std::vector<PackFile> packs, const std::vector<PackFile>& more) {
+  for (const PackFile& pack : more) {
+    if (std::ranges::find(packs, pack.name, &PackFile::name) == packs.end()) {
+      packs.push_back(pack);
+    }
+  }
+  return packs;
+}
+
 std::string JoinLines(const std::vector<std::string>& lines) {
   std::string joined;
   for (const std::string& line : lines) {
@@ -189,10 +198,12 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
     packs = without_dropped ? with_dropped : ChooseJoin(context_, all, packs);
+  } else if (!request.unshares) {
+    packs = UnionOfPacks(WithoutShared(std::move(packs)), with_dropped);
   }
   std::string joint = packs.empty() ? "" : packs.front().name;
-  if (!packs.empty() &&
-      (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name))) {
+  if (!packs.empty() && (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name) ||
+                         (request.everything && request.unshares && packs.front().is_shared))) {
     if (CountBytes(packs) > request.bytes_max && without_dropped) {
       packs = QUORATE_TRY(ChooseErasable(with_dropped, request));
     } else if (CountBytes(packs) > request.bytes_max) {

@@ -9,15 +9,13 @@
 
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_index.h"
+#include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {
-
-// A fork shares the packs of its origin. Writing one again doubles it, so it must be worth it.
-constexpr std::uint64_t kShareWorthIt = 4;
 
 // Returns what `use` makes of the index of a pack. Only the pages that it touches are read.
 template <class Use, class T = std::invoke_result_t<Use, const git::PackIndex&>>
@@ -95,6 +93,17 @@ Result<std::uint64_t> CountLiveBytes(const StoreContext& context, const PackFile
   });
 }
 
+// Writing a shared pack again frees nothing while another store keeps it. So little of it may be left, and a good part gone.
+Result<bool> IsWorthUnsharing(const StoreContext& context, const PackFile& pack,
+                              const NameSet& dropped, std::uint64_t dropped_here) {
+  constexpr std::uint64_t kEntryBytesMin = 8;
+  if ((pack.objects - dropped_here) * kEntryBytesMin >= kSharedBytesMin) {
+    return false;  // Saves reading all offsets.
+  }
+  const std::uint64_t live = QUORATE_TRY(CountLiveBytes(context, pack, dropped));
+  return live < kSharedBytesMin && live <= pack.bytes / 4 * 3;
+}
+
 }  // namespace
 
 // Dropped objects stay in a pack while the log names it, or while a fork shares it.
@@ -122,7 +131,7 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
   for (const PackFile& pack : packs) {
     const std::uint64_t common = QUORATE_TRY(CountDropped(context_, pack, dropped));
     const bool shared = !request.unshares && pack.is_shared;
-    if (common > 0 && (!shared || common * kShareWorthIt >= pack.objects)) {
+    if (common > 0 && (!shared || QUORATE_TRY(IsWorthUnsharing(context_, pack, dropped, common)))) {
       found.push_back(pack);
     }
   }

@@ -9,6 +9,7 @@ quorate_module(objects
     derived_indexes.h
     draft_objects.h
     drop_plan.h
+    family_files.h
     fetch_answer.h
     fetch_limits.h
     fetch_source.h
@@ -103,6 +104,7 @@ quorate_module(objects
     damage_watch.cc
     derived_indexes.cc
     draft_objects.cc
+    family_files.cc
     fetch_answer.cc
     internal/fetch/bounded_objects.cc
     internal/fetch/commit_walk.cc

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
 #include "git/pack/pack_format.h"
+#include "objects/derived_indexes.h"
 #include "objects/index_copy.h"
 #include "objects/internal/read/loose_objects.h"
 #include "objects/object_names.h"
@@ -41,6 +42,14 @@ std::uint64_t BytesOf(const std::vector<StoredFile>& files) {
   std::uint64_t bytes = 0;
   for (const StoredFile& file : files) {
     bytes += file.size;
+  }
+  return bytes;
+}
+
+std::uint64_t BytesOf(const std::vector<FamilyFiles::Pack>& packs) {
+  std::uint64_t bytes = 0;
+  for (const FamilyFiles::Pack& pack : packs) {
+    bytes += pack.bytes + pack.index_bytes;
   }
   return bytes;
 }
@@ -115,7 +124,14 @@ std::vector<StoredFile> FilesOfOffer(const std::string& offer) {
 }  // namespace
 
 StoreCopy::StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random)
-    : options_(std::move(options)), files_(files), random_(random) {
+    : options_(std::move(options)),
+      files_(files),
+      random_(random),
+      family_({.relatives = options_.relatives,
+               .to = options_.to,
+               .format = options_.format,
+               .cancelled = options_.cancelled},
+              files) {
 }
 
 Status StoreCopy::Run(ObjectSource& source) {
@@ -124,6 +140,10 @@ Status StoreCopy::Run(ObjectSource& source) {
     have_.clear();
     QUORATE_TRY(files_.RemoveAll(options_.to));
   }
+  if (have_.empty() && !options_.relatives.empty()) {
+    extends_old_ = false;
+    QUORATE_TRY(LinkContainedPacks(source));
+  }
   Result<bool> complete = have_.empty() ? Result<bool>(false) : CopyMissing(source);
   if (!complete && !IsRefusal(complete.error())) {
     return std::move(complete).error();
@@ -131,6 +151,7 @@ Status StoreCopy::Run(ObjectSource& source) {
   if (!complete || !*complete) {
     extends_old_ = false;
     QUORATE_TRY(RemoveExcept(source.files()));
+    QUORATE_TRY(LinkFromFamily(FindInFamily(source.files())));
     QUORATE_TRY(CopyFiles(source, source.files()));
   }
   QUORATE_TRY(CopyRecords(source));
@@ -153,9 +174,63 @@ Status StoreCopy::TakeIndexes(ObjectSource& source) {
     offer = read(std::string(kIndexOffer), 0);  // Fails with a source of an earlier release.
     source.Expect(FilesOfOffer(offer ? *offer : ""));
   }
-  return CopyIndexes(
+  QUORATE_TRY(CopyIndexes(
       {.offer = offer ? *offer : "", .read = read, .to = options_.to, .format = options_.format},
-      files_);
+      files_));
+  if (options_.relatives.empty() || !offer || offer->empty()) {
+    return Ok();
+  }
+  for (const std::string& path : QUORATE_TRY(ListDerivedIndexes(files_, options_.to))) {
+    QUORATE_TRY(family_.ShareIfEqual(path.substr(options_.to.size() + 1)));
+  }
+  return Ok();
+}
+
+std::vector<FamilyFiles::Pack> StoreCopy::FindInFamily(const std::vector<StoredFile>& files) const {
+  std::set<std::pair<std::string, std::uint64_t>> wanted;
+  for (const StoredFile& file : files) {
+    wanted.emplace(NameOfCopy(file.name).value_or(""), file.size);
+  }
+  std::vector<FamilyFiles::Pack> packs = family_.ListPacks();
+  std::erase_if(packs, [&wanted](const FamilyFiles::Pack& pack) {
+    return !wanted.contains({pack.name + ".pack", pack.bytes}) ||
+           !wanted.contains({pack.name + ".idx", pack.index_bytes});
+  });
+  return packs;
+}
+
+// Whole files keep their names and indexes, so that later relatives find them. Other packs are taken only if they save
+// clearly more. CopyMissing() checks once more that they have no object that the source lacks.
+Status StoreCopy::LinkContainedPacks(ObjectSource& source) {
+  const std::uint64_t all = BytesOf(source.files());
+  const std::uint64_t needed =
+      std::max(all / 2, BytesOf(FindInFamily(source.files())) + all / kMissingShare);
+  if (needed >= all || BytesOf(family_.ListPacks()) < needed) {
+    return Ok();
+  }
+  const ObjectNames none(files_, options_.format, {});
+  const std::uint64_t salt = random_.Next();
+  RangeComparer ranges(none, source, [&](std::string_view own) {
+    return GroupNames(options_.format, own, /*bits=*/0, salt);
+  });
+  const auto contained = family_.FindContained(
+      [&ranges]() -> Result<std::string> { return QUORATE_TRY(ranges.Next()).other.names; });
+  if (!contained) {
+    return IsRefusal(contained.error()) ? Ok() : Status(contained.error());
+  }
+  return BytesOf(*contained) >= needed ? LinkFromFamily(*contained) : Ok();
+}
+
+Status StoreCopy::LinkFromFamily(const std::vector<FamilyFiles::Pack>& packs) {
+  for (const FamilyFiles::Pack& pack : packs) {
+    const std::string data = pack.name + ".pack";
+    const std::string index = pack.name + ".idx";
+    if (!have_.contains(data) && !have_.contains(index) && QUORATE_TRY(family_.Link(pack))) {
+      have_.emplace(data, pack.bytes);
+      have_.emplace(index, pack.index_bytes);
+    }
+  }
+  return Ok();
 }
 
 // What says which objects of the packs this replica must not give away.
@@ -291,6 +366,8 @@ Status StoreCopy::CopyFiles(ObjectSource& source, const std::vector<StoredFile>&
 Status StoreCopy::CopyFile(ObjectSource& source, const StoredFile& file, const std::string& name) {
   const std::string path = options_.to + "/" + name;
   QUORATE_TRY(MakeFolderOf(name));
+  QUORATE_TRY(
+      files_.RemoveAll(path));  // An earlier attempt may have left a link to a relative's file.
   const std::unique_ptr<env::WritableFile> out = QUORATE_TRY(files_.NewFile(path));
   git::TrailerCheck check(options_.format);
   for (std::uint64_t at = 0; at < file.size;) {

@@ -9,6 +9,9 @@
 // if there is no older store, if most is missing, or if the older store has an object that the other
 // one lacks. The derived indexes come from the same store as the packs (index_copy.h).
 //
+// A fork or origin on this node provides the packs that the source has under the same name. If the source has packed
+// the same objects differently, the packs of such relatives take the place of the older store (family_files.h).
+//
 // One thread at a time; calls block.
 #pragma once
 
@@ -23,6 +26,7 @@
 #include "base/result.h"
 #include "env/file_system.h"
 #include "env/random.h"
+#include "objects/family_files.h"
 #include "objects/object_store.h"
 #include "objects/store_source.h"
 
@@ -33,6 +37,9 @@ struct StoreCopyOptions {
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   // The older store, which is sound and outlives the copy. May be null.
   ObjectStore* old = nullptr;
+  // Object directories of related repositories on this node, the closest first.
+  std::vector<std::string> relatives{};
+  std::function<bool()> cancelled{};
   // Bytes of the files that are being copied.
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};
   bool checks = true;  // False only for an injected bug.
@@ -54,6 +61,9 @@ class StoreCopy {
 
  private:
   Status LinkOldPacks();
+  std::vector<FamilyFiles::Pack> FindInFamily(const std::vector<StoredFile>& files) const;
+  Status LinkContainedPacks(ObjectSource& source);
+  Status LinkFromFamily(const std::vector<FamilyFiles::Pack>& packs);
   Status CopyRecords(ObjectSource& source);
   Status TakeIndexes(ObjectSource& source);
   Result<std::optional<std::string>> FindMissing(ObjectSource& source) const;
@@ -71,6 +81,7 @@ class StoreCopy {
   const StoreCopyOptions options_;
   env::FileSystem& files_;
   env::Random& random_;
+  FamilyFiles family_;
   bool linked_ = false;
   bool extends_old_ = false;
   std::string old_index_offer_;

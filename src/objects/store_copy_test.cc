@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/posix/hard_link.h"
 #include "objects/derived_indexes.h"
 #include "objects/index_copy.h"
 #include "objects/store_source.h"
@@ -123,6 +124,16 @@ class StoreCopyTest : public ObjectStoreFixture {
     EXPECT_TRUE(store_->Repack({.durable = newest_, .tips = {push.commit}, .everything = true}));
     return push.commit;
   }
+  // With the store in OldRoot() as a relative. Returns the bytes that were sent.
+  std::uint64_t CopyBesideRelative() {
+    StoreCopy copy(
+        {.to = NewRoot() + "/objects", .format = GetParam(), .relatives = {OldRoot() + "/objects"}},
+        files_, random_);
+    const Status copied = copy.Run(*Source(*store_));
+    EXPECT_TRUE(copied) << copied.error().ToString();
+    ExpectComplete();
+    return copy.bytes_copied();
+  }
   std::vector<std::string> IndexesIn(const std::string& root) {
     return ListDerivedIndexes(files_, root + "/objects").value();
   }
@@ -139,6 +150,53 @@ TEST_P(StoreCopyTest, TheIndexesComeWithThePacks) {
   EXPECT_EQ(
       repo.RunOver(NewRoot() + "/objects", {"rev-list", "--test-bitmap", commit.ToHex()}).status,
       0);
+}
+
+TEST_P(StoreCopyTest, ARelativeProvidesItsEqualFiles) {
+  Install(Large(4, 100'000));
+  PushIndexed("one");
+  CopyToOld();
+  Install(Small("own").pack);
+
+  EXPECT_LT(CopyBesideRelative(), 20'000U);
+  ASSERT_FALSE(IndexesIn(NewRoot()).empty());
+  EXPECT_TRUE(std::ranges::all_of(IndexesIn(NewRoot()), env::HasOtherNames));
+}
+
+TEST_P(StoreCopyTest, ARelativeProvidesTheSameObjectsInOtherPacks) {
+  Install(Large(4, 100'000));
+  CopyToOld();
+  Install(Small("own").pack);
+  Join(*store_, /*everything=*/true);
+
+  EXPECT_LT(CopyBesideRelative(), 20'000U);
+}
+
+TEST_P(StoreCopyTest, NoPackOfARelativeBringsAnObjectThatTheSourceLacks) {
+  Install(Large(4, 100'000));
+  const git::SmallPush secret = Small("secret");
+  Install(secret.pack);
+  Join(*store_, /*everything=*/true);
+  CopyToOld();
+  newest_ = newest_.Next();
+  ASSERT_TRUE(store_->Drop(newest_, secret.commit.raw()));
+  Join(*store_, /*everything=*/true);
+
+  EXPECT_GT(CopyBesideRelative(), 400'000U);
+}
+
+TEST_P(StoreCopyTest, ADamagedPackOfARelativeIsNotLinked) {
+  Install(Large(4, 100'000));
+  const std::vector<StoredFile> stored = CopyToOld()->ListFiles().value();
+  for (const StoredFile& file : stored) {
+    if (const std::string path = OldRoot() + "/objects/" + file.name; path.ends_with(".pack")) {
+      std::string rotten = files_.ReadFile(path).value();
+      rotten[rotten.size() / 2] ^= 1;
+      ASSERT_TRUE(files_.WriteFile(path, rotten));
+    }
+  }
+
+  EXPECT_GT(CopyBesideRelative(), 400'000U);
 }
 
 TEST_P(StoreCopyTest, AnOlderStoreKeepsItsIndexes) {

@@ -96,6 +96,12 @@ test_expect_success 'a purged object leaves no byte on any node' '
 
 if ((${QUORATE_NODES:-1} == 3)); then
 misses_a_node() { "$QUORATE" cluster status --server "$url" | grep "Not reachable: node"; }
+test_expect_success 'a node that was away shares the files of new forks' '
+  held() { du --summarize --bytes "$data-2/partitions" | cut -f1; } && "$QUORATE" cluster health --wait --server "$url" && repo fsck ann/tool &&
+  before=$(held) && kill -9 "${other_pids[0]}" && eventually misses_a_node && repo fork ann/tool late/one && repo fork late/one late/two &&
+  start_node node2 "$data-2" --create-on-push true && other_pids[0]=$node_pid &&
+  eventually repo fsck late/one && eventually repo fsck late/two && (($(held) - before < 1000000))'
+
 test_expect_success 'a node that was away is named, and the repeated command finishes there' '
   text="token: $RANDOM staple battery horse" && git init --quiet a && test_commit a base && git -C a push --quiet "$url/away.git" main && echo "$text" >a/token && git -C a add token &&
   git -C a commit --quiet --message oops && git -C a push --quiet "$url/away.git" main && token=$(git -C a rev-parse main:token) &&

@@ -276,6 +276,7 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
     if (const auto named = names_.find(found->second.partition);
         named != names_.end() && named->second == name) {
       names_.erase(named);
+      forks_.erase({found->second.identity.forked_from, found->second.partition});
     }
     records_.erase(found);
     unfinished_.erase(name);
@@ -286,9 +287,35 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
     }
     records_.emplace(name, *record);
     names_.insert_or_assign(record->partition, name);
+    if (record->identity.forked_from != PartitionId{}) {
+      forks_.emplace(record->identity.forked_from, record->partition);
+    }
     next_partition_ = std::max(next_partition_, record->partition.Next());
   }
   any_unfinished_ = !unfinished_.empty();
+}
+
+std::vector<PartitionId> Catalog::ListFamily(PartitionId partition, std::size_t count) const {
+  std::vector<PartitionId> found = {partition};
+  std::set<PartitionId> seen = {partition, PartitionId{}};
+  const auto add = [&](PartitionId relative) {
+    if (found.size() <= count && seen.insert(relative).second) {
+      found.push_back(relative);
+    }
+  };
+  const MutexLock lock(mutex_);
+  for (std::size_t next = 0; next < found.size(); ++next) {
+    const PartitionId id = found[next];
+    if (const auto name = names_.find(id); name != names_.end()) {
+      add(records_.at(name->second).identity.forked_from);
+    }
+    for (auto fork = forks_.lower_bound({id, PartitionId{}});
+         fork != forks_.end() && fork->first == id && found.size() <= count; ++fork) {
+      add(fork->second);
+    }
+  }
+  found.erase(found.begin());
+  return found;
 }
 
 std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {

@@ -103,6 +103,8 @@ class Catalog {
   // At most `count` of them, for a caller that goes through all in several steps.
   std::vector<std::pair<std::string, CatalogRecord>> ListAfter(const std::string& name,
                                                                std::size_t count) const;
+  // At most `count` of its origins, its forks and their relatives, the closest first. Origins may have been deleted.
+  std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
   // Those that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   // Takes no lock unless some record is unfinished.
@@ -172,6 +174,7 @@ class Catalog {
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> present_names_ QUORATE_GUARDED_BY(mutex_);  // By former name.
+  std::set<std::pair<PartitionId, PartitionId>> forks_ QUORATE_GUARDED_BY(mutex_);  // By origin.
   std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
   // Names that this node has changed, until its replica of the meta partition applies the change.

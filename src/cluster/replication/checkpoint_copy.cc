@@ -1,6 +1,8 @@
 #include "cluster/replication/checkpoint_copy.h"
 
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
@@ -85,9 +87,15 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
                               peer::Links& links) {
   kv::Store& store = *stores.store;
   const bool has_old = request.old != nullptr && request.old->has_objects();
+  std::vector<std::string> relatives = request.relatives;
+  for (std::string& folder : relatives) {
+    folder += "/objects";
+  }
   objects::StoreCopy objects({.to = data.partition(request.number) + "/objects",
                               .format = request.format,
                               .old = has_old ? &request.old->objects() : nullptr,
+                              .relatives = std::move(relatives),
+                              .cancelled = request.cancelled,
                               .on_progress = request.on_progress,
                               .checks = !QUORATE_INJECTED(injected_bugs, install_unchecked)},
                              env.files, env.random);
@@ -107,10 +115,12 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
       const Status checked = request.partition == kMetaPartition
                                  ? Ok()
                                  : CheckCopy(request, objects.extends_old(), env, store, root);
-      if (!checked && checked.error().code() == Code::kCorruption && has_old) {
+      if (!checked && checked.error().code() == Code::kCorruption &&
+          (has_old || !request.relatives.empty())) {
         // The damage may be in the packs of this node.
         CopyRequest without_old = request;
         without_old.old = nullptr;
+        without_old.relatives.clear();
         QUORATE_TRY(env.files.RemoveAll(root + "/objects"));
         return CopyState(without_old, env, stores, data, links);
       }

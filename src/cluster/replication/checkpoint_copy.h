@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -27,7 +28,9 @@ struct CopyRequest {
   NodeId from;         // Its replica is open and has every entry that was dropped.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::shared_ptr<Partition> old{};  // The replica that it replaces, if that is open and sound.
-  bool complete = false;             // internal::OpenCheckpointRequest
+  // The folders of related repositories on this node, the closest first. The copy shares their files.
+  std::vector<std::string> relatives{};
+  bool complete = false;  // internal::OpenCheckpointRequest
   std::function<bool()> cancelled{};
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};  // Bytes of objects.
   // Runs after each piece of a file has arrived. It may block, and an error ends the copy.

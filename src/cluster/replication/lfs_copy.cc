@@ -34,7 +34,10 @@ class LfsCopier {
     QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) {
       all_ += file.size;
       const bool is_linked = has_old && deps_.to.Link(request_.old->objects().lfs(), file.id);
-      return is_linked ? CheckCancelled() : Ok();  // Otherwise it is sent.
+      if (!is_linked) {
+        LinkFromRelative(file.id);  // Otherwise it is sent.
+      }
+      return CheckCancelled();
     }));
     QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) -> Status {
       if (deps_.to.Adopt(file.id, file.size)) {
@@ -58,6 +61,20 @@ class LfsCopier {
       return Error(Code::kCancelled, "the copy of a partition was cancelled");
     }
     return Ok();
+  }
+
+  // The copy may replace a replica that shared a damaged file with them.
+  void LinkFromRelative(const Sha256Digest& id) const {
+    if (request_.relatives.empty() || deps_.env.files.Exists(deps_.to.PathOf(id))) {
+      return;
+    }
+    for (const std::string& root : request_.relatives) {
+      const objects::LfsStore relative(root, deps_.env.files, deps_.env.random, 0);
+      if (relative.Check(id, [this](std::size_t) { return CheckCancelled(); }) &&
+          deps_.to.Link(relative, id)) {
+        return;
+      }
+    }
   }
 
   Status Report(std::uint64_t done) const {

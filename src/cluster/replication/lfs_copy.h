@@ -19,7 +19,7 @@ struct LfsCopyDeps {
   objects::LfsStore& to;
 };
 
-// `copied` is the state of the copy. Links the files that the old replica has, and asks `source` for the others. All are
+// `copied` is the state of the copy. Links the files that the old replica or a relative has, and asks `source` for the others. All are
 // durable afterwards. After an error, another call continues with the files that are missing. Returns
 // the bytes that were sent. Blocks.
 //

@@ -26,6 +26,9 @@ constexpr int kCopiesMax = 2;
 constexpr std::chrono::seconds kGoneNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 constexpr std::size_t kPieceBytes = 1 << 20;
+// In a large cluster, few repositories of a family have a replica on one node.
+constexpr std::size_t kFamilySearchedMax = 500;
+constexpr std::size_t kRelativesUsedMax = 8;
 
 // A person may need what is set aside.
 void FlushForSettingAside(const PartitionRegistry& registry, PartitionId partition) {
@@ -131,8 +134,40 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     return nullptr;
   }
   return [this, partition, replica, from] {
-    CopyAndInstall(partition, replica, NodeOf(from), Old::kSound);
+    if (TakeTurnOfFamily(partition, NodeOf(from))) {
+      CopyAndInstall(partition, replica, NodeOf(from), Old::kSound);
+    }
   };
+}
+
+// Two new replicas of a family would each get the files that they could share. The leader's next message asks again.
+bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
+  const std::vector<PartitionId> family = deps_.catalog.ListFamily(partition, kFamilySearchedMax);
+  const MutexLock lock(mutex_);
+  for (const auto& [other, transfer] : transfers_) {
+    // A copy whose source is lost may wait for minutes.
+    if (std::ranges::count(family, other) > 0 && deps_.links.Reaches(transfer.from)) {
+      return false;
+    }
+  }
+  transfers_.insert_or_assign(partition, TransferDescription{.partition = partition, .from = from});
+  return true;
+}
+
+std::vector<std::string> ReplicaProvisioner::ListFoldersOfFamily(PartitionId partition) const {
+  std::vector<std::string> folders;
+  for (const PartitionId relative : deps_.catalog.ListFamily(partition, kFamilySearchedMax)) {
+    std::string folder = deps_.data.partition(deps_.records.StoredAs(relative));
+    // A fork that still waits for its own copy has no packs.
+    if (const auto packs = deps_.env.files.List(folder + "/objects/pack");
+        packs && !packs->empty()) {
+      folders.push_back(std::move(folder));
+    }
+    if (folders.size() == kRelativesUsedMax) {
+      break;
+    }
+  }
+  return folders;
 }
 
 void ReplicaProvisioner::HoldIfVoteRequest(const raft::Message& message) {
@@ -407,6 +442,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
                  .from = from,
                  .format = record->format,
                  .old = std::move(open),
+                 .relatives = ListFoldersOfFamily(partition),
                  .complete = old == Old::kLost,
                  .cancelled = [this, partition,
                                from] { return stopping_ || HasBetterSource(partition, from); },

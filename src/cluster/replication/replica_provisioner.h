@@ -105,6 +105,8 @@ class ReplicaProvisioner {
   void Pause(PartitionId partition);
   bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  bool TakeTurnOfFamily(PartitionId partition, NodeId from);
+  std::vector<std::string> ListFoldersOfFamily(PartitionId partition) const;
   bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
   Status CheckSpace(PartitionId partition);

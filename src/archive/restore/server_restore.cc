@@ -77,6 +77,7 @@ class ServerRestorer {
     std::map<PartitionId, const ArchivedRepository*> left;
     for (const ArchivedRepository& archived : repositories) {
       left.emplace(archived.partition, &archived);
+      origins_.insert(archived.identity.forked_from);
     }
     while (!left.empty()) {
       std::vector<const ArchivedRepository*> generation;
@@ -148,7 +149,13 @@ class ServerRestorer {
     const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
     RestoreOptions options = options_;
     options.origin = source ? source->get() : nullptr;
-    return RestoreRepository(files_, archived, options, node_, *repository);
+    Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
+    // It has a pack for each segment, and each of its forks would join those again. A failure only costs that space.
+    if (restored.end && !use_ && origins_.contains(archived.partition) &&
+        repository->transactions().SyncObjects()) {
+      static_cast<void>(repository->Repack({}));
+    }
+    return restored;
   }
 
   const ArchiveFiles& files_;
@@ -157,6 +164,7 @@ class ServerRestorer {
   const OnRestored& on_restored_;
   const UseRestored& use_;
   std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
+  std::set<PartitionId> origins_;  // Does not change once the work has begun.
   Mutex mutex_;
   Status failure_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -512,6 +512,26 @@ TEST_F(RestoreTest, ACopyThatWasArchivedBeforeItsPurgeComesBackWithoutTheObject)
   EXPECT_FALSE(RestoredHas("copy", secret));
 }
 
+TEST_F(RestoreTest, AForkSharesOnlyABaseThatIsNewerThanThePurgesOfItsOrigin) {
+  const git::ObjectId secret = Push(*repository_, "password");
+  const git::ObjectId clean = Push(*repository_, "clean");
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+  world_.clock.ahead = std::chrono::seconds(2);
+  const PartitionId early = Fork("a", "early", clean)->partition();
+  ArchiveAll();
+  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  const PartitionId late = Fork("a", "late", clean)->partition();
+  ArchiveAll();
+
+  EXPECT_EQ(FilesOf(early, ".pack").size(), 1U);
+  EXPECT_EQ(FilesOf(late, ".pack").size(), 0U);
+  EXPECT_TRUE(Restore()["late"].end);
+  EXPECT_EQ(RestoredMain("late"), clean);
+  EXPECT_FALSE(RestoredHas("late", secret));
+}
+
 TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
   const git::ObjectId main = Push(*repository_, "public");
   const git::ObjectId hidden = Push(*repository_, "private", {main}, "refs/hidden/x");

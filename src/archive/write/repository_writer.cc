@@ -42,6 +42,13 @@ Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
   return timelines.empty() ? SegmentChain() : SegmentChain(timelines.rbegin()->second);
 }
 
+// A time in the future proves nothing.
+bool BeginsAfter(const SegmentChain& chain, std::int64_t unix_seconds,
+                 std::int64_t now_unix_micros) {
+  const std::int64_t written = chain.size() == 0 ? 0 : chain.segments().front().written;
+  return written > unix_seconds && written <= now_unix_micros / 1'000'000;
+}
+
 }  // namespace
 
 Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
@@ -122,6 +129,7 @@ Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
   }
   const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, fork.forked_from));
   std::vector<SharedPack> needs;
+  bool has_needs = false;
   std::map<std::string, git::ObjectId> refs;
   for (const SegmentName& name : chain.segments()) {
     if (name.range.after >= fork.forked_at) {
@@ -132,6 +140,7 @@ Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
       return read || read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
     }
     const Segment& origin = read->segment;
+    has_needs = has_needs || !origin.needs.empty();
     needs.insert(needs.end(), origin.needs.begin(), origin.needs.end());
     if (!origin.pack_file.empty()) {
       needs.push_back(PackOf(fork.forked_from, origin));
@@ -145,8 +154,14 @@ Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
       }
     }
   }
-  if (QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, needs)) != 0) {
-    return Ok();
+  if (const std::int64_t purged = QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, needs));
+      purged != 0) {
+    // A later base of the origin has no object of that purge, unless it builds on other packs.
+    const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+    if (has_needs || !BeginsAfter(chain, purged, deps_.now_unix_micros) ||
+        !chain.segments().front().is_base() || QUORATE_TRY(FindLastPurge(meta, partition_)) != 0) {
+      return Ok();
+    }
   }
   segment.needs = std::move(needs);
   for (const auto& [name, id] : refs) {

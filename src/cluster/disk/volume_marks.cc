@@ -95,6 +95,17 @@ Result<bool> NeedsFolder(PartitionId number, const kv::Store& store) {
   return has_lfs_file && QUORATE_TRY(state.LfsVersion()) <= durable;
 }
 
+// A Git process that outlives its disk or its server creates the folders of its temporary files again.
+bool HasStoredData(const std::string& folder, env::FileSystem& files) {
+  const auto has = [&](const char* below, const auto& is_data) {
+    const Result<std::vector<std::string>> names = files.List(folder + below);
+    return names ? std::ranges::any_of(*names, is_data) : names.error().code() != Code::kNotFound;
+  };
+  const auto is_fan_out = [](const std::string& name) { return name.size() == 2; };
+  return has("/objects/pack", [](const std::string& name) { return name.starts_with("pack-"); }) ||
+         has("/objects", is_fan_out) || has("/lfs", is_fan_out);
+}
+
 // Validates a volume without a mark. The loss of some folders is damage to their replicas, and stops no start.
 Result<bool> LacksAllFolders(const std::vector<PartitionId>& folders, const MarkedStore& store) {
   bool needs_one = false;
@@ -230,7 +241,10 @@ VolumeMarks::Finding VolumeMarks::CompareObjects(const MarkedStore& store,
   const std::vector<PartitionId> folders = listed ? *listed : std::vector<PartitionId>();
   const bool was_marked = record.generation > 0 || of_root_;
   const bool is_absent = of_partitions_.error().code() == Code::kNotFound;
-  if ((was_marked && is_absent && folders.empty()) ||
+  const auto has_data = [this](PartitionId number) {
+    return HasStoredData(data_.partition(number), files_);
+  };
+  if ((was_marked && is_absent && std::ranges::none_of(folders, has_data)) ||
       QUORATE_TRY(LacksAllFolders(folders, store))) {
     return NotMounted(FaultKind::kObjects, data_.partitions());
   }

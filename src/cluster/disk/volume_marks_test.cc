@@ -113,6 +113,19 @@ TEST(VolumeMarksTest, TheDiskOfOneReplicaIsNeededAsLongAsThatReplica) {
   EXPECT_EQ(node.Fault(), std::nullopt);
 }
 
+TEST(VolumeMarksTest, TemporaryFilesDoNotPassForTheDisk) {
+  MarkedNode node;
+  ASSERT_TRUE(node.Mark(node.files));
+  ASSERT_TRUE(RemoveNodeMark(node.data->partitions(), node.files));
+  const std::string packs = node.data->partition(PartitionId{5}) + "/objects/pack";
+  ASSERT_TRUE(node.files.CreateDirectories(packs));
+  ASSERT_TRUE(node.files.WriteFile(packs + "/tmp_pack_a", ""));
+  EXPECT_EQ(node.Fault(), DiskFault::Kind::kObjects);
+
+  ASSERT_TRUE(node.files.WriteFile(packs + "/pack-a.pack", ""));
+  EXPECT_EQ(node.Fault(), DiskFault::Kind::kLabel);
+}
+
 TEST(VolumeMarksTest, ARunningNodeMarksNoBareMountPoint) {
   MarkedNode node;
   VolumeMarks marks(*node.data, node.files);

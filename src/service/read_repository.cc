@@ -51,7 +51,7 @@ Result<RepositoryView> ViewOf(const cluster::Repository& repository, txn::Snapsh
   if (!info.has_value()) {
     return Error(Code::kNotFound, "no repository " + repository.name());
   }
-  QUORATE_TRY(archive::CheckNotSuspended(snapshot, repository.name()));
+  QUORATE_TRY(archive::CheckIsRestored(snapshot, repository.name()));
   return RepositoryView{std::move(snapshot), std::move(*info), OverlayOf(repository)};
 }
 

@@ -44,11 +44,30 @@ constexpr std::string_view kMismatchKey = "restore/mismatch";
 constexpr std::string_view kRestoreIsOpen = "1";
 constexpr std::string_view kRestoreIsRunning = "running";
 
+// Stands in for kRestoreIsRunning while the purges are repeated, because kRestoreKey forbids all removals.
+constexpr std::string_view kPurgingKey = "restore/purging";
+
 std::string DescribeSuspended(const std::string& name) {
   return fmt::format(
       "the restore into {} has stopped; repeat `quorate repo restore` to resume it, or delete the "
       "repository",
       name);
+}
+
+// Why clients may not use the repository; nothing: they may.
+Result<std::optional<std::string>> FindUnfinishedRestore(const txn::Snapshot& snapshot,
+                                                         const std::string& name) {
+  const std::optional<std::string> mark = QUORATE_TRY(snapshot.FindKey(cluster::kRestoreKey));
+  if (mark && *mark != kRestoreIsOpen && *mark != kRestoreIsRunning) {
+    return std::optional(DescribeSuspended(name));
+  }
+  if (mark != kRestoreIsRunning && !QUORATE_TRY(snapshot.FindKey(kPurgingKey))) {
+    return std::optional<std::string>();
+  }
+  return std::optional(
+      fmt::format("{} is being restored; if `quorate repo restore` no longer runs, "
+                  "delete the repository and repeat that command",
+                  name));
 }
 
 Error MismatchIn(std::string_view segment) {
@@ -174,10 +193,12 @@ class Restorer {
       const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
       restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
     }
+    QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, "1") : Ok());
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
     QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
     // The later time makes a new base due, after which the archived bytes expire.
     QUORATE_TRY(RecordPurges(/*has_all_files=*/true));
+    QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, std::nullopt) : Ok());
     const Status files = lfs_.Report();
     QUORATE_TRY(applied ? files : applied);
     return options_.is_trial ? CheckResult() : Ok();
@@ -638,25 +659,14 @@ Result<bool> ClaimSuspendedRestore(cluster::Repository& repository, const std::s
   return is_claimed;
 }
 
-Status CheckNotSuspended(const txn::Snapshot& snapshot, const std::string& name) {
-  const std::optional<std::string> mark = QUORATE_TRY(snapshot.FindKey(cluster::kRestoreKey));
-  if (mark && *mark != kRestoreIsOpen && *mark != kRestoreIsRunning) {
-    return Error(Code::kConflict, DescribeSuspended(name));
-  }
-  return Ok();
+Status CheckIsRestored(const txn::Snapshot& snapshot, const std::string& name) {
+  const std::optional<std::string> reason = QUORATE_TRY(FindUnfinishedRestore(snapshot, name));
+  return reason ? Status(Error(Code::kConflict, *reason)) : Ok();
 }
 
 Status CheckTakesPushes(const txn::Snapshot& snapshot, const std::string& name) {
-  const std::optional<std::string> mark = QUORATE_TRY(snapshot.FindKey(cluster::kRestoreKey));
-  if (!mark || *mark == kRestoreIsOpen) {
-    return Ok();
-  }
-  return Error(Code::kInvalidArgument,
-               *mark == kRestoreIsRunning
-                   ? fmt::format("{} is being restored; if `quorate repo restore` no longer runs, "
-                                 "delete the repository and repeat that command",
-                                 name)
-                   : DescribeSuspended(name));
+  const std::optional<std::string> reason = QUORATE_TRY(FindUnfinishedRestore(snapshot, name));
+  return reason ? Status(Error(Code::kInvalidArgument, *reason)) : Ok();
 }
 
 }  // namespace quorate::archive

@@ -29,7 +29,7 @@ struct RestoreOptions {
   };  // Gets lines for people.
   // Also an error that may pass ends the repository, so that the others can be served.
   bool gives_up = false;
-  // The node serves clients, and CheckTakesPushes() refuses them until the restore has ended.
+  // The node serves clients, and the checks below refuse them until the restore has ended.
   bool refuses_pushes = false;
   // The node's archiver may copy purged objects before the restore has removed them, so their purges are recorded again.
   bool is_archived_meanwhile = false;
@@ -77,8 +77,8 @@ Status SuspendRestore(cluster::Repository& repository, const std::string& source
 // Whether the caller may continue such a restore: it has the same source, and the repository has not changed since.
 // Only one caller gets true.
 Result<bool> ClaimSuspendedRestore(cluster::Repository& repository, const std::string& source);
-// kConflict: the restore into the repository `name` is suspended. It may have purged objects, and those of an origin.
-Status CheckNotSuspended(const txn::Snapshot& snapshot, const std::string& name);
+// kConflict: the restore into the repository `name` runs, or has not ended. It may have purged objects, and those of an origin.
+Status CheckIsRestored(const txn::Snapshot& snapshot, const std::string& name);
 // kInvalidArgument: a restore fills the repository, and would overwrite a push.
 Status CheckTakesPushes(const txn::Snapshot& snapshot, const std::string& name);
 

@@ -5,6 +5,8 @@
 
 #include <atomic>
 #include <functional>
+#include <stop_token>
+#include <thread>
 
 #include "access/records.h"
 #include "archive/restore/replay.h"
@@ -530,6 +532,33 @@ TEST_F(RestoreTest, AForkSharesOnlyABaseThatIsNewerThanThePurgesOfItsOrigin) {
   EXPECT_TRUE(Restore()["late"].end);
   EXPECT_EQ(RestoredMain("late"), clean);
   EXPECT_FALSE(RestoredHas("late", secret));
+}
+
+TEST_F(RestoreTest, NoStateWithAPurgedObjectIsServed) {
+  const git::ObjectId secret = Push(*repository_, "password");
+  Push(*repository_, "clean");
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+  const Handle copy = world_.Create("copy").value();
+  const auto is_served = [&] {
+    return CheckIsRestored(copy->transactions().LocalSnapshot().value(), "copy").has_value();
+  };
+  std::jthread client([&](const std::stop_token& ended) {
+    while (!ended.stop_requested()) {
+      // The mark precedes the object, and must outlast it.
+      const bool had_it = copy->objects().Contains(secret).value();
+      const bool served = is_served();
+      ASSERT_FALSE(had_it && served && copy->objects().Contains(secret).value());
+      std::this_thread::yield();
+    }
+  });
+
+  EXPECT_TRUE(RestoreRepository(files_, ReadContents(files_, {}).value().repositories.at(0),
+                                {.refuses_pushes = true}, *world_.node, *copy)
+                  .end);
+  client = {};
+  EXPECT_TRUE(is_served());
 }
 
 TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {

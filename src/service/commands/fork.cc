@@ -32,7 +32,7 @@ Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Reposi
                             const std::string& branch) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, origin.id()));
   QUORATE_TRY(CheckNotImporting(*settings));
-  QUORATE_TRY(archive::CheckNotSuspended(snapshot, origin.name()));
+  QUORATE_TRY(archive::CheckIsRestored(snapshot, origin.name()));
   CopiedRefs refs;
   const auto add = [&](const txn::Ref& ref) {
     if (!settings->hidden_from_fetches.Hides(ref.name) && (branch.empty() || ref.name == branch)) {

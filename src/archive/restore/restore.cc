@@ -212,17 +212,26 @@ class Restorer {
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     const std::chrono::microseconds now = node_.wall_clock().Now();
     std::map<std::chrono::microseconds, std::vector<git::ObjectId>> by_time;
+    KeyValues obsolete;
     for (const git::ObjectId& id : std::set(archived_.purged.begin(), archived_.purged.end())) {
       const std::optional<Sha256Digest> file = git::ParseLfsId(id.ToHex());
       const auto& times = archived_.purged_lfs_files;
       const bool may_be_file = file && times.contains(*file) &&
                                (!has_all_files || QUORATE_TRY(txn::FindLfsFile(snapshot, *file)));
-      by_time[may_be_file ? std::chrono::microseconds(times.at(*file)) : now].push_back(id);
+      if (still_needed_.contains(id)) {  // An export would leave it out.
+        obsolete[PurgeKeysOf(repository_.partition()) + id.ToHex()] = std::nullopt;
+      } else {
+        by_time[may_be_file ? std::chrono::microseconds(times.at(*file)) : now].push_back(id);
+      }
     }
     for (const auto& [time, ids] : by_time) {
       QUORATE_TRY(RecordPurge(node_.meta(), repository_.partition(), ids, time, {}));
     }
-    return Ok();
+    if (obsolete.empty()) {
+      return Ok();
+    }
+    QUORATE_TRY(txn::AwaitSnapshot(node_.meta()));  // It has the first records.
+    return CommitKeys(node_.meta(), obsolete, {});
   }
 
   // The closure rule has held for each pack. This is the second witness, and it also follows the purges.
@@ -563,6 +572,7 @@ class Restorer {
         restored_.warnings.push_back(fmt::format(
             "object {} was purged, but a reference needs it at this moment", id.ToHex()));
         std::erase(purged, id);
+        still_needed_.insert(id);
       }
     }
     return Ok();
@@ -585,9 +595,10 @@ class Restorer {
   Replay replay_;
   Restored restored_;
   LfsRestore lfs_;
-  std::int64_t previous_ = 0;           // The latest time of a restored change, up to the moment.
-  Lsn resumed_at_{};                    // Where an earlier attempt has ended.
-  std::set<std::string> shared_added_;  // Packs of origins, which several segments may need.
+  std::int64_t previous_ = 0;             // The latest time of a restored change, up to the moment.
+  Lsn resumed_at_{};                      // Where an earlier attempt has ended.
+  std::set<std::string> shared_added_;    // Packs of origins, which several segments may need.
+  std::set<git::ObjectId> still_needed_;  // Purged objects that a reference reaches.
   bool has_expired_ = false;
   bool ended_ = false;
   bool left_out_ = false;  // The last change had values that its writer left out.

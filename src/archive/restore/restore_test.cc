@@ -561,6 +561,20 @@ TEST_F(RestoreTest, NoStateWithAPurgedObjectIsServed) {
   EXPECT_TRUE(is_served());
 }
 
+TEST_F(RestoreTest, ACopyRecordsNoPurgeOfAnObjectThatItNeeds) {
+  const git::ObjectId again = Push(*repository_, "pushed again");
+  ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {again},
+                          world_.clock.WallUnix(), {}));
+  ArchiveAll();
+
+  const Handle copy = world_.Create("copy").value();
+  ASSERT_TRUE(RestoreRepository(files_, ReadContents(files_, {}).value().repositories.at(0),
+                                {.is_archived_meanwhile = true}, *world_.node, *copy)
+                  .end);
+  const txn::Snapshot meta = txn::AwaitSnapshot(world_.node->meta()).value();
+  EXPECT_EQ(FindLastPurge(meta, copy->partition()).value(), 0);
+}
+
 TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
   const git::ObjectId main = Push(*repository_, "public");
   const git::ObjectId hidden = Push(*repository_, "private", {main}, "refs/hidden/x");

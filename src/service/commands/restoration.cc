@@ -4,16 +4,22 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <optional>
+#include <string_view>
 #include <utility>
 
+#include "archive/format/words.h"
+#include "archive/write/positions.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/versions.h"
 #include "env/wait.h"
 #include "env/wall_clock.h"
+#include "git/object/lfs_pointer.h"
 #include "hooks/webhook_state.h"
 #include "service/authorize.h"
 #include "service/commands/repository_commands.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -86,6 +92,26 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                     "it was deleted. `quorate backup list` shows both");
 }
 
+// The manifest has a purge only some time after this node.
+Status AddNewestPurges(cluster::Node& node, archive::ArchivedRepository& archived) {
+  const std::string prefix = archive::PurgeKeysOf(archived.partition);
+  const std::int64_t now = node.wall_clock().Now().count();
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  return meta.ForEachKey(prefix, [&](std::string_view key, std::string_view value) {
+    const std::string_view hex = key.substr(prefix.size());
+    if (const auto id = git::ObjectId::FromHex(archived.format, hex)) {
+      archived.purged.push_back(*id);
+    }
+    if (const auto file = git::ParseLfsId(hex)) {
+      // The manifests have corrected a time in the future, if they know of it.
+      const std::int64_t recorded = archive::ParseNumber<std::int64_t>(value).value_or(now);
+      std::int64_t& time = archived.purged_lfs_files.try_emplace(*file, recorded).first->second;
+      time = recorded <= now ? std::max(time, recorded) : time;
+    }
+    return true;
+  });
+}
+
 std::string IdentifySource(const archive::ArchiveFiles& files,
                            const archive::ArchivedRepository& archived,
                            const archive::Until& until) {
@@ -142,6 +168,7 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
   archive::ArchivedRepository archived =
       QUORATE_TRY(FindArchived(services.deps.node, files, source.name, until));
+  QUORATE_TRY(until.is_own_archive ? AddNewestPurges(services.deps.node, archived) : Ok());
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{
       .name = name, .format = archived.format, .default_branch = archived.default_branch};

@@ -358,8 +358,8 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
     return Error(Code::kUnavailable, "the newest objects are not durable yet");
   }
   const bool was_counted = HasUsageCounter();
-  if (options.everything && was_counted && has_others()) {
-    // Packs that the log names cannot be joined, and a quota counts their duplicate objects.
+  if (options.everything && (was_counted || objects_->has_dropped()) && has_others()) {
+    // Packs that the log names cannot be joined. They keep removed objects, and a quota counts their duplicate ones.
     env::Retry retry({.pause = std::chrono::milliseconds(50), .timeout = std::chrono::seconds(3)});
     do {
       transactions_->ForgetLog();

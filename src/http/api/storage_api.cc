@@ -225,6 +225,10 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
   }
+  if (!joined && removed && removed->objects > 0) {  // Housekeeping erases them when it can.
+    return std::move(joined).error().Wrap(
+        fmt::format("pruned {} objects, but joined no packs", removed->objects));
+  }
   const objects::RepackReport report = QUORATE_TRY(std::move(joined));
   const std::string doubt = removed ? removed->clock_doubt : "";
   return Json{{"packs_joined", report.packs_joined},

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
@@ -49,11 +48,11 @@ std::vector<PackFile> WithoutShared(std::vector<PackFile> packs) {
   // An origin that is forked after each push shares all its packs, and must not collect them without end.
   constexpr std::ptrdiff_t kSharedPacksMax = 24;
   // No index may name a pack from small pushes, so those are always joined.
-  const auto shared = std::ranges::stable_partition(packs, [](const PackFile& pack) {
+  const auto shared = std::stable_partition(packs.begin(), packs.end(), [](const PackFile& pack) {
     return !pack.is_shared || pack.bytes < kSharedBytesMin || IsFromSmallPushes(pack);
   });
-  std::ranges::stable_sort(shared, {}, &PackFile::bytes);
-  packs.erase(packs.end() - std::min(std::ssize(shared), kSharedPacksMax), packs.end());
+  std::ranges::stable_sort(shared, packs.end(), {}, &PackFile::bytes);
+  packs.erase(packs.end() - std::min(packs.end() - shared, kSharedPacksMax), packs.end());
   return packs;
 }
 

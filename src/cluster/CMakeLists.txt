@@ -3,6 +3,7 @@ find_package(nlohmann_json REQUIRED)
 quorate_module(cluster COLD SIMULATED_TESTS
   HEADERS
     cluster_admin.h
+    cluster_advice.h
     cluster_services.h
     cluster_status.h
     common/archive_link.h
@@ -169,6 +170,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer_windows.h
   SOURCES
     cluster_admin.cc
+    cluster_advice.cc
     cluster_services.cc
     cluster_status.cc
     common/init_request.cc

@@ -2,9 +2,9 @@
 // knows how far the other replicas are, and a node knows its own disk and the copies that it makes.
 //
 //   Node::DescribeCluster() ─► AskForReports() ─► every other node: Node::Impl::Report()
-//                           ─► AddReports() ─► Advise()
+//                           ─► AddReports() ─► Advise() of cluster_advice.h
 //
-// AddReports() and Advise() are pure.
+// AddReports() is pure.
 #pragma once
 
 #include <cstdint>
@@ -88,9 +88,6 @@ std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answe
 
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);
-
-// What a person must do now, one sentence each, the most urgent first.
-std::vector<std::string> Advise(const ClusterDescription& cluster);
 
 }  // namespace quorate::cluster
 

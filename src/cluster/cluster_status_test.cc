@@ -8,6 +8,7 @@
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/testing/held_calls.h"
 #include "env/testing/fake_metrics.h"
+#include "cluster/cluster_advice.h"
 
 namespace quorate::cluster {
 namespace {

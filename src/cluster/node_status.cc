@@ -15,6 +15,7 @@
 #include "cluster/recovery/recovery_result.h"
 #include "cluster/repositories/open_repository.h"
 #include "consensus/conf_state.h"
+#include "cluster/cluster_advice.h"
 
 namespace quorate::cluster {
 namespace {

@@ -214,4 +214,10 @@ struct ClusterDescription {
   std::vector<std::string> advice;  // What a person must do.
 };
 
+// Null if it is no member.
+inline const NodeDescription* FindNode(const ClusterDescription& cluster, NodeId id) {
+  const auto found = std::ranges::find(cluster.nodes, id, &NodeDescription::id);
+  return found == cluster.nodes.end() ? nullptr : &*found;
+}
+
 }  // namespace quorate::cluster

@@ -7,6 +7,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_services.h
     cluster_status.h
     common/archive_link.h
+    common/change_journal.h
     common/descriptions.h
     common/finding.h
     common/head_choice.h
@@ -337,6 +338,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_status_test.cc
     cluster_test.cc
     cluster_witness_test.cc
+    common/change_journal_test.cc
     common/limited_pool_test.cc
     common/periodic_tasks_test.cc
     common/replica_holds_test.cc

@@ -9,6 +9,7 @@
 #include "cluster/recovery/disk_repair.h"
 #include "cluster/transfer/transfer_windows.h"
 #include "kv/rocksdb_store.h"
+#include "log/member_watch.h"
 
 namespace quorate::cluster {
 
@@ -38,7 +39,8 @@ Status Node::Impl::OpenStore() {
   writes_ = opened.writes;
   auto stores = std::make_shared<NodeStores>();
   stores->files = files_;
-  stores->store = TimeStore(std::move(opened.store), disk_times_);
+  stores->store = log::WatchMembers(TimeStore(std::move(opened.store), disk_times_),
+ [changes = replica_changes_](PartitionId number) { changes->Add(LocalRecords::PartitionOf(number)); });
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
                                                  log::LogStoreOptions{}, env_.logger, env_.metrics);

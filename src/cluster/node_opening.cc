@@ -322,7 +322,7 @@ Status Node::Impl::OpenRepositories() {
               [this] {
                 return version_.in_use() >= kVersionOfManifests ? access_.NewestHookTime() : 0;
               },
-          .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); },
+          .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); replica_changes_->Add(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },

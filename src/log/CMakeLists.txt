@@ -1,7 +1,7 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(log
-  HEADERS forced_members.h local_log.h log_manager.h log_store.h
+  HEADERS forced_members.h local_log.h log_manager.h log_store.h member_watch.h
   SOURCES
     forced_members.cc
     internal/log_reader.cc
@@ -9,6 +9,7 @@ quorate_module(log
     internal/records.cc
     local_log.cc
     log_store.cc
+    member_watch.cc
   TESTS internal/records_test.cc kill_test.cc local_log_test.cc log_store_prop_test.cc log_store_test.cc
   TEST_DEPS log_testing env_testing kv_testing
   DEPS base env kv consensus

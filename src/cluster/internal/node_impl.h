@@ -47,6 +47,7 @@
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/repositories/unfinished_names.h"
+#include "cluster/common/change_journal.h"
 
 namespace quorate::cluster {
 
@@ -190,6 +191,8 @@ class Node::Impl {
   std::unique_ptr<VolumeMarks> marks_;
   std::atomic<bool> marking_fails_{false};
   const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
+  // The replicas that were created, opened or destroyed, or whose stored members have changed.
+  const std::shared_ptr<ChangeJournal> replica_changes_ = std::make_shared<ChangeJournal>();
   std::shared_ptr<const NodeStores> stores_;
   const kv::WriteNumbers* writes_ = nullptr;  // Of the store in stores_.
   std::unique_ptr<LocalRecords> records_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "access/mirrors.h"
 #include "access/records.h"
@@ -27,6 +28,13 @@ std::string EncodeId(PartitionId id) {
   std::string bytes;
   AppendBigEndian64(bytes, id.value);
   return bytes;
+}
+
+std::optional<PartitionId> PartitionAtEndOf(std::string_view key) {
+  PartitionId partition;
+  const char* const end = key.data() + key.size();
+  const auto parsed = std::from_chars(key.data() + (key.rfind('/') + 1), end, partition.value);
+  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(partition) : std::nullopt;
 }
 
 std::optional<std::string> Encoded(const std::optional<CatalogRecord>& record) {
@@ -183,6 +191,8 @@ Status Catalog::Load(txn::TransactionManager& meta) {
                                     others.push_back({std::string(key), std::string(value)});
                                     return true;
                                   }));
+  loaded_at_ = snapshot.lsn();
+  changes_.BeginAfter(loaded_at_.value);
   // No repository is open yet. The replicas of those that these entries delete are dropped as strays.
   const MutexLock lock(mutex_);
   for (const auto& [name, record] : stored) {
@@ -222,6 +232,9 @@ Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates
   for (const txn::KeyUpdate& update : updates) {
     if (!update.key.starts_with(kRepositoryKeyPrefix)) {
       ApplyOther(update);
+      if (const std::optional<PartitionId> partition = PartitionAtEndOf(update.key)) {
+        changes_.Add(*partition, lsn.value);
+      }
       continue;
     }
     const std::string name = update.key.substr(kRepositoryKeyPrefix.size());
@@ -246,7 +259,7 @@ Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates
     if (now && now->renames != 0 && now->state != CatalogRecord::State::kDeleting) {
       news.renamed.push_back(now->partition);
     }
-    Set(name, now ? std::optional(*now) : std::nullopt);
+    SetAt(lsn, name, now ? std::optional(*now) : std::nullopt);
   }
   for (const PartitionId partition : ended) {
     if (std::ranges::count(news.renamed, partition) == 0 ||
@@ -263,11 +276,24 @@ void Catalog::ApplyOther(const txn::KeyUpdate& update) {
     next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*value)});
   } else if (const std::optional<access::Key> key = access::ParseKey(update.key);
              key && key->kind == access::Key::Kind::kFormerName) {
-    present_names_.erase(key->first);
+    if (const auto before = present_names_.extract(key->first)) {
+      former_names_.erase({before.mapped(), key->first});
+    }
     if (value) {
       present_names_.emplace(key->first, *value);
+former_names_.emplace(*value, key->first);
     }
   }
+}
+
+void Catalog::SetAt(Lsn lsn, const std::string& name, const std::optional<CatalogRecord>& record) {
+  if (const auto before = records_.find(name); before != records_.end()) {
+    changes_.Add(before->second.partition, lsn.value);
+  }
+  if (record) {
+    changes_.Add(record->partition, lsn.value);
+  }
+  Set(name, record);
 }
 
 void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& record) {
@@ -369,6 +395,19 @@ std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListAfter(const std:
     records.emplace_back(*at);
   }
   return records;
+}
+
+std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition, std::size_t count) const {
+  std::vector<PartitionId> ids;
+  const MutexLock lock(mutex_);
+  for (auto at = names_.upper_bound(partition); at != names_.end() && ids.size() < count; ++at) {
+    ids.push_back(at->first);
+  }
+  return ids;
+}
+
+Lsn Catalog::position() const {
+  return std::max(loaded_at_, meta_->status().applied);
 }
 
 std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListUnfinished() const {
@@ -507,10 +546,8 @@ Status Catalog::StageRemovalOfFormerNames(txn::Transaction& transaction,
   std::vector<std::string> keys;
   {
     const MutexLock lock(mutex_);
-    for (const auto& [former, present] : present_names_) {
-      if (present == name) {
-        keys.push_back(access::KeyOfFormerName(former).Encode());
-      }
+    for (auto at = former_names_.lower_bound({name, ""}); at != former_names_.end() && at->first == name; ++at) {
+      keys.push_back(access::KeyOfFormerName(at->second).Encode());
     }
   }
   for (std::string& key : keys) {
@@ -556,7 +593,7 @@ void Catalog::NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome,
       newest_change_ = {.lsn = outcome.lsn, .term = outcome.term};
     }
     if (outcome.lsn > seen_) {
-      Set(edit.name, edit.after);
+      SetAt(outcome.lsn, edit.name, edit.after);
       ahead_[edit.name] = outcome.lsn;
     }
   }

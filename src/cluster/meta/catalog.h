@@ -24,6 +24,7 @@
 #include "cluster/meta/catalog_record.h"
 #include "env/strand.h"
 #include "txn/transaction_manager.h"
+#include "cluster/common/change_journal.h"
 
 namespace quorate::cluster {
 
@@ -103,6 +104,15 @@ class Catalog {
   // At most `count` of them, for a caller that goes through all in several steps.
   std::vector<std::pair<std::string, CatalogRecord>> ListAfter(const std::string& name,
                                                                std::size_t count) const;
+  // The same in the order of ids, which a rename does not disturb.
+  std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count) const;
+  // Every copy in memory of the meta partition has the entries up to here.
+  Lsn position() const;
+  // At least the partitions of which a later entry has changed the record, or a key that ends with "/PARTITION".
+  // Nothing: `lsn` is too long ago, or before Load(). A reader takes its next `lsn` from position() before this call.
+  std::optional<std::set<PartitionId>> ListChangedAfter(Lsn lsn) const {
+    return changes_.ListAfter(lsn.value);
+  }
   // At most `count` of its origins, its forks and their relatives, the closest first. Origins may have been deleted.
   std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
   // Those that are not kReady.
@@ -155,10 +165,13 @@ class Catalog {
   };
   News Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) QUORATE_REQUIRES(mutex_);
   void ApplyOther(const txn::KeyUpdate& update) QUORATE_REQUIRES(mutex_);
+  void SetAt(Lsn lsn, const std::string& name, const std::optional<CatalogRecord>& record)
+      QUORATE_REQUIRES(mutex_);
   void Set(const std::string& name, const std::optional<CatalogRecord>& record)
       QUORATE_REQUIRES(mutex_);
 
   txn::TransactionManager* meta_ = nullptr;  // Set by Load().
+  Lsn loaded_at_;  // The same.
   env::Strand& strand_;
   const Observer observer_;
 
@@ -169,11 +182,14 @@ class Catalog {
   PartitionId end_of_ids_;
 
   std::atomic<bool> any_unfinished_{false};
+  ChangeJournal changes_;
 
   mutable Mutex mutex_;  // Guards the members below.
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> present_names_ QUORATE_GUARDED_BY(mutex_);  // By former name.
+  // The same pairs, with the present name first.
+  std::set<std::pair<std::string, std::string>> former_names_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::pair<PartitionId, PartitionId>> forks_ QUORATE_GUARDED_BY(mutex_);  // By origin.
   std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};

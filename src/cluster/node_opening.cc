@@ -348,7 +348,8 @@ Status Node::Impl::OpenRepositories() {
                    .data = *data_,
                    .records = *records_,
                    .repositories = *repositories_,
-                   .links = others_ == nullptr ? nullptr : others_->links(),
+.replica_changes = *replica_changes_,
+.links = others_ == nullptr ? nullptr : others_->links(),
                    .period = std::min<std::chrono::nanoseconds>(2 * options_.sync_interval,
                                                                 std::chrono::seconds(10))});
   unfinished_ = std::make_unique<UnfinishedNames>(

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/byte_size.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/rpc_server.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "proto/cluster.pb.h"
@@ -16,6 +18,37 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kUsageReportTimeout(5);
+
+void AddRepositoriesOfScope(const Catalog& catalog, const std::string& scope,
+                            std::set<PartitionId>& partitions) {
+  constexpr std::size_t kListedAtOnce = 100;
+  if (const std::optional<CatalogRecord> record = catalog.Find(scope)) {
+    partitions.insert(record->partition);
+  }
+  std::string after = scope == access::kEverything ? "" : scope;
+  for (bool more = access::IsPrefix(scope); more;) {
+    const auto records = catalog.ListAfter(after, kListedAtOnce);
+    for (const auto& [name, record] : records) {
+      if (!access::Covers(scope, name)) {
+        return;
+      }
+      partitions.insert(record.partition);
+      after = name;
+    }
+    more = records.size() == kListedAtOnce;
+  }
+}
+
+std::set<std::string> FindCoveringScopes(const std::set<std::string>& scopes,
+                                         const std::string& name) {
+  std::set<std::string> covering;
+  for (const std::string_view scope : access::ScopesCovering(name)) {
+    if (scopes.contains(std::string(scope))) {
+      covering.emplace(scope);
+    }
+  }
+  return covering;
+}
 
 }  // namespace
 
@@ -96,91 +129,208 @@ void Quotas::Poll() {
   }
 }
 
-Quotas::UsageByScope Quotas::Survey(bool fresh) {
-  Report counts = AskAllNodes(fresh);
-  const MutexLock summing(summing_);
-  std::map<PartitionId, Counted> counted;
-  UsageByScope sums;
-  for (const auto& [name, record] : deps_.catalog.List()) {
-    const auto quotas = deps_.access.QuotasOf(name);
-    // A fork that is about to be refused must not stop the pushes of its scope.
-    if (quotas.empty() || record.state == CatalogRecord::State::kDeleting ||
-        record.is_unfinished_fork()) {
-      continue;
-    }
-    Counted& one = counted[record.partition];
-    one.count = counts[record.partition];
-    {  // The replicas that were ahead may be down now.
-      const MutexLock lock(mutex_);
-      const auto before = counted_.find(record.partition);
-      if (before != counted_.end() && before->second.count.first > one.count.first) {
-        one.count = before->second.count;
-      }
-    }
-    const auto [lsn, bytes] = one.count;
-    for (const auto& [scope, quota] : quotas) {
-      one.scopes.insert(scope);
-      ScopeUsage& sum = sums[scope];
-      sum.bytes += bytes;
-      sum.repositories += 1;
-      sum.unknown += lsn == Lsn{} ? 1 : 0;
-      if (bytes > sum.largest_bytes) {
-        sum.largest = name;
-        sum.largest_bytes = bytes;
-      }
-    }
+bool Quotas::CatchUp(Seen& seen, std::set<PartitionId>& changed) const {
+  Seen now{.position = deps_.catalog.position()};
+  for (const auto& [scope, quota] : deps_.access.Quotas()) {
+    now.scopes.insert(scope);
   }
-  const MutexLock lock(mutex_);
-  counted_.swap(counted);
-  sums_ = sums;
-  return sums;
+  std::optional<std::set<PartitionId>> records = deps_.catalog.ListChangedAfter(seen.position);
+  if (records) {
+    changed.merge(*records);
+  } else {
+    seen.scopes.clear();
+  }
+  std::vector<std::string> scopes;
+  std::ranges::set_symmetric_difference(seen.scopes, now.scopes, std::back_inserter(scopes));
+  for (const std::string& scope : scopes) {
+    AddRepositoriesOfScope(deps_.catalog, scope, changed);
+  }
+  seen = std::move(now);
+  return records.has_value();
 }
 
-// The replica that has applied most decides.
-Quotas::Report Quotas::AskAllNodes(bool fresh) {
+Quotas::UsageByScope Quotas::Survey(bool fresh) {
+  const std::map<NodeId, Changes> reports = AskAllNodes(fresh);
+  const MutexLock summing(summing_);
+  std::set<PartitionId> changed;
+  if (!CatchUp(summed_, changed)) {
+    const MutexLock lock(mutex_);
+    for (const auto& [partition, one] : counted_) {
+      changed.insert(partition);
+    }
+  }
+  // The replica that has applied most decides.
+  Report counts;
+  for (const auto& [node, report] : reports) {
+    for (const auto& [partition, count] : report.counts) {
+      counts[partition] = std::max(counts[partition], count);
+      changed.insert(partition);
+    }
+  }
+  std::set<PartitionId> unknown;
+  for (const PartitionId partition : changed) {
+    if (!Recount(partition, counts[partition])) {
+      unknown.insert(partition);
+    }
+  }
+  // A node must repeat a report that has arrived before the record of its repository.
+  const auto is_unknown = [&unknown](const auto& one) { return unknown.contains(one.first); };
+  for (const auto& [node, report] : reports) {
+    if (std::ranges::none_of(report.counts, is_unknown)) {
+      cursors_[node] = report.cursor;
+    }
+  }
+  return ListSums();
+}
+
+bool Quotas::Recount(PartitionId partition, Count reported) {
+  const auto named = deps_.catalog.FindNamed(partition);
+  Counted one{.count = reported};
+  // A fork that is about to be refused must not stop the pushes of its scope.
+  if (named && named->second.state != CatalogRecord::State::kDeleting &&
+      !named->second.is_unfinished_fork()) {
+    one.name = named->first;
+    one.scopes = FindCoveringScopes(summed_.scopes, one.name);
+  }
+  const MutexLock lock(mutex_);
+  if (const auto before = counted_.extract(partition)) {
+    RemoveFromSums(partition, before.mapped());
+    if (before.mapped().count.first > reported.first) {
+      one.count = before.mapped().count;
+    }
+  }
+  // A count stays without a scope, too: another node may know of a quota first, and reports only once.
+  if (named && (!one.scopes.empty() || one.count != Count())) {
+    AddToSums(partition, one);
+    counted_.emplace(partition, std::move(one));
+  }
+  return named.has_value();
+}
+
+void Quotas::AddToSums(PartitionId partition, const Counted& one) {
+  for (const std::string& scope : one.scopes) {
+    Sum& sum = sums_[scope];
+    sum.bytes += one.count.second;
+    sum.unknown += one.count.first == Lsn{} ? 1U : 0U;
+    sum.ranking.emplace(~one.count.second, one.name, partition);
+  }
+}
+
+void Quotas::RemoveFromSums(PartitionId partition, const Counted& one) {
+  for (const std::string& scope : one.scopes) {
+    Sum& sum = sums_.at(scope);
+    sum.bytes -= one.count.second;
+    sum.unknown -= one.count.first == Lsn{} ? 1U : 0U;
+    sum.ranking.erase({~one.count.second, one.name, partition});
+    if (sum.ranking.empty()) {
+      sums_.erase(scope);
+    }
+  }
+}
+
+Quotas::UsageByScope Quotas::ListSums() const {
+  UsageByScope usage;
+  const MutexLock lock(mutex_);
+  for (const auto& [scope, sum] : sums_) {
+    const auto& [complement, name, partition] = *sum.ranking.begin();
+    usage[scope] = {.bytes = sum.bytes,
+                    .repositories = sum.ranking.size(),
+                    .unknown = sum.unknown,
+                    .largest = sum.bytes == 0 ? "" : name,
+                    .largest_bytes = ~complement};
+  }
+  return usage;
+}
+
+std::map<NodeId, Quotas::Changes> Quotas::AskAllNodes(bool fresh) {
+  MutexLock summing(summing_);
+  std::map<NodeId, Cursor> cursors = cursors_;
+  summing.Unlock();
   internal::Answers answers;
   if (deps_.links != nullptr && deps_.access.has_quotas()) {
-    std::vector<NodeId> nodes;
     for (const peer::PeerState& peer : deps_.links->Peers()) {
       if (deps_.links->Reaches(peer.node)) {
-        nodes.push_back(peer.node);
+        proto::UsageRequest request;
+        request.set_fresh(fresh);
+        request.set_run(cursors[peer.node].run);
+        request.set_position(cursors[peer.node].position);
+        answers.merge(internal::CallAll(*deps_.links, {peer.node}, internal::kReportUsage,
+                                        request.SerializeAsString(), kUsageReportTimeout));
       }
     }
-    proto::UsageRequest request;
-    request.set_fresh(fresh);
-    answers = internal::CallAll(*deps_.links, nodes, internal::kReportUsage,
-                                request.SerializeAsString(), kUsageReportTimeout);
   }
-  Report counts = ReportHere(fresh);
+  std::map<NodeId, Changes> reports;
+  reports.emplace(NodeId{}, ReportHere(fresh, cursors[NodeId{}]));
   for (auto& [node, answer] : answers) {
-    const Result<std::string> bytes = answer.get();
-    if (proto::UsageReport report; bytes && report.ParseFromString(*bytes)) {
-      for (const proto::UsageReport::Replica& replica : report.replicas()) {
-        Count& count = counts[PartitionId{replica.partition()}];
-        count = std::max(count, Count(Lsn{replica.applied()}, replica.bytes()));
+    if (const auto report = internal::ParseResponse<proto::UsageReport>(answer.get())) {
+      Changes& changes = reports[node];
+      changes.cursor = {.run = report->run(), .position = report->position()};
+      for (const proto::UsageReport::Replica& replica : report->replicas()) {
+        changes.counts[PartitionId{replica.partition()}] = {Lsn{replica.applied()},
+                                                            replica.bytes()};
       }
     }
   }
-  return counts;
+  return reports;
 }
 
 // The periodic surveys of all nodes share one reading.
-Quotas::Report Quotas::ReportHere(bool fresh) {
+Quotas::Changes Quotas::ReportHere(bool fresh, Cursor cursor) {
   const MutexLock lock(reporting_);
   if (fresh || deps_.env.clock.Monotonic() >= here_expires_) {
-    Report here;
-    for (const auto& [name, record] : deps_.catalog.List()) {
-      if (deps_.access.QuotasOf(name).empty() || !deps_.repositories.HasReplica(record.partition)) {
-        continue;
-      }
-      if (const Result<Count> count = CountHere(record.partition)) {
-        here.emplace(record.partition, *count);
-      }
+    for (const PartitionId partition : ListDueHere()) {
+      UpdateHere(partition);
     }
-    here_ = std::move(here);
     here_expires_ = deps_.env.clock.Monotonic() + deps_.period / 2;
   }
-  return here_;
+  Changes report{.cursor = {run_, here_changes_.newest()}};
+  const auto changed = cursor.run == run_ ? here_changes_.ListAfter(cursor.position) : std::nullopt;
+  if (!changed) {
+    report.counts = here_;
+    return report;
+  }
+  for (const PartitionId partition : *changed) {
+    if (const auto found = here_.find(partition); found != here_.end()) {
+      report.counts.insert(*found);
+    }
+  }
+  return report;
+}
+
+std::set<PartitionId> Quotas::ListDueHere() {
+  std::set<PartitionId> due = std::exchange(again_, {});
+  const std::uint64_t seen = std::exchange(replicas_seen_, deps_.replica_changes.newest());
+  if (auto replicas = deps_.replica_changes.ListAfter(seen)) {
+    due.merge(*replicas);
+  } else {
+    here_seen_ = {};
+  }
+  if (!CatchUp(here_seen_, due)) {
+    for (const auto& [partition, count] : here_) {
+      due.insert(partition);
+    }
+  }
+  for (const std::shared_ptr<Partition>& open : deps_.repositories.OpenPartitions()) {
+    due.insert(open->id());
+    again_.insert(open->id());
+  }
+  for (const PartitionId closed : deps_.repositories.ClosedSince(closings_seen_, Closings::kAll)) {
+    due.insert(closed);
+  }
+  return due;
+}
+
+void Quotas::UpdateHere(PartitionId partition) {
+  const std::optional<std::string> name = deps_.catalog.FindName(partition);
+  if (!name || FindCoveringScopes(here_seen_.scopes, *name).empty() ||
+      !deps_.repositories.HasReplica(partition)) {
+    here_.erase(partition);
+  } else if (const Result<Count> count = CountHere(partition); !count) {
+    here_.erase(partition);
+    again_.insert(partition);
+  } else if (std::exchange(here_[partition], *count) != *count) {
+    here_changes_.Add(partition);
+  }
 }
 
 // A repository has no counter until its first push or repack under a quota.
@@ -215,8 +365,12 @@ Result<std::uint64_t> Quotas::MeasureClosed(const StoredRepository& stored) cons
 
 void Quotas::Register(RpcServer& rpc) {
   const auto answer = [this](const proto::UsageRequest& request, NodeId) {
+    const Changes changes =
+        ReportHere(request.fresh(), {.run = request.run(), .position = request.position()});
     proto::UsageReport report;
-    for (const auto& [partition, count] : ReportHere(request.fresh())) {
+    report.set_run(changes.cursor.run);
+    report.set_position(changes.cursor.position);
+    for (const auto& [partition, count] : changes.counts) {
       proto::UsageReport::Replica& replica = *report.add_replicas();
       replica.set_partition(partition.value);
       replica.set_applied(count.first.value);

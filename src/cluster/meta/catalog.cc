@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "access/mirrors.h"
 #include "access/records.h"
@@ -11,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/meta/other_spellings.h"
 #include "txn/run_transaction.h"
 #include "txn/usage.h"
@@ -28,13 +28,6 @@ std::string EncodeId(PartitionId id) {
   std::string bytes;
   AppendBigEndian64(bytes, id.value);
   return bytes;
-}
-
-std::optional<PartitionId> PartitionAtEndOf(std::string_view key) {
-  PartitionId partition;
-  const char* const end = key.data() + key.size();
-  const auto parsed = std::from_chars(key.data() + (key.rfind('/') + 1), end, partition.value);
-  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(partition) : std::nullopt;
 }
 
 std::optional<std::string> Encoded(const std::optional<CatalogRecord>& record) {
@@ -232,7 +225,7 @@ Catalog::News Catalog::Apply(Lsn lsn, const std::vector<txn::KeyUpdate>& updates
   for (const txn::KeyUpdate& update : updates) {
     if (!update.key.starts_with(kRepositoryKeyPrefix)) {
       ApplyOther(update);
-      if (const std::optional<PartitionId> partition = PartitionAtEndOf(update.key)) {
+      if (const std::optional<PartitionId> partition = Descriptors::PartitionOfKey(update.key)) {
         changes_.Add(*partition, lsn.value);
       }
       continue;
@@ -281,7 +274,7 @@ void Catalog::ApplyOther(const txn::KeyUpdate& update) {
     }
     if (value) {
       present_names_.emplace(key->first, *value);
-former_names_.emplace(*value, key->first);
+      former_names_.emplace(*value, key->first);
     }
   }
 }
@@ -397,7 +390,8 @@ std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListAfter(const std:
   return records;
 }
 
-std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition, std::size_t count) const {
+std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition,
+                                                      std::size_t count) const {
   std::vector<PartitionId> ids;
   const MutexLock lock(mutex_);
   for (auto at = names_.upper_bound(partition); at != names_.end() && ids.size() < count; ++at) {
@@ -546,7 +540,8 @@ Status Catalog::StageRemovalOfFormerNames(txn::Transaction& transaction,
   std::vector<std::string> keys;
   {
     const MutexLock lock(mutex_);
-    for (auto at = former_names_.lower_bound({name, ""}); at != former_names_.end() && at->first == name; ++at) {
+    for (auto at = former_names_.lower_bound({name, ""});
+         at != former_names_.end() && at->first == name; ++at) {
       keys.push_back(access::KeyOfFormerName(at->second).Encode());
     }
   }

@@ -21,10 +21,10 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/change_journal.h"
 #include "cluster/meta/catalog_record.h"
 #include "env/strand.h"
 #include "txn/transaction_manager.h"
-#include "cluster/common/change_journal.h"
 
 namespace quorate::cluster {
 
@@ -108,7 +108,7 @@ class Catalog {
   std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count) const;
   // Every copy in memory of the meta partition has the entries up to here.
   Lsn position() const;
-  // At least the partitions of which a later entry has changed the record, or a key that ends with "/PARTITION".
+  // At least the partitions of which a later entry has changed the record or the descriptor.
   // Nothing: `lsn` is too long ago, or before Load(). A reader takes its next `lsn` from position() before this call.
   std::optional<std::set<PartitionId>> ListChangedAfter(Lsn lsn) const {
     return changes_.ListAfter(lsn.value);
@@ -171,7 +171,7 @@ class Catalog {
       QUORATE_REQUIRES(mutex_);
 
   txn::TransactionManager* meta_ = nullptr;  // Set by Load().
-  Lsn loaded_at_;  // The same.
+  Lsn loaded_at_;                            // The same.
   env::Strand& strand_;
   const Observer observer_;
 

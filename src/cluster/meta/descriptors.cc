@@ -49,24 +49,32 @@ std::string Descriptors::Encode(const GroupDescriptor& descriptor) const {
   return message.SerializeAsString();
 }
 
-// Load() may bring an older value after a newer one.
-void Descriptors::OnKey(const std::string& key, const std::optional<std::string>& value) {
+std::optional<PartitionId> Descriptors::PartitionOfKey(const std::string& key) {
   PartitionId partition;
   if (!key.starts_with(kKeys) ||
       std::from_chars(key.data() + kKeys.size(), key.data() + key.size(), partition.value).ec !=
           std::errc()) {
+    return std::nullopt;
+  }
+  return partition;
+}
+
+// Load() may bring an older value after a newer one.
+void Descriptors::OnKey(const std::string& key, const std::optional<std::string>& value) {
+  const std::optional<PartitionId> partition = PartitionOfKey(key);
+  if (!partition) {
     return;
   }
   const MutexLock lock(mutex_);
   if (!value) {
-    known_.erase(partition);
+    known_.erase(*partition);
     return;
   }
   std::optional<GroupDescriptor> descriptor = Decode(*value);
-  std::optional<GroupDescriptor>& known = known_[partition];
+  std::optional<GroupDescriptor>& known = known_[*partition];
   if (descriptor && (!known || known->epoch < descriptor->epoch)) {
     known = std::move(descriptor);
-    changed_.insert(partition);
+    changed_.insert(*partition);
   }
 }
 

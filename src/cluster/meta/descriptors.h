@@ -32,6 +32,9 @@ class Descriptors {
   // Nothing removes one.
   using Changes = std::map<PartitionId, std::optional<GroupDescriptor>>;
 
+  // Nothing: it is not the key of a descriptor.
+  static std::optional<PartitionId> PartitionOfKey(const std::string& key);
+
   // Before the calls below.
   void SetCluster(std::string cluster) { cluster_ = std::move(cluster); }
   // For each key from txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().

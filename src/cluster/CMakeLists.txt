@@ -50,6 +50,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/unsynced_partitions.h
     disk/volume_marks.h
     disk/volumes.h
+    group_census.h
     housekeeping/archive_wait.h
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
@@ -164,6 +165,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     rpc/transfer_calls.h
     rpc/wait_for_call.h
     rpc/wait_until_current.h
+    status_summary.h
     transfer/pack_orders.h
     transfer/pack_parts.h
     transfer/state_file.h
@@ -197,6 +199,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/unsynced_partitions.cc
     disk/volume_marks.cc
     disk/volumes.cc
+    group_census.cc
     housekeeping/archive_wait.cc
     housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
@@ -235,6 +238,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     node_opening.cc
     node_stale_reads.cc
     node_status.cc
+    node_summary.cc
     other_nodes.cc
     own_identity.cc
     partition/group_link.cc
@@ -313,6 +317,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
+    status_summary.cc
     transfer/pack_orders.cc
     transfer/pack_parts.cc
     transfer/state_file.cc
@@ -336,6 +341,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_replicas_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
+    cluster_summary_test.cc
     cluster_test.cc
     cluster_witness_test.cc
     common/change_journal_test.cc

@@ -13,17 +13,19 @@ namespace {
 
 constexpr std::uint64_t kSpareBytesLow = 1 << 30;
 
-// "node 2", "nodes 2 and 3", "nodes 2, 3 and 4".
+// "node 2", "nodes 2 and 3", "nodes 2, 3 and 4". `unlisted` more belong to them.
 template <class Id>
-std::string Name(std::string_view one, std::string_view several, const std::vector<Id>& ids) {
+std::string Name(std::string_view one, std::string_view several, const std::vector<Id>& ids,
+                 std::size_t unlisted = 0) {
   constexpr std::size_t kNamed = 5;
-  std::string text(ids.size() == 1 ? one : several);
-  for (std::size_t i = 0; i < std::min(ids.size(), kNamed); ++i) {
-    const bool last = i + 1 == ids.size();
-    text += i == 0 ? " " : (last ? " and " : ", ");
+  const std::size_t all = ids.size() + unlisted;
+  const std::size_t named = std::min(ids.size(), kNamed);
+  std::string text(all == 1 ? one : several);
+  for (std::size_t i = 0; i < named; ++i) {
+    text += i == 0 ? " " : (i + 1 == all ? " and " : ", ");
     text += std::to_string(ids[i].value);
   }
-  return ids.size() > kNamed ? text + fmt::format(" and {} more", ids.size() - kNamed) : text;
+  return all > named ? text + fmt::format(" and {} more", all - named) : text;
 }
 
 std::string Nodes(const std::vector<NodeId>& ids) {
@@ -109,16 +111,18 @@ void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::strin
     }
   }
   std::vector<PartitionId> stopped;
+  std::size_t unlisted = 0;
   for (const PartitionDescription& partition : cluster.partitions) {
     if (!partition.available && !partition.voters.empty()) {
       stopped.push_back(partition.id);
+      unlisted += partition.count - 1;
     }
   }
   if (!stopped.empty()) {
     advice.push_back(fmt::format(
         "Most replicas of {} are not reachable from here, so nothing is accepted there: start {} "
         "again, or repair the network. `quorate recover` is for nodes that are lost for good.",
-        Name("partition", "partitions", stopped), Nodes(away)));
+        Name("partition", "partitions", stopped, unlisted), Nodes(away)));
     return;
   }
   std::erase_if(away, [&cluster](NodeId id) { return Runs(cluster, *FindNode(cluster, id)); });

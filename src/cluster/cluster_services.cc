@@ -247,6 +247,7 @@ void ClusterServices::RegisterCalls() {
       local_.quotas, chosen_leaders_, removal_waits_);
   local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
+  local_.register_calls(rpc);
   // A read replica offers no space for voters, and cannot confirm that objects may be pruned.
   if (!is_read_replica_) {
     capacity_.Register(rpc);

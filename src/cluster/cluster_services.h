@@ -90,7 +90,8 @@ class ClusterServices {
     access::AccessTable& access;
     // Describes this node, and the partitions of the list. Blocks.
     std::function<NodeReport(const std::vector<PartitionId>&)> report;
-    std::function<void()> give_up;  // Node::GiveUp()
+    std::function<void(RpcServer&)> register_calls;  // The other calls of the status.
+    std::function<void()> give_up;                   // Node::GiveUp()
   };
 
   ClusterServices(Base base, Network network, Local local);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -19,34 +20,13 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kStatusTimeout(2);
-constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
+constexpr std::size_t kGroupsAskedAtOnce = 2000;
 constexpr std::string_view kArchiveTopic = "archive";
 
 // A cluster may be too small for the default. A number that an administrator has chosen counts in any case.
 std::size_t VotersWanted(const ClusterDescription& cluster) {
   const bool is_small = CountNodesThatMayVote(cluster.nodes) < kDefaultReplicas;
   return is_small && cluster.replicas == kDefaultReplicas ? 1 : cluster.replicas;
-}
-
-void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partition) {
-  std::size_t voters_alive = 0;
-  const auto add = [&](NodeId id, bool votes) {
-    const NodeDescription* const node = FindNode(cluster, id);
-    voters_alive += votes && node != nullptr && node->alive ? 1 : 0;
-    partition.replicas.push_back({.node = id, .votes = votes});
-  };
-  for (const NodeId voter : partition.voters) {
-    add(voter, true);
-  }
-  for (const NodeId learner : partition.learners) {
-    add(learner, false);
-  }
-  std::ranges::sort(partition.replicas, {}, &ReplicaDescription::node);
-  partition.majority = partition.voters.size() / 2 + 1;
-  partition.available = voters_alive >= partition.majority;
-  const std::size_t wanted = VotersWanted(cluster);
-  partition.replicas_missing = wanted > voters_alive ? wanted - voters_alive : 0;
 }
 
 ReplicaDescription* FindReplica(PartitionDescription* partition, NodeId node) {
@@ -142,6 +122,40 @@ void AskPartByPart(peer::Links& links, const std::vector<NodeId>& nodes, const s
   for (const NodeId node : nodes) {
     const auto find = [&](std::string_view call) { return answers.at(call).at(node).get(); };
     DecodeReport(node, find, reports);
+  }
+}
+
+// Nothing: the node has not answered.
+std::optional<std::vector<GroupReport>> DecodeGroups(std::string_view call,
+                                                     const Result<std::string>& answer) {
+  if (!answer || call == internal::kDescribeGroups) {
+    return answer ? DecodeFields<std::vector<GroupReport>>(*answer) : std::nullopt;
+  }
+  std::optional<NodeReport> report = DecodeFields<NodeReport>(*answer);
+  return report ? std::optional(std::move(report->groups)) : std::nullopt;
+}
+
+// Removes the nodes that fail from `nodes`.
+void AskForPieceOfGroups(peer::Links& links, const internal::DescribeRequest& request,
+                         std::vector<NodeId>& nodes, NodeReports& reports) {
+  const auto is_asked = [&request](const GroupReport& group) {
+    return std::ranges::binary_search(request.partitions, group.partition);
+  };
+  std::vector<NodeId> left = nodes;
+  // Releases up to 0.3.0 know only the second call, whose answer also has all groups that they lead.
+  for (const std::string_view call : {internal::kDescribeGroups, internal::kDescribe}) {
+    for (auto& [node, answer] : internal::CallAll(links, std::exchange(left, {}), call,
+                                                  EncodeFields(request), kStatusTimeout)) {
+      const Result<std::string> bytes = answer.get();
+      if (const auto groups = DecodeGroups(call, bytes)) {
+        std::ranges::copy_if(*groups, std::back_inserter(reports.at(node).groups), is_asked);
+      } else if (call == internal::kDescribeGroups && internal::IsUnknownCall(bytes)) {
+        left.push_back(node);
+      } else {
+        reports.at(node).unanswered.emplace_back("partitions");
+        std::erase(nodes, node);
+      }
+    }
   }
 }
 
@@ -257,9 +271,8 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
   set("quorate_partition_copies", "Partitions that are being copied to this node.", copies);
 }
 
-NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
-                          const std::vector<PartitionId>& unknown) {
-  const std::string request = EncodeFields(internal::DescribeRequest{.partitions = unknown});
+NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes) {
+  const std::string request = EncodeFields(internal::DescribeRequest{});
   NodeReports reports;
   std::vector<NodeId> earlier;
   for (auto& [node, answer] :
@@ -278,6 +291,23 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
   }
   AskPartByPart(links, earlier, request, reports);
   return reports;
+}
+
+void AskForGroups(peer::Links& links, NodeId self, const std::vector<PartitionId>& partitions,
+                  NodeReports& reports) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, report] : reports) {
+    if (node != self) {
+      nodes.push_back(node);
+    }
+  }
+  internal::DescribeRequest piece;
+  for (const PartitionId partition : partitions) {
+    piece.partitions.push_back(partition);
+    if (piece.partitions.size() == kGroupsAskedAtOnce || partition == partitions.back()) {
+      AskForPieceOfGroups(links, std::exchange(piece, {}), nodes, reports);
+    }
+  }
 }
 
 std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health) {
@@ -336,6 +366,26 @@ std::string EncodeProcess(const ProcessDescription& process) {
   message.mutable_gitlab_writes()->Add(process.gitlab_writes.begin(), process.gitlab_writes.end());
   message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
   return message.SerializeAsString();
+}
+
+void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partition) {
+  std::size_t voters_alive = 0;
+  const auto add = [&](NodeId id, bool votes) {
+    const NodeDescription* const node = FindNode(cluster, id);
+    voters_alive += votes && node != nullptr && node->alive ? 1 : 0;
+    partition.replicas.push_back({.node = id, .votes = votes});
+  };
+  for (const NodeId voter : partition.voters) {
+    add(voter, true);
+  }
+  for (const NodeId learner : partition.learners) {
+    add(learner, false);
+  }
+  std::ranges::sort(partition.replicas, {}, &ReplicaDescription::node);
+  partition.majority = partition.voters.size() / 2 + 1;
+  partition.available = voters_alive >= partition.majority;
+  const std::size_t wanted = VotersWanted(cluster);
+  partition.replicas_missing = wanted > voters_alive ? wanted - voters_alive : 0;
 }
 
 void AddReports(const NodeReports& reports, ClusterDescription& cluster) {

@@ -2,11 +2,13 @@
 // knows how far the other replicas are, and a node knows its own disk and the copies that it makes.
 //
 //   Node::DescribeCluster() ─► AskForReports() ─► every other node: Node::Impl::Report()
+//                           ─► AskForGroups(), for those without a replica here
 //                           ─► AddReports() ─► Advise() of cluster_advice.h
 //
 // AddReports() is pure.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -25,6 +27,9 @@
 #include "peer/links.h"
 
 namespace quorate::cluster {
+
+inline constexpr std::chrono::seconds kStatusTimeout(2);
+inline constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 
 // A group as one of its members knows it.
 struct GroupReport {
@@ -74,9 +79,12 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
 
 // Asks `nodes` at the same time, each with one call. Those that do not answer within two seconds are missing in the
 // result. A report names its missing or unreadable parts as unanswered.
-// `unknown` are partitions of which the asking node has no replica. Blocks.
-NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes,
-                          const std::vector<PartitionId>& unknown);
+// Blocks.
+NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes);
+// Adds to the reports of the other nodes what they know of `partitions`, which ascend. Each piece of the list has its own
+// call and timeout. A node that fails is not asked again, and its report names the partitions as unanswered. Blocks.
+void AskForGroups(peer::Links& links, NodeId self, const std::vector<PartitionId>& partitions,
+                  NodeReports& reports);
 
 // The answer to the call kDescribeNode.
 std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health);
@@ -86,6 +94,8 @@ std::string EncodeFindings(const ReplicaFindings& findings);
 std::string EncodeProcess(const ProcessDescription& process);
 std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer);
 
+// Derives the replicas and the majority of a partition from its members. AddReports() does that for all.
+void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partition);
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);
 

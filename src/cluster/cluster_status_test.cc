@@ -3,12 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/cluster_advice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
+#include "cluster/status_summary.h"
 #include "cluster/testing/held_calls.h"
 #include "env/testing/fake_metrics.h"
-#include "cluster/cluster_advice.h"
 
 namespace quorate::cluster {
 namespace {
@@ -82,7 +83,7 @@ class OneStatusCall final : public HeldCalls {
     EXPECT_EQ(method, internal::kDescribeNode);
     std::move(done)(Result<std::string>(answer_));
   }
-  NodeReports Ask() { return AskForReports(*this, {NodeId{2}}, {}); }
+  NodeReports Ask() { return AskForReports(*this, {NodeId{2}}); }
 
  private:
   const Result<std::string> answer_;
@@ -109,6 +110,54 @@ TEST_F(ClusterStatusTest, WhatTheOneCallLacksIsUnanswered) {
   EXPECT_THAT(partial.Ask().at(NodeId{2}).unanswered, ElementsAre("damage", "process"));
   EXPECT_TRUE(OneStatusCall(std::string("unreadable")).Ask().empty());
   EXPECT_TRUE(OneStatusCall(Error(Code::kDeadlineExceeded, "late")).Ask().empty());
+}
+
+TEST_F(ClusterStatusTest, ASummaryKeepsDamagedAndLaggingPartitionsApart) {
+  for (std::uint64_t id = 11; id <= 15; ++id) {
+    cluster_.partitions.push_back({.id = PartitionId{id}, .voters = partition().voters});
+  }
+  reports_[NodeId{2}].findings.emplace().damaged = {PartitionId{12}};
+  reports_[NodeId{3}].fenced = {PartitionId{13}};
+  AddReports(reports_, cluster_);
+  cluster_.partitions.back().replicas.back().behind = kBehindNormally + 1;
+  MergeAlike(1, cluster_);
+  std::map<std::uint64_t, std::size_t> counts;
+  for (const PartitionDescription& one : cluster_.partitions) {
+    counts[one.id.value] = one.count;
+  }
+  EXPECT_EQ(counts, (decltype(counts){{kPartition.value, 1}, {11, 2}, {12, 1}, {13, 1}, {15, 1}}));
+}
+
+// Node 2 has a replica of every group, and node 3 does not answer.
+class GroupCalls final : public HeldCalls {
+ public:
+  void Call(NodeId to, peer::Channel, std::string, std::string request, std::chrono::milliseconds,
+            Callback<Result<std::string>> done) override {
+    const auto asked =
+        DecodeFields<internal::DescribeRequest>(request).value_or(internal::DescribeRequest());
+    sizes[to].push_back(asked.partitions.size());
+    std::vector<GroupReport> groups;
+    for (const PartitionId partition : asked.partitions) {
+      groups.emplace_back().partition = partition;
+    }
+    std::move(done)(to == NodeId{2} ? Result<std::string>(EncodeFields(groups))
+                                    : Error(Code::kDeadlineExceeded, "late"));
+  }
+
+  std::map<NodeId, std::vector<std::size_t>> sizes;
+};
+
+TEST_F(ClusterStatusTest, ManyGroupsAreAskedForInPieces) {
+  std::vector<PartitionId> partitions = {kPartition};
+  while (partitions.size() < 4500) {
+    partitions.push_back(partitions.back().Next());
+  }
+  GroupCalls links;
+  AskForGroups(links, NodeId{1}, partitions, reports_);
+  EXPECT_THAT(links.sizes[NodeId{2}], ElementsAre(2000, 2000, 500));
+  EXPECT_THAT(links.sizes[NodeId{3}], ElementsAre(2000));
+  EXPECT_EQ(reports_[NodeId{2}].groups.size(), partitions.size());
+  EXPECT_THAT(reports_[NodeId{3}].unanswered, ElementsAre("partitions"));
 }
 
 // Nodes of release 0.2.0 without faults or an archive. One call of node 2 fails.
@@ -143,7 +192,7 @@ TEST_F(ClusterStatusTest, EachCallThatFailsIsShownUnlessTheReleaseDoesNotKnowIt)
   const auto advice_if = [&](std::string_view method, Code code) {
     OneFailingCall links(method, code);
     cluster_ = before;
-    reports_ = AskForReports(links, {NodeId{1}, NodeId{2}, NodeId{3}}, {});
+    reports_ = AskForReports(links, {NodeId{1}, NodeId{2}, NodeId{3}});
     return Advice();
   };
   for (const auto& [method, topic] : {std::pair(internal::kDescribeArchive, "archive"),

@@ -109,6 +109,7 @@ void Node::Impl::StartTasks() {
                 [this] { return scrubber_->Scan(); });
   scanning_.Add("compare_lfs_files", {std::chrono::seconds(1)},
                 [this] { lfs_inventory_.Continue(repositories_->OpenPartitions()); });
+  scanning_.Add("count_groups", {std::chrono::seconds(1)}, [this] { census_->Poll(); });
   scanning_.Start();
   confirming_.Add("confirm_damage", {std::chrono::seconds(1)},
                   [this] { return scrubber_->Confirm(); });

@@ -132,6 +132,9 @@ class Node {
 
   // In the order of names. What is being created or deleted is not among them.
   Result<std::vector<RepositoryDescription>> ListRepositories() const;
+  // The next `count` of them in the order of partitions, or fewer at the end.
+  std::vector<RepositoryDescription> ListRepositoriesAfter(PartitionId after,
+                                                           std::size_t count) const;
   // Whether this node knows a repository of that name. Reads memory only.
   bool KnowsRepository(const std::string& name) const;
   // The present name. Nothing: the repository was deleted. Reads memory only.
@@ -150,6 +153,13 @@ class Node {
   Result<StoredRepository> ReadStored(PartitionId partition) const;
   // In the order of ids, the meta partition first. Blocks.
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
+  // Those with a replica here. Sleeping ones are counted by their members. Blocks.
+  std::vector<PartitionDescription> SummarizeReplicas() const;
+  // Like ClusterAdmin::DescribeCluster(), but beyond the first `listed` partitions with the same troubles, those that
+  // are alike share a description.
+  Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
+  // At most `count` partitions of ClusterAdmin::DescribeCluster(). REQUIRES: count > 0.
+  Result<PartitionPage> DescribePartitionsAfter(PartitionId after, std::size_t count) const;
 
   // The nodes of the cluster as this one knows them, in the order of ids; none if it stands alone.
   std::vector<NodeDescription> DescribeNodes() const;

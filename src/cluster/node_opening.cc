@@ -54,6 +54,12 @@ Status Node::Impl::Open() {
   QUORATE_TRY(OpenRepositories());
   QUORATE_TRY(catalog_->Load(meta_->transactions()));
   QUORATE_TRY(access_.Load(meta_->transactions()));
+  census_ = std::make_unique<GroupCensus>(
+      GroupCensus::Deps{.catalog = *catalog_,
+                        .descriptors = others_ == nullptr ? nullptr : &others_->descriptors(),
+                        .replica_changes = *replica_changes_,
+                        .records = *records_,
+                        .logs = *stores_->logs});
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
     QUORATE_TRY(OpenStaleReads());
@@ -69,6 +75,7 @@ Status Node::Impl::Open() {
          .quotas = *quotas_,
          .access = access_,
          .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
+         .register_calls = [this](RpcServer& rpc) { RegisterStatusCalls(rpc); },
          .give_up = [this] { GiveUp(); }});
   }
   if (!meta_->has_others()) {
@@ -322,7 +329,11 @@ Status Node::Impl::OpenRepositories() {
               [this] {
                 return version_.in_use() >= kVersionOfManifests ? access_.NewestHookTime() : 0;
               },
-          .on_opening = [this](PartitionId id) { sweep_->LeaveAlone(id); replica_changes_->Add(id); },
+          .on_opening =
+              [this](PartitionId id) {
+                sweep_->LeaveAlone(id);
+                replica_changes_->Add(id);
+              },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },
@@ -348,8 +359,8 @@ Status Node::Impl::OpenRepositories() {
                    .data = *data_,
                    .records = *records_,
                    .repositories = *repositories_,
-.replica_changes = *replica_changes_,
-.links = others_ == nullptr ? nullptr : others_->links(),
+                   .replica_changes = *replica_changes_,
+                   .links = others_ == nullptr ? nullptr : others_->links(),
                    .period = std::min<std::chrono::nanoseconds>(2 * options_.sync_interval,
                                                                 std::chrono::seconds(10))});
   unfinished_ = std::make_unique<UnfinishedNames>(

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,12 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_advice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/recovery_result.h"
 #include "cluster/repositories/open_repository.h"
+#include "cluster/rpc/calls.h"
 #include "consensus/conf_state.h"
-#include "cluster/cluster_advice.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -23,6 +27,32 @@ namespace {
 std::optional<CatalogRecord> FindByAnyName(const Catalog& catalog, const std::string& name) {
   const std::optional<PartitionId> partition = catalog.Resolve(name);
   return partition ? catalog.Find(*partition) : std::nullopt;
+}
+
+// With the meta partition.
+std::vector<PartitionId> ListPartitionIds(
+    const Catalog& catalog, PartitionId after = {},
+    std::size_t count = std::numeric_limits<std::size_t>::max()) {
+  if (after >= kMetaPartition) {
+    return catalog.ListPartitionsAfter(after, count);
+  }
+  std::vector<PartitionId> ids = catalog.ListPartitionsAfter(after, count - 1);
+  ids.insert(ids.begin(), kMetaPartition);
+  return ids;
+}
+
+std::optional<RepositoryDescription> DescribeIfListed(const Repositories& repositories,
+                                                      const std::string& name,
+                                                      const CatalogRecord& record) {
+  // An acknowledged creation counts at once, though its record may not say so yet.
+  if (record.state != CatalogRecord::State::kReady &&
+      (record.is_unfinished_fork() || !repositories.IsServing(record.partition))) {
+    return std::nullopt;
+  }
+  return RepositoryDescription{.name = name,
+                               .partition = record.partition,
+                               .format = record.format,
+                               .identity = record.identity};
 }
 
 bool Reaches(NodeId self, OtherNodes* others, NodeId node) {
@@ -80,13 +110,22 @@ Result<PartitionDescription> Node::Impl::DescribeClosed(PartitionId partition) c
   return description;
 }
 
-Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const {
+std::vector<PartitionDescription> Node::Impl::DescribeEach(
+    const std::vector<PartitionId>& ids) const {
   std::map<PartitionId, std::shared_ptr<Partition>> open;
   for (std::shared_ptr<Partition>& partition : repositories_->OpenPartitions()) {
     open.emplace(partition->id(), partition);
   }
-  std::vector<PartitionDescription> all = {DescribeOpen(*meta_)};
-  for (const auto& [name, record] : catalog_->List()) {
+  std::vector<PartitionDescription> all;
+  for (const PartitionId id : ids) {
+    if (id == kMetaPartition) {
+      all.push_back(DescribeOpen(*meta_));
+    }
+    const auto named = catalog_->FindNamed(id);
+    if (!named) {
+      continue;
+    }
+    const auto& [name, record] = *named;
     if (record.state != CatalogRecord::State::kReady && !open.contains(record.partition)) {
       continue;
     }
@@ -106,8 +145,11 @@ Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const
     }
     all.back().repositories = {name};
   }
-  std::ranges::sort(all, {}, &PartitionDescription::id);
   return all;
+}
+
+Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const {
+  return DescribeEach(ListPartitionIds(*catalog_));
 }
 
 NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
@@ -140,31 +182,64 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
       report.fenced.push_back(open->id());
     }
   }
-  for (const auto& [name, record] : catalog_->List()) {
-    if (repositories_->IsFenced(record.partition)) {  // It could not be opened.
-      report.fenced.push_back(record.partition);
+  for (const PartitionId id : repositories_->ListDamaged()) {
+    if (repositories_->IsFenced(id) && catalog_->FindName(id)) {  // It could not be opened.
+      report.fenced.push_back(id);
     }
   }
+  std::ranges::move(ReportGroups(asked_for), std::back_inserter(report.groups));
+  return report;
+}
+
+std::vector<GroupReport> Node::Impl::ReportGroups(const std::vector<PartitionId>& asked_for) const {
+  std::vector<GroupReport> groups;
   for (const PartitionId id : asked_for) {
     const std::shared_ptr<Partition> open = registry_.Find(id);
     const Result<PartitionDescription> known =
         open != nullptr ? DescribeOpen(*open) : DescribeClosed(id);
     if (known) {
-      report.groups.push_back({.partition = id,
-                               .leader = known->leader,
-                               .voters = known->voters,
-                               .learners = known->learners,
-                               .behind = {},
-                               .applied = known->applied});
+      groups.push_back({.partition = id,
+                        .leader = known->leader,
+                        .voters = known->voters,
+                        .learners = known->learners,
+                        .behind = {},
+                        .applied = known->applied});
     }
   }
-  return report;
+  return groups;
 }
 
-Result<ClusterDescription> Node::Impl::DescribeCluster() const {
+void Node::Impl::RegisterStatusCalls(RpcServer& rpc) const {
+  rpc.HandleFields<internal::DescribeRequest>(
+      internal::kDescribeGroups, Pool::kWatch,
+      [this](const auto& asked, NodeId) { return EncodeFields(ReportGroups(asked.partitions)); });
+  rpc.HandleProto<proto::IrregularGroups>(
+      internal::kListIrregularGroups, Pool::kWatch,
+      [this](const auto& asked, NodeId) { return AnswerIrregularGroups(Lsn{asked.catalog()}); });
+}
+
+std::vector<NodeId> Node::Impl::ListLivePeers() const {
+  std::vector<NodeId> peers;
+  if (others_ != nullptr) {
+    for (const peer::PeerState& peer : others_->links()->Peers()) {
+      if (peer.alive) {
+        peers.push_back(peer.node);
+      }
+    }
+  }
+  return peers;
+}
+
+NodeReports Node::Impl::GatherReports(const std::vector<NodeId>& peers) const {
+  NodeReports reports =
+      others_ == nullptr ? NodeReports() : AskForReports(*others_->links(), peers);
+  reports.emplace(id(), Report({}));
+  return reports;
+}
+
+ClusterDescription Node::Impl::BeginDescription() const {
   ClusterDescription cluster;
   cluster.id = records_->identity()->cluster;
-  cluster.partitions = QUORATE_TRY(DescribePartitions());
   if (others_ != nullptr) {
     cluster.nodes = others_->services().ListNodes();
     cluster.replicas = others_->replicas();
@@ -176,14 +251,19 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
       others_->services().AddHealth(cluster.nodes.back());
     }
   }
+  return cluster;
+}
+
+Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& cluster) const {
   std::vector<PartitionId> not_here;
   for (const PartitionDescription& partition : cluster.partitions) {
-    if (partition.voters.empty()) {
+    if (partition.voters.empty() && !partition.sleeps) {
       not_here.push_back(partition.id);
     }
   }
-  NodeReports reports = others_ == nullptr ? NodeReports() : others_->AskForReports(not_here);
-  reports.emplace(id(), Report({}));
+  if (others_ != nullptr) {
+    AskForGroups(*others_->links(), id(), not_here, reports);
+  }
   AddReports(reports, cluster);
   // Until another node has its place, a group still counts the vote of a node that was removed.
   const auto is_removed = [&cluster](NodeId node) {
@@ -208,22 +288,62 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   cluster.advice = is_removed(id()) ? std::vector<std::string>{"This node was removed from its cluster. To join again, start it "
                                                       "with an empty data directory."}
                            : Advise(cluster);
+  return Ok();
+}
+
+Result<ClusterDescription> Node::Impl::DescribeClusterWith(
+    const std::vector<PartitionId>& ids) const {
+  ClusterDescription cluster = BeginDescription();
+  cluster.partitions = DescribeEach(ids);
+  NodeReports reports = GatherReports(ListLivePeers());
+  QUORATE_TRY(FinishDescription(reports, cluster));
   return cluster;
+}
+
+Result<ClusterDescription> Node::Impl::DescribeCluster() const {
+  return DescribeClusterWith(ListPartitionIds(*catalog_));
+}
+
+Result<PartitionPage> Node::Impl::DescribePartitionsAfter(PartitionId after,
+                                                          std::size_t count) const {
+  const std::vector<PartitionId> ids = ListPartitionIds(*catalog_, after, count);
+  ClusterDescription cluster = QUORATE_TRY(DescribeClusterWith(ids));
+  return PartitionPage{.partitions = std::move(cluster.partitions),
+                       .next = ids.size() == count ? std::optional(ids.back()) : std::nullopt};
+}
+
+Result<PartitionPage> Node::DescribePartitionsAfter(PartitionId after, std::size_t count) const {
+  return impl_->DescribePartitionsAfter(after, count);
 }
 
 Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
   std::vector<RepositoryDescription> list;
-  for (auto& [name, record] : impl_->catalog().List()) {
-    // An acknowledged creation counts at once, though its record may not say so yet.
-    if (record.state == CatalogRecord::State::kReady ||
-        (!record.is_unfinished_fork() && impl_->repositories().IsServing(record.partition))) {
-      list.push_back({.name = name,
-                      .partition = record.partition,
-                      .format = record.format,
-                      .identity = record.identity});
+  for (const auto& [name, record] : impl_->catalog().List()) {
+    if (auto one = DescribeIfListed(impl_->repositories(), name, record)) {
+      list.push_back(*std::move(one));
     }
   }
   return list;
+}
+
+std::vector<RepositoryDescription> Node::ListRepositoriesAfter(PartitionId after,
+                                                               std::size_t count) const {
+  std::vector<RepositoryDescription> list;
+  for (;;) {
+    const std::vector<PartitionId> ids =
+        impl_->catalog().ListPartitionsAfter(after, count - list.size());
+    if (ids.empty()) {
+      return list;
+    }
+    for (const PartitionId id : ids) {
+      const auto named = impl_->catalog().FindNamed(id);
+      if (auto one = named ? DescribeIfListed(impl_->repositories(), named->first, named->second)
+                           : std::nullopt) {
+        list.push_back(*std::move(one));
+      }
+    }
+    after = ids.back();
+  }
 }
 
 bool Node::KnowsRepository(const std::string& name) const {

@@ -378,16 +378,6 @@ void OtherNodes::Heed(NodeId node, RollbackDetector::Verdict verdict) {
   }
 }
 
-NodeReports OtherNodes::AskForReports(const std::vector<PartitionId>& unknown) {
-  std::vector<NodeId> others;
-  for (const peer::PeerState& peer : links_->Peers()) {
-    if (peer.alive) {
-      others.push_back(peer.node);
-    }
-  }
-  return cluster::AskForReports(*links_, others, unknown);
-}
-
 void OtherNodes::Behind(PartitionId partition, ReplicaId leader) {
   if (rpc_.is_open() && partition != kMetaPartition) {
     services_->provisioner().Behind(partition, leader);

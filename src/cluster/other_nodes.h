@@ -57,6 +57,7 @@ class OtherNodes {
     nodes_.OnKey(key, value);
     descriptors_.OnKey(key, value);
   }
+  const Descriptors& descriptors() const { return descriptors_; }
   std::size_t replicas() const { return nodes_.replicas(); }
   bool IsRemoved(NodeId node) const { return nodes_.IsRemoved(node); }
   std::shared_ptr<const txn::Pace> pace() const { return pace_; }
@@ -66,8 +67,6 @@ class OtherNodes {
   void Behind(PartitionId partition, ReplicaId leader);
   // Catalog::Observer::renamed
   void Renamed(PartitionId partition);
-  // Of all other nodes that can be reached. `unknown`: see cluster_status.h. Blocks.
-  NodeReports AskForReports(const std::vector<PartitionId>& unknown);
 
   // Older nodes are refused from now on.
   void UseVersion(std::uint32_t version);

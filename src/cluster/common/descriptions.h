@@ -53,6 +53,18 @@ struct PartitionDescription {
   std::size_t majority = 0;  // Voters on removed nodes count for it until they are replaced.
   std::size_t replicas_missing = 0;       // Voters that are not reachable, or not there yet.
   std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
+
+  // Only in a summary. The description stands for so many partitions with the same members and troubles, and has the
+  // id and the name of the first.
+  std::size_t count = 1;
+  bool sleeps =
+      false;  // They were counted and not read: `leader` is any voter, and `applied` is unknown.
+};
+
+struct PartitionPage {
+  std::vector<PartitionDescription> partitions{};
+  std::optional<PartitionId>
+      next{};  // The next page begins after it. Nothing: this is the last one.
 };
 
 // A fault that a node has repaired by itself.

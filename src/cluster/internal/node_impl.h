@@ -1,5 +1,5 @@
-// What a Node consists of. node_disks.cc and node_opening.cc open it, node.cc keeps and closes it, and node_status.cc says how
-// it is.
+// What a Node consists of. node_disks.cc and node_opening.cc open it, node.cc keeps and closes it, and node_status.cc and
+// node_summary.cc describe it.
 #pragma once
 
 #include <atomic>
@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/mutex.h"
 #include "cluster/cluster_status.h"
+#include "cluster/common/change_journal.h"
 #include "cluster/common/node_events.h"
 #include "cluster/common/task_group.h"
 #include "cluster/disk/data_directory.h"
@@ -25,6 +26,7 @@
 #include "cluster/disk/unsynced_partitions.h"
 #include "cluster/disk/volume_marks.h"
 #include "cluster/disk/volumes.h"
+#include "cluster/group_census.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
@@ -47,7 +49,6 @@
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/repositories/unfinished_names.h"
-#include "cluster/common/change_journal.h"
 
 namespace quorate::cluster {
 
@@ -122,6 +123,9 @@ class Node::Impl {
 
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
   Result<ClusterDescription> DescribeCluster() const;
+  Result<PartitionPage> DescribePartitionsAfter(PartitionId after, std::size_t count) const;
+  std::vector<PartitionDescription> SummarizeReplicas() const;
+  Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
 
  private:
   Status MakeFork(const ForkOptions& options);
@@ -164,6 +168,22 @@ class Node::Impl {
   PartitionDescription DescribeOpen(const Partition& partition) const;
   Result<PartitionDescription> DescribeClosed(PartitionId id) const;
   NodeReport Report(const std::vector<PartitionId>& asked_for) const;
+  std::vector<GroupReport> ReportGroups(const std::vector<PartitionId>& asked_for) const;
+  // Leaves out those that are deleted, or neither ready nor open.
+  std::vector<PartitionDescription> DescribeEach(const std::vector<PartitionId>& ids) const;
+  std::vector<NodeId> ListLivePeers() const;
+  NodeReports GatherReports(const std::vector<NodeId>& peers) const;
+  // Between these two, the caller adds the partitions as this node knows them.
+  ClusterDescription BeginDescription() const;
+  Status FinishDescription(NodeReports& reports, ClusterDescription& cluster) const;
+  Result<ClusterDescription> DescribeClusterWith(const std::vector<PartitionId>& ids) const;
+  void RegisterStatusCalls(RpcServer& rpc) const;
+
+  PartitionDescription DescribeSleeping(const GroupCensus::Members& members,
+                                        const NodeReports& reports) const;
+  std::vector<PartitionDescription> DescribeDivided(GroupCensus::Query query,
+                                                    const NodeReports& reports) const;
+  Result<std::string> AnswerIrregularGroups(Lsn position) const;
 
   const NodeOptions options_;
   const std::shared_ptr<DiskTimes> disk_times_;
@@ -207,6 +227,7 @@ class Node::Impl {
   std::atomic<bool> strays_dropped_{false};
   std::unique_ptr<env::Strand> catalog_strand_;
   std::unique_ptr<Catalog> catalog_;
+  std::unique_ptr<GroupCensus> census_;
   std::unique_ptr<UnsyncedPartitions> unsynced_;
   std::unique_ptr<ObjectSyncer> syncer_;
   std::unique_ptr<Housekeeping> housekeeping_;

@@ -249,6 +249,11 @@ inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 // To any node: a DescribeRequest. Answer: all that the status needs, as a map from the names of kDescribe and the other
 // calls in cluster_status.cc to their answers. Releases up to 0.2.0 make and know only those calls.
 inline constexpr std::string_view kDescribeNode = "describe-node/1";
+// To any node: a DescribeRequest. Answer: a GroupReport for each of these partitions that has a replica there. Releases up
+// to 0.3.0 know neither this call nor the next.
+inline constexpr std::string_view kDescribeGroups = "describe-groups/1";
+// To any node: a proto::IrregularGroups, and so is the answer.
+inline constexpr std::string_view kListIrregularGroups = "list-irregular-groups/1";
 // To any node, which answers with an ArchiveDescription, or with nothing if it writes no archive.
 inline constexpr std::string_view kDescribeArchive = "describe-archive/1";
 // To any node, which answers with a FaultReport (cluster_status.h).

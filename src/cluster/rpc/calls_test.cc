@@ -64,6 +64,8 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-archive/1", kDescribeArchive},
       {"describe-faults/1", kDescribeFaults},
       {"describe-findings/1", kDescribeFindings},
+      {"describe-groups/1", kDescribeGroups},
+      {"list-irregular-groups/1", kListIrregularGroups},
       {"describe-node/1", kDescribeNode},
       {"describe-process/1", kDescribeProcess},
       {"describe-recovery/1", kDescribeRecovery},

@@ -51,7 +51,7 @@ void ScrapeMetrics::Update(const cluster::Node& node, bool ready) {
       node.FindMembership() == cluster::Node::Membership::kLeaves ? 1 : 0);
   UpdateProcess();
   UpdatePeers(node);
-  // Each sleeping replica costs a read of the store. With very many, counting them takes 2 % of the time at most.
+  // Each open or irregular replica costs a read of the store. With very many, that takes 2 % of the time at most.
   constexpr std::chrono::milliseconds kCheap(100);
   constexpr int kPauseFactor = 50;
   const std::chrono::nanoseconds begun = clock_.Monotonic();
@@ -145,16 +145,14 @@ void ScrapeMetrics::UpdateGroups(const cluster::Node& node) {
   Set("quorate_nodes_unreachable", "Members that this node does not reach.",
       static_cast<double>(
           std::ranges::count(cluster.nodes, false, &cluster::NodeDescription::alive)));
-  Result<std::vector<cluster::PartitionDescription>> partitions = node.DescribePartitions();
-  if (!partitions) {
-    return;
-  }
-  cluster.partitions = *std::move(partitions);
-  std::erase_if(cluster.partitions,
-                [](const auto& one) { return one.voters.empty(); });  // No replica is here.
+  cluster.partitions = node.SummarizeReplicas();
   cluster::AddReports({}, cluster);
   const auto count = [&cluster](auto matches) {
-    return static_cast<double>(std::ranges::count_if(cluster.partitions, matches));
+    std::size_t sum = 0;
+    for (const cluster::PartitionDescription& one : cluster.partitions) {
+      sum += matches(one) ? one.count : 0;
+    }
+    return static_cast<double>(sum);
   };
   Set("quorate_partitions_unavailable",
       "Partitions with a replica here of whose voters this node reaches no majority.",

@@ -621,10 +621,11 @@ paths:
       operationId: listRepositories
       tags: [repositories]
       summary: List the repositories that the caller may read
+      parameters: [{$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {repositories: {type: array, items: {$ref: '#/components/schemas/Repository'}}}}}}
+          content: {application/json: {schema: {type: object, properties: {repositories: {type: array, items: {$ref: '#/components/schemas/Repository'}}, next: {type: integer, nullable: true}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createRepository
@@ -1491,6 +1492,8 @@ paths:
       operationId: showCluster
       tags: [cluster]
       summary: Describe the nodes and partitions
+      description: A page has only `partitions` and `next`.
+      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1738,6 +1741,8 @@ components:
     id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/TransactionId'}}
     event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
     node: {name: node, in: path, required: true, schema: {type: integer}}
+    pageAfter: {name: after, in: query, description: 'Asks for a page in the order of partitions: 0, or the `next` of the page before', schema: {type: integer, minimum: 0}}
+    pageLimit: {name: limit, in: query, description: 'The greatest length of a page. Only with `after`', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
     rev: {name: rev, in: query, description: 'A branch, tag or commit', schema: {type: string, default: HEAD}}
     path: {name: path, in: query, description: 'A file or folder. Without it, the top folder', schema: {type: string}}
     filePath: {name: path, in: query, required: true, schema: {type: string}}
@@ -2242,6 +2247,7 @@ components:
         id: {type: string}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
+        next: {type: integer, nullable: true}
         advice: {type: array, items: {type: string}}
         replicas: {type: integer}
         version: {type: integer}
@@ -2304,6 +2310,8 @@ components:
         available: {type: boolean}
         majority: {type: integer}
         replicas_missing: {type: integer}
+        count: {type: integer}
+        sleeps: {type: boolean}
         replicas: {type: array, items: {$ref: '#/components/schemas/Replica'}}
         move: {type: object, nullable: true, properties: {from: {type: integer}, to: {type: integer}}}
     Replica:

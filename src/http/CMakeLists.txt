@@ -180,6 +180,7 @@ quorate_module(http
   TESTS
     access_test.cc
     api/history_test.cc
+    api/long_lists_test.cc
     common/error_map_test.cc
     common/client_address_test.cc
     common/json_request_test.cc

@@ -17,6 +17,9 @@
 namespace quorate::http {
 namespace {
 
+// Of each kind of trouble. `quorate cluster status` shows as many rows.
+constexpr std::size_t kListedInSummary = 200;
+
 std::string OwnAddress(const Frontend& frontend) {
   return JoinHostPort(frontend.options.host, frontend.port.load());
 }
@@ -103,18 +106,38 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
   if (partition.move) {
     move = {{"from", partition.move->from.value}, {"to", partition.move->to.value}};
   }
-  return {{"id", partition.id.value},
-          {"leader", partition.leader.value},
-          {"voters", IdsJson(partition.voters)},
-          {"learners", IdsJson(partition.learners)},
-          {"applied", partition.applied.value},
-          {"fenced", partition.fenced},
-          {"repositories", partition.repositories},
-          {"available", partition.available},
-          {"majority", partition.majority},
-          {"replicas_missing", partition.replicas_missing},
-          {"replicas", std::move(replicas)},
-          {"move", std::move(move)}};
+  Json json = {{"id", partition.id.value},
+               {"leader", partition.leader.value},
+               {"voters", IdsJson(partition.voters)},
+               {"learners", IdsJson(partition.learners)},
+               {"applied", partition.applied.value},
+               {"fenced", partition.fenced},
+               {"repositories", partition.repositories},
+               {"available", partition.available},
+               {"majority", partition.majority},
+               {"replicas_missing", partition.replicas_missing},
+               {"replicas", std::move(replicas)},
+               {"move", std::move(move)}};
+  if (partition.count > 1 || partition.sleeps) {
+    json["count"] = partition.count;
+    json["sleeps"] = partition.sleeps;
+  }
+  return json;
+}
+
+Json DescribePartitions(const std::vector<cluster::PartitionDescription>& partitions) {
+  Json list = Json::array();
+  for (const cluster::PartitionDescription& partition : partitions) {
+    list.push_back(DescribePartition(partition));
+  }
+  return list;
+}
+
+Result<Json> DescribePageOfPartitions(const cluster::Node& node, const PageQuery& query) {
+  const cluster::PartitionPage page =
+      QUORATE_TRY(node.DescribePartitionsAfter(query.after, query.limit));
+  return Json{{"partitions", DescribePartitions(page.partitions)},
+              {"next", page.next ? Json(page.next->value) : Json()}};
 }
 
 Json DescribeFinalization(const cluster::FinalizationDescription& finalization) {
@@ -152,17 +175,12 @@ void AddTrials(const Frontend& frontend, Json& json) {
                         {"without_room", ReasonsJson(trials->without_space)}};
 }
 
-Result<Json> DescribeCluster(const Frontend& frontend) {
-  const cluster::ClusterDescription cluster =
-      QUORATE_TRY(frontend.services.deps.node.admin().DescribeCluster());
+Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription& cluster) {
   Json nodes = Json::array();
   for (const cluster::NodeDescription& node : cluster.nodes) {
     nodes.push_back(DescribeNode(frontend, node));
   }
-  Json partitions = Json::array();
-  for (const cluster::PartitionDescription& partition : cluster.partitions) {
-    partitions.push_back(DescribePartition(partition));
-  }
+  Json partitions = DescribePartitions(cluster.partitions);
   Json transfers = Json::array();
   for (const cluster::TransferDescription& transfer : cluster.transfers) {
     transfers.push_back({{"partition", transfer.partition.value},
@@ -206,7 +224,19 @@ Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*
 }  // namespace
 
 Result<Json> ShowCluster(Request& request) {
-  Json json = QUORATE_TRY(DescribeCluster(request.frontend));
+  const std::optional<PageQuery> page = QUORATE_TRY(request.QueryPage());
+  const std::string summary = FindQueryValue(request.query, "summary").value_or("false");
+  if (summary != "false" && (summary != "true" || page)) {
+    return Error(Code::kInvalidArgument,
+                 "the parameter 'summary' is true or false, and a summary has no pages");
+  }
+  cluster::Node& node = request.node();
+  if (page) {
+    return DescribePageOfPartitions(node, *page);
+  }
+  const cluster::ClusterDescription cluster = QUORATE_TRY(
+      summary == "true" ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
+  Json json = DescribeCluster(request.frontend, cluster);
   if (Json mirrors = SummarizeMirrors(request); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);
   }

@@ -30,6 +30,24 @@ Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectF
       {"name", name}, {"partition", partition.value}, {"object_format", git::FormatName(format)}};
 }
 
+// `next` is a repository of the page, so it reveals none that the caller may not read.
+Json ListPageOfRepositories(const Request& request, const PageQuery& page) {
+  constexpr std::size_t kListedAtOnce = 1000;
+  Json list = Json::array();
+  for (auto some = request.node().ListRepositoriesAfter(page.after, kListedAtOnce); !some.empty();
+       some = request.node().ListRepositoriesAfter(some.back().partition, kListedAtOnce)) {
+    for (const cluster::RepositoryDescription& one : some) {
+      if (request.Allows(service::Action::kRead, one.name)) {
+        list.push_back(RepositoryJson(one.name, one.partition, one.format));
+      }
+      if (list.size() == page.limit) {
+        return {{"repositories", std::move(list)}, {"next", one.partition.value}};
+      }
+    }
+  }
+  return {{"repositories", std::move(list)}, {"next", nullptr}};
+}
+
 Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
   if (replicas == 1 || (replicas > 1 && std::cmp_less_equal(replicas, node.CountReplicasKept()))) {
     return Ok();
@@ -145,6 +163,9 @@ Result<Json> ListRepositories(Request& request) {
     if (const Result<txn::Snapshot> current = txn::AwaitSnapshot(catalog); !current) {
       return service::ReferFailedRead(request.node(), catalog, "", current.error());
     }
+  }
+  if (const std::optional<PageQuery> page = QUORATE_TRY(request.QueryPage())) {
+    return ListPageOfRepositories(request, *page);
   }
   Json list = Json::array();
   for (const cluster::RepositoryDescription& one : QUORATE_TRY(request.node().ListRepositories())) {

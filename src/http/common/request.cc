@@ -27,4 +27,15 @@ Result<std::uint64_t> Request::QueryNumber(std::string_view key, std::uint64_t f
   return *number;
 }
 
+Result<std::optional<PageQuery>> Request::QueryPage() const {
+  constexpr std::uint64_t kDefaultLimit = 1000;
+  constexpr std::uint64_t kLimitMax = 10'000;
+  if (!FindQueryValue(query, "after")) {
+    return std::optional<PageQuery>();
+  }
+  const PartitionId after{QUORATE_TRY(QueryNumber("after", 0, 0, UINT64_MAX))};
+  const std::size_t limit = QUORATE_TRY(QueryNumber("limit", kDefaultLimit, 1, kLimitMax));
+  return std::optional(PageQuery{.after = after, .limit = limit});
+}
+
 }  // namespace quorate::http

@@ -27,6 +27,12 @@ struct LfsClient {
   std::string operation{};  // The only one that its credential allows; empty: both.
 };
 
+// A piece of a list that is in the order of partitions.
+struct PageQuery {
+  PartitionId after;
+  std::size_t limit = 0;
+};
+
 struct Request {
   const Frontend& frontend;
   const service::Services& services;
@@ -58,6 +64,8 @@ struct Request {
   // Returns a number of the query, or `fallback` if it is missing.
   Result<std::uint64_t> QueryNumber(std::string_view key, std::uint64_t fallback, std::uint64_t min,
                                     std::uint64_t max) const;
+  // The parameters `after` and `limit`. Nothing without `after`: the caller wants the whole list.
+  Result<std::optional<PageQuery>> QueryPage() const;
 };
 
 }  // namespace quorate::http

@@ -3,6 +3,11 @@
 
 const kTroubles = 100;
 
+// An item of the summary may stand for many partitions.
+function countPartitions(partitions) {
+  return partitions.reduce((sum, {count}) => sum + (count ?? 1), 0);
+}
+
 function troubleOf({available, leader, replicas_missing: missing, fenced}) {
   return !available ? 'no majority' :
       leader === 0  ? 'no leader' :
@@ -20,7 +25,8 @@ function troubles(partitions) {
   return found.length === 0 ? [] : [
     heading('In trouble'),
     table(['Repository', 'Partition', 'Trouble', 'Voters'], found.slice(0, kTroubles).map(troubleRow)),
-    found.length > kTroubles ? element('p', {class: 'faint'}, `The first ${kTroubles} of ${found.length}.`) : null,
+    found.length > kTroubles ? element('p', {class: 'faint'}, `The first ${kTroubles} of ${countPartitions(found)}.`) :
+                               null,
   ];
 }
 
@@ -44,8 +50,8 @@ function nodeRow(node, partitions, repositories) {
     node.id,
     node.http,
     nodeState(node),
-    repositories.filter(({leader}) => leader === node.id).length,
-    partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0)).length,
+    countPartitions(repositories.filter(({leader, sleeps}) => leader === node.id && !sleeps)),
+    countPartitions(partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0))),
     milliseconds(node.sync_micros),
     node.links.map((to) => element('div', {}, `${milliseconds(to.round_trip_micros)} to node ${to.node}`)),
     node.spare_bytes === null ? 'unknown' : size(node.spare_bytes),
@@ -60,10 +66,10 @@ function nodeTable({nodes, partitions}, repositories) {
 }
 
 async function clusterView() {
-  const [cluster, webhooks] = await Promise.all([ask('cluster'), failingWebhooks()]);
+  const [cluster, webhooks] = await Promise.all([ask('cluster?summary=true'), failingWebhooks()]);
   const repositories = cluster.partitions.filter((partition) => partition.repositories.length > 0);
-  const missing = repositories.filter((partition) => partition.replicas_missing > 0).length;
-  const fenced = repositories.filter((partition) => partition.fenced).length;
+  const missing = countPartitions(repositories.filter((partition) => partition.replicas_missing > 0));
+  const fenced = countPartitions(repositories.filter((partition) => partition.fenced));
   const figure = (label, count, isBad) =>
       div('box', span('faint', label), element('strong', {class: isBad && 'warning'}, count));
   return titled(
@@ -72,7 +78,7 @@ async function clusterView() {
       nodeTable(cluster, repositories),
       heading('Repositories'),
       div('figures',
-          figure('All', repositories.length),
+          figure('All', countPartitions(repositories)),
           figure('Short of replicas', missing, missing > 0),
           figure('Damaged here', fenced, fenced > 0),
           figure('Being copied', cluster.transfers.length)),

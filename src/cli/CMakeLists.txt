@@ -26,6 +26,7 @@ quorate_module(cli UNOPTIMIZED
     common/credentials.h
     common/empty_values.h
     common/git_process.h
+    common/long_lists.h
     common/terminal.h
     help/completion.h
     help/help_command_line.h
@@ -84,6 +85,7 @@ quorate_module(cli UNOPTIMIZED
     common/credentials.cc
     common/empty_values.cc
     common/git_process.cc
+    common/long_lists.cc
     common/terminal.cc
     help/completion.cc
     help/help_command_line.cc

@@ -53,6 +53,34 @@ class CommandsTest : public testing::Test {
   std::vector<std::string> requests_;
 };
 
+TEST_F(CommandsTest, TheJsonOfTheStatusIsCompleteAlsoIfAnEarlierReleaseAnswersAPage) {
+  const std::string whole = R"({"nodes":[],"partitions":[{"id":1},{"id":2},{"id":3}],"version":5})";
+  const std::string summary = R"({"nodes":[],"partitions":[{"id":1,"count":3}],"version":5})";
+  const std::string page = R"({"partitions":[{"id":1},{"id":2}],"next":2})";
+  EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {whole}}), 0);
+  EXPECT_EQ(printed_, Json::parse(whole).dump(2) + "\n");
+  EXPECT_THAT(requests_.back(), HasSubstr("after=2"));
+  EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {page}}), 1);
+}
+
+TEST_F(CommandsTest, ThePagesOfRepositoriesAreSortedByName) {
+  EXPECT_EQ(
+      Call({"repo", "list"}, {{R"({"repositories":[{"name":"z","partition":2}],"next":2})"},
+                              {R"({"repositories":[{"name":"a","partition":3}],"next":null})"}}),
+      0);
+  EXPECT_EQ(printed_, "a\nz\n");
+}
+
+TEST_F(CommandsTest, AnItemOfASummaryCountsForAllItsPartitions) {
+  const env::HttpReply summary = {R"({"partitions":[{"id":1,"leader":1},
+      {"id":2,"leader":1,"repositories":["a"],"replicas_missing":1,"count":900}]})"};
+  EXPECT_EQ(Call({"cluster", "health"}, {summary}), 1);
+  EXPECT_THAT(printed_, HasSubstr("a and 899 more have too few replicas"));
+  EXPECT_EQ(Call({"cluster", "status"}, {summary}), 0);
+  EXPECT_THAT(printed_, HasSubstr("901 partitions, 900 of them in trouble. 899 are not shown"));
+  EXPECT_THAT(printed_, HasSubstr("900 of 901 partitions are short"));
+}
+
 // Replaces each @ with an escape, a line end, a C1 control and a letter that is not ASCII.
 std::string WithControls(const std::string& json) {
   std::string text;

@@ -23,8 +23,15 @@ namespace {
 // So often in a row a status says that a move does not continue. A node may lag for a moment, or restart.
 constexpr int kStoppedMax = 15;
 
-Result<Json> FetchCluster(ApiClient& client) {
-  return Ask(client, "GET", "/api/v1/cluster");
+// A status in which this partition has an item of its own, unless it was deleted.
+Result<Json> FetchClusterWith(ApiClient& client, std::uint64_t partition) {
+  Json status = QUORATE_TRY(FetchCluster(client));
+  if (!ListsAllPartitions(status)) {
+    const Json page = QUORATE_TRY(
+        Ask(client, "GET", fmt::format("/api/v1/cluster?after={}&limit=1", partition - 1)));
+    status["partitions"] = MemberOf(page, "partitions");
+  }
+  return status;
 }
 
 std::string NodePath(std::uint64_t node) {
@@ -200,7 +207,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
       return std::ranges::count(partition.value(list, Json::array()), Json(node)) > 0;
     };
     if (has_node("voters") || has_node("learners")) {
-      held += 1;
+      held += CountOf(partition);
       if (stuck.empty() && !partition.value("available", true)) {
         stuck = fmt::format("; partition {} has no majority", Text(partition, "id"));
       }
@@ -285,7 +292,7 @@ std::string WarnOfStop(const Json& status, std::uint64_t node) {
       return listed != nullptr && listed->value("alive", false);
     });
     if (running < MajorityOf(partition)) {
-      needing += 1;
+      needing += CountOf(partition);
       missed.insert(others.begin(), others.end());
     }
   }
@@ -393,7 +400,7 @@ Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64
   QUORATE_TRY(client.Request("POST", "/api/v1/cluster/move", request.dump()));
   int stopped = 0;
   for (;;) {
-    const Result<bool> moved = HasMoved(QUORATE_TRY(FetchCluster(client)),
+    const Result<bool> moved = HasMoved(QUORATE_TRY(FetchClusterWith(client, partition)),
                                         {.partition = partition, .from = from, .to = to});
     if (moved && *moved) {
       break;

@@ -155,17 +155,19 @@ std::vector<std::string> FindTroubles(const Json& status) {
                                    Text(failing.front(), "reason")));
   }
   AddFailedTrials(MemberOf(status, "archive"), troubles);
-  std::map<std::string, std::vector<const Json*>> by_trouble;
+  std::map<std::string, std::pair<std::string, std::uint64_t>> by_trouble;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (std::string trouble = TroubleOf(partition); !trouble.empty()) {
-      by_trouble[std::move(trouble)].push_back(&partition);
+      auto& [first, count] = by_trouble[std::move(trouble)];
+      first = count == 0 ? NameOf(partition) : first;
+      count += CountOf(partition);
     }
   }
   for (const auto& [trouble, partitions] : by_trouble) {
-    const std::string first = NameOf(*partitions.front());
-    troubles.push_back(partitions.size() == 1 ? fmt::format("{} has {}", first, trouble)
-                                              : fmt::format("{} and {} more have {}", first,
-                                                            partitions.size() - 1, trouble));
+    const auto& [first, count] = partitions;
+    troubles.push_back(count == 1
+                           ? fmt::format("{} has {}", first, trouble)
+                           : fmt::format("{} and {} more have {}", first, count - 1, trouble));
   }
   return troubles;
 }
@@ -174,7 +176,7 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
   const auto deadline = std::chrono::steady_clock::now() + arguments.wait;
   std::string reported;
   for (;;) {
-    const Result<Json> status = Ask(client, "GET", "/api/v1/cluster");
+    const Result<Json> status = FetchCluster(client);
     Status verdict = status ? Validate(client, *status, arguments.stop) : status.error();
     if (!verdict && MayPass(verdict.error()) && std::chrono::steady_clock::now() < deadline) {
       if (std::exchange(reported, verdict.error().message()) != verdict.error().message()) {

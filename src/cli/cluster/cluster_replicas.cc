@@ -23,8 +23,8 @@ std::string DescribeReplicaProgress(const Json& status) {
   std::size_t done = 0;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (!MemberOf(partition, "repositories").empty()) {
-      all += 1;
-      done += MemberOf(partition, "voters").size() == replicas ? 1 : 0;
+      all += CountOf(partition);
+      done += MemberOf(partition, "voters").size() == replicas ? CountOf(partition) : 0;
     }
   }
   return done == all ? ""
@@ -36,7 +36,7 @@ std::string DescribeReplicaProgress(const Json& status) {
 
 Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
   if (replicas == 0) {
-    PrintReplicas(QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster")));
+    PrintReplicas(QUORATE_TRY(FetchCluster(client)));
     return Ok();
   }
   const auto answer =

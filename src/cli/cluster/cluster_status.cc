@@ -10,6 +10,7 @@
 #include "cli/cluster/cluster_health.h"
 #include "cli/cluster/cluster_replicas.h"
 #include "cli/cluster/status_json.h"
+#include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
 
@@ -79,31 +80,44 @@ void PrintMeasurements(const Json& nodes) {
   }
 }
 
-void PrintPartitions(const Json& partitions) {
+void PrintPartitionHeads() {
   Print("\n{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", "PARTITION", "LEADER", "VOTERS",
         "LEARNERS", "APPLIED", "BEHIND", "FENCED", "REPOSITORIES");
-  for (const Json& partition : partitions) {
-    Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
-          Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
-          Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
-          partition.value("id", 0) == 1 ? "(catalog)" : List(partition, "repositories"));
+}
+
+void PrintPartition(const Json& partition) {
+  Print("{:>9}  {:>6}  {:<10} {:<10} {:>10}  {:<10} {:<6} {}\n", Text(partition, "id"),
+        Text(partition, "leader"), List(partition, "voters"), List(partition, "learners"),
+        Text(partition, "applied"), Behind(partition), Text(partition, "fenced"),
+        partition.value("id", 0) == 1 ? "(catalog)" : List(partition, "repositories"));
+}
+
+// Reads them in pages unless the status has them all.
+Status VisitPartitions(ApiClient& client, const Json& status, const ItemVisitor& visit) {
+  if (!ListsAllPartitions(status)) {
+    return ForEachPartition(client, visit);
   }
+  for (const Json& partition : MemberOf(status, "partitions")) {
+    visit(partition);
+  }
+  return Ok();
 }
 
 // Of many partitions it shows the catalog and the first ones that are in trouble.
 void PrintSummary(const Json& partitions) {
-  Json shown = Json::array();
+  std::size_t shown = 0;
   std::size_t in_trouble = 0;
   for (const Json& partition : partitions) {
     const bool has_trouble = !TroubleOf(partition).empty();
-    in_trouble += has_trouble ? 1 : 0;
-    if (shown.empty() || (has_trouble && shown.size() < kRowsMax)) {
-      shown.push_back(partition);
+    in_trouble += has_trouble ? CountOf(partition) : 0;
+    if (shown == 0 || (has_trouble && shown < kRowsMax)) {
+      PrintPartition(partition);
+      ++shown;
     }
   }
-  PrintPartitions(shown);
-  Print("\n{} partitions, {} of them in trouble. {} are not shown; `--all` lists them.\n",
-        partitions.size(), in_trouble, partitions.size() - shown.size());
+  const std::uint64_t all = CountPartitions(partitions);
+  Print("\n{} partitions, {} of them in trouble. {} are not shown; `--all` lists them.\n", all,
+        in_trouble, all - shown);
 }
 
 void PrintCopies(const Json& partitions) {
@@ -123,8 +137,8 @@ void PrintShortage(const Json& partitions) {
   const auto is_short = [](const Json& partition) {
     return partition.value("replicas_missing", 0) > 0;
   };
-  if (const auto count = std::ranges::count_if(partitions, is_short); count > 0) {
-    Print("\n{} of {} partitions are short of replicas.\n", count, partitions.size());
+  if (const auto count = CountPartitions(partitions, is_short); count > 0) {
+    Print("\n{} of {} partitions are short of replicas.\n", count, CountPartitions(partitions));
   }
 }
 
@@ -228,15 +242,17 @@ std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::tim
 }
 
 Status ClusterStatus(ApiClient& client, bool json, bool all) {
-  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster"));
+  const Json document = QUORATE_TRY(FetchCluster(client));
   if (json) {
-    PrintJson(document);
-    return Ok();
+    return PrintJsonWithList(document, "partitions", [&](const ItemVisitor& visit) {
+      return VisitPartitions(client, document, visit);
+    });
   }
   const Json partitions = document.value("partitions", Json::array());
   PrintNodes(document.value("nodes", Json::array()));
-  if (all || partitions.size() <= kRowsMax) {
-    PrintPartitions(partitions);
+  PrintPartitionHeads();
+  if (all || CountPartitions(partitions) <= kRowsMax) {
+    QUORATE_TRY(VisitPartitions(client, document, PrintPartition));
   } else {
     PrintSummary(partitions);
   }

@@ -10,6 +10,29 @@ constexpr std::uint64_t kReplicasOfEarlierReleases = 3;
 
 }  // namespace
 
+Result<Json> FetchCluster(ApiClient& client) {
+  return Ask(client, "GET", "/api/v1/cluster?summary=true");
+}
+
+bool ListsAllPartitions(const Json& status) {
+  const Json& partitions = MemberOf(status, "partitions");
+  return std::none_of(partitions.begin(), partitions.end(),
+                      [](const Json& one) { return one.contains("count"); });
+}
+
+std::uint64_t CountOf(const Json& partition) {
+  return std::max<std::uint64_t>(NumberOf(partition, "count"), 1);
+}
+
+std::uint64_t CountPartitions(const Json& partitions,
+                              const std::function<bool(const Json&)>& matches) {
+  std::uint64_t count = 0;
+  for (const Json& partition : partitions) {
+    count += !matches || matches(partition) ? CountOf(partition) : 0;
+  }
+  return count;
+}
+
 const Json& MemberOf(const Json& object, const char* name) {
   static const Json none;
   const auto found = object.find(name);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -9,6 +10,16 @@
 #include "cli/common/answers.h"
 
 namespace quorate::cli {
+
+// Asks for the summary, in which one item of "partitions" may stand for many. An earlier release lists all.
+Result<Json> FetchCluster(ApiClient& client);
+// Whether each partition has an item of its own.
+bool ListsAllPartitions(const Json& status);
+// The partitions that an item stands for.
+std::uint64_t CountOf(const Json& partition);
+// Their sum over the items that match, or over all.
+std::uint64_t CountPartitions(const Json& partitions,
+                              const std::function<bool(const Json&)>& matches = nullptr);
 
 // The member of an object, without a copy. Null counts as an empty list.
 const Json& MemberOf(const Json& object, const char* name);

@@ -16,6 +16,7 @@
 
 #include "base/mutex.h"
 #include "cli/common/answers.h"
+#include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "cli/import/report.h"
 #include "cli/import/scratch_folder.h"
@@ -45,11 +46,9 @@ Result<std::vector<ImportTask>> ReadImportTasks(const RepoImportArguments& argum
 
 // Asks only for names that no repository has now, so an ordinary update costs one request.
 Status FindPresentNames(ApiClient& client, std::vector<ImportTask>& tasks) {
-  const Json listed = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
   std::set<std::string> names;
-  for (const Json& repository : listed.value("repositories", Json::array())) {
-    names.insert(Text(repository, "name"));
-  }
+  QUORATE_TRY(
+      ForEachRepository(client, [&names](const Json& one) { names.insert(Text(one, "name")); }));
   for (ImportTask& task : tasks) {
     if (!task.error.empty() || names.contains(task.name) || !git::CheckRepositoryName(task.name)) {
       continue;

@@ -8,6 +8,7 @@
 
 #include "access/names.h"
 #include "cli/common/answers.h"
+#include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -45,11 +46,12 @@ Result<std::vector<std::string>> FollowedScopes(ApiClient& client) {
 // Each repository keeps its own states, so this takes one request for each that has a webhook.
 Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
   const std::vector<std::string> scopes = QUORATE_TRY(FollowedScopes(client));
-  const Json all = QUORATE_TRY(Ask(client, "GET", "/api/v1/repositories"));
+  std::vector<std::string> names;
+  QUORATE_TRY(
+      ForEachRepository(client, [&names](const Json& one) { names.push_back(Text(one, "name")); }));
   Json failures = Json::array();
   Json errors = Json::array();
-  for (const Json& repository : all.value("repositories", Json::array())) {
-    const std::string name = repository.value("name", "");
+  for (const std::string& name : names) {
     const auto covers = [&name](const std::string& scope) { return access::Covers(scope, name); };
     if (!covers(prefix) || std::ranges::none_of(scopes, covers)) {
       continue;

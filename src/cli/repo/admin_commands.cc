@@ -8,6 +8,7 @@
 
 #include "base/byte_size.h"
 #include "cli/common/answers.h"
+#include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "git/config/import_marks.h"
 
@@ -94,20 +95,18 @@ Status RepoSet(ApiClient& client, const std::string& name, const std::string& de
 }
 
 Status RepoList(ApiClient& client, bool json) {
-  const Json document = QUORATE_TRY(Ask(client, "GET", kRepositoriesPath));
+  const auto for_each = [&client](const ItemVisitor& visit) {
+    return ForEachRepository(client, visit);
+  };
+  const auto print_name = [](const Json& repository) { Print("{}\n", Text(repository, "name")); };
+  QUORATE_TRY(json ? PrintJsonWithList(Json::object(), "repositories", for_each)
+                   : for_each(print_name));
   const Result<Json> server =
       client.is_anonymous() ? Ask(client, "GET", "/api/v1/server") : Json::object();
   if (server && server->value("has_users", false)) {
     fmt::print(
         stderr,
         "quorate: not logged in, so only public repositories are listed; set QUORATE_TOKEN\n");
-  }
-  if (json) {
-    PrintJson(document);
-    return Ok();
-  }
-  for (const Json& repository : document.value("repositories", Json::array())) {
-    Print("{}\n", Text(repository, "name"));
   }
   return Ok();
 }

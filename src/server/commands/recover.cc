@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cli/cluster/status_json.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "cluster/disk/data_directory.h"
@@ -90,7 +91,7 @@ bool Confirm() {
 Status WaitUntilRecovered(cli::ApiClient& client, const std::string& cluster) {
   env::Retry retry({.pause = std::chrono::milliseconds(200), .timeout = std::chrono::minutes(10)});
   do {
-    const Result<cli::Json> now = cli::Ask(client, "GET", "/api/v1/cluster");
+    const Result<cli::Json> now = cli::FetchCluster(client);
     const cli::Json partitions =
         now ? now->value("partitions", cli::Json::array()) : cli::Json::array();
     if (now && now->value("id", "") == cluster && !partitions.empty() &&

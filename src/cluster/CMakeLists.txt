@@ -28,6 +28,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/repository_identity.h
     common/signed_tickets.h
     common/storage.h
+    common/sweep_pace.h
     common/task_group.h
     common/tickets.h
     common/unsafe_options.h

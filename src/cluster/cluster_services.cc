@@ -308,6 +308,9 @@ void ClusterServices::AddTasks() {
   });
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
   placing_.Add("forget_deleted_groups", {1min}, [this] {
+    if (!forgetting_.IsDue(local_.catalog.size())) {
+      return;
+    }
     placement_.ForgetDeleted();
     hibernation_.ForgetDeleted(
         [this](PartitionId id) { return local_.catalog.FindName(id).has_value(); });

@@ -57,6 +57,9 @@ void Node::Impl::StartTasks() {
     repositories_->CloseIdle(env_.clock.Monotonic() - options_.idle_close_after);
   });
   local_tasks_.Add("forget_deleted", {kRoundsPerForgetting * round.period}, [this] {
+    if (!forgetting_.IsDue(catalog_->size())) {
+      return;
+    }
     repositories_->ForgetDeleted();
     registry_.ForgetDeleted([this](PartitionId id) { return catalog_->FindName(id).has_value(); });
   });

@@ -16,6 +16,7 @@
 #include "cluster/cluster_status.h"
 #include "cluster/common/change_journal.h"
 #include "cluster/common/node_events.h"
+#include "cluster/common/sweep_pace.h"
 #include "cluster/common/task_group.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/disk_guard.h"
@@ -225,6 +226,7 @@ class Node::Impl {
   std::shared_ptr<Partition> meta_;
   std::unique_ptr<UpgradeFinalizer> finalizer_;
   std::atomic<bool> strays_dropped_{false};
+  SweepPace forgetting_;  // Used by one task.
   std::unique_ptr<env::Strand> catalog_strand_;
   std::unique_ptr<Catalog> catalog_;
   std::unique_ptr<GroupCensus> census_;

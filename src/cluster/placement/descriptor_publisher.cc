@@ -50,12 +50,15 @@ Status DescriptorPublisher::Poll() {
                                       .learners = Sorted(std::move(group.members.learners))});
     }
   }
+  const bool sweeps =
+      deps_.meta.status().leading && (has_backlog_ || removals_.IsDue(deps_.catalog.size()));
   for (const PartitionId partition :
-       deps_.meta.status().leading ? deps_.descriptors.List() : std::vector<PartitionId>()) {
+       sweeps ? deps_.descriptors.List() : std::vector<PartitionId>()) {
     if (changes.size() < kDescriptorChangesMax && !deps_.catalog.FindName(partition)) {
       changes.emplace(partition, std::nullopt);
     }
   }
+  has_backlog_ = sweeps && changes.size() == kDescriptorChangesMax;
   *commit_ = changes.empty() ? Commit::kDone : Commit::kUnderWay;
   if (!changes.empty()) {
     deps_.descriptors.Store(deps_.meta, changes, [commit = commit_](const Status& stored) {

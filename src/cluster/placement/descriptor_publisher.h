@@ -7,6 +7,7 @@
 #include <atomic>
 #include <memory>
 
+#include "cluster/common/sweep_pace.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/descriptors.h"
@@ -37,6 +38,8 @@ class DescriptorPublisher {
   enum class Commit : std::uint8_t { kDone, kUnderWay, kFailed };
 
   const Deps deps_;
+  SweepPace removals_;
+  bool has_backlog_ = false;  // The last sweep did not fit into its transaction.
   const std::shared_ptr<std::atomic<Commit>> commit_ =
       std::make_shared<std::atomic<Commit>>(Commit::kDone);
 };

@@ -225,7 +225,9 @@ void Repositories::StartClosing(PartitionId id, Slot& slot, std::function<void()
     {
       const MutexLock lock(mutex_);
       LastClosing& last = last_closing_[partition->id()];
+      closed_in_order_.erase(last.any);
       last.any = ++closings_;
+      closed_in_order_.emplace(last.any, partition->id());
       last.led = led ? last.any : last.led;
     }
     Forget(id);
@@ -471,14 +473,12 @@ std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
 std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closings which) const {
   const MutexLock lock(mutex_);
   std::vector<PartitionId> closed;
-  if (cursor == closings_) {
-    return closed;
-  }
-  for (const auto& [partition, closing] : last_closing_) {
-    if ((which == Closings::kAll ? closing.any : closing.led) > cursor) {
-      closed.push_back(partition);
+  for (auto next = closed_in_order_.upper_bound(cursor); next != closed_in_order_.end(); ++next) {
+    if (which == Closings::kAll || last_closing_.at(next->second).led > cursor) {
+      closed.push_back(next->second);
     }
   }
+  std::ranges::sort(closed);
   cursor = closings_;
   return closed;
 }
@@ -487,9 +487,15 @@ std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closin
 void Repositories::ForgetDeleted() {
   const MutexLock lock(mutex_);
   const std::uint64_t seen = std::exchange(closings_at_last_sweep_, closings_);
-  std::erase_if(last_closing_, [this, seen](const auto& one) {
-    return one.second.any <= seen && !catalog_.FindName(one.first);
-  });
+  for (auto next = closed_in_order_.begin();
+       next != closed_in_order_.end() && next->first <= seen;) {
+    if (catalog_.FindName(next->second)) {
+      ++next;
+    } else {
+      last_closing_.erase(next->second);
+      next = closed_in_order_.erase(next);
+    }
+  }
 }
 
 Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {

@@ -302,6 +302,7 @@ class Repositories {
     std::uint64_t led = 0;  // The last one at which this node led.
   };
   std::map<PartitionId, LastClosing> last_closing_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, PartitionId> closed_in_order_ QUORATE_GUARDED_BY(mutex_);  // By `any`.
   int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };

@@ -45,6 +45,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/local_records.h
     disk/node_mark.h
     disk/pack_scanner.h
+    disk/replica_size.h
     disk/store_damage.h
     disk/suspects_file.h
     disk/timed_disks.h
@@ -193,8 +194,10 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/leftover_sweep.cc
     disk/local_records.cc
     disk/local_records_recovery.cc
+    disk/local_records_sizes.cc
     disk/node_mark.cc
     disk/pack_scanner.cc
+    disk/replica_size.cc
     disk/suspects_file.cc
     disk/timed_disks.cc
     disk/unsynced_partitions.cc

@@ -67,7 +67,11 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                .descriptors = network_.descriptors,
                .links = network_.links}),
       capacity_({.guard = base_.guard, .records = base_.records, .links = network_.links}),
-      sizes_(base_.env, *base_.stores, base_.records),
+      sizes_({.env = base_.env,
+              .stores = *base_.stores,
+              .records = base_.records,
+              .catalog = local_.catalog,
+              .folder_of = [this](PartitionId number) { return base_.data.partition(number); }}),
       repair_({.env = base_.env,
                .stores = *base_.stores,
                .records = base_.records,
@@ -343,11 +347,9 @@ void ClusterServices::AddTasks() {
   maintaining_.Add("expire_lags", round, [this] { lagging_.Expire(); });
   maintaining_.Add("save_write_numbers", round, [this] { network_.rollback.Save(); });
   maintaining_.Add("measure_replicas", round, [this] {
-    sizes_.Poll(base_.registry.List());
-    for (const PartitionId closed :
-         local_.repositories.ClosedSince(measured_closings_, Closings::kAll)) {
-      sizes_.Measure(closed, base_.data.partition(base_.records.StoredAs(closed)) + "/objects");
-    }
+    const std::vector<PartitionId> closed =
+        local_.repositories.ClosedSince(measured_closings_, Closings::kAll);
+    sizes_.Poll(base_.registry.List(), closed);
   });
   maintaining_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   maintaining_.Add("catch_up", round, [this] { return catch_up_.Poll(); });

@@ -24,6 +24,7 @@ enum class LocalKind : char {
   kHeard = 'H',
   kIdentity = 'I',
   kRejoining = 'J',
+  kSharedSize = 'K',
   kNumber = 'N',
   kOverruled = 'O',
   kInventory = 'P',

@@ -115,50 +115,6 @@ std::string LocalRecords::InventoryKey(PartitionId number) {
   return LocalKey(LocalKind::kInventory, number);
 }
 
-Status LocalRecords::LoadSizes() {
-  const auto it = store_.NewIterator(Family::kState, LocalKey(LocalKind::kSize, PartitionId{0}),
-                                     LocalKey(LocalKind::kSize, PartitionId{~std::uint64_t{0}}));
-  for (; it->Valid(); it->Next()) {
-    if (it->value().size() == 1 + 8) {  // Otherwise it is measured again.
-      sizes_.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
-                     ReadBigEndian64(it->value().substr(1)));
-    }
-  }
-  return it->status();
-}
-
-LocalRecords::Sizes LocalRecords::sizes() const {
-  const MutexLock lock(mutex_);
-  return sizes_;
-}
-
-std::uint64_t LocalRecords::SizeOf(PartitionId partition) const {
-  const MutexLock lock(mutex_);
-  const auto found = sizes_.find(partition);
-  return found == sizes_.end() ? 0 : found->second;
-}
-
-Status LocalRecords::SaveSize(PartitionId partition, std::uint64_t bytes) {
-  kv::WriteBatch batch;
-  {
-    const MutexLock lock(mutex_);
-    if (bytes == 0 && sizes_.erase(partition) == 0) {
-      return Ok();
-    }
-    if (bytes > 0) {
-      sizes_.insert_or_assign(partition, bytes);
-    }
-  }
-  if (bytes > 0) {
-    std::string value(1, kLocalRecordVersion);
-    AppendBigEndian64(value, bytes);
-    batch.Put(Family::kState, LocalKey(LocalKind::kSize, partition), std::move(value));
-  } else {
-    batch.Delete(Family::kState, LocalKey(LocalKind::kSize, partition));
-  }
-  return store_.Write(std::move(batch), {});
-}
-
 Status LocalRecords::SaveFence(PartitionId number, std::optional<Lsn> applied) {
   const std::string key = LocalKey(LocalKind::kFence, number);
   const std::optional<std::string> value =

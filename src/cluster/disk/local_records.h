@@ -156,9 +156,13 @@ class LocalRecords {
   // How much the objects of large replicas take on this disk, as they were measured last (ReplicaSizes).
   using Sizes = std::map<PartitionId, std::uint64_t>;
   Sizes sizes() const;
-  std::uint64_t SizeOf(PartitionId partition) const;  // 0 without a record.
+  std::uint64_t SizeOf(PartitionId partition) const;        // 0 without a record.
+  std::uint64_t SharedSizeOf(PartitionId partition) const;  // ReplicaSize::shared
+  std::uint64_t SumOfSizes() const;
+  // The next partition that has a size.
+  std::optional<PartitionId> FindSizeAfter(PartitionId partition) const;
   // Unsynced. 0 removes the record.
-  Status SaveSize(PartitionId partition, std::uint64_t bytes);
+  Status SaveSize(PartitionId partition, std::uint64_t bytes, std::uint64_t shared = 0);
 
   // The data under `number` was fenced when it had applied so much. The record means nothing once it has applied more.
   // Unsynced. Without `applied` it is removed.
@@ -224,6 +228,8 @@ class LocalRecords {
   std::map<PartitionId, std::string> unchosen_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, PlannedGroup> planned_ QUORATE_GUARDED_BY(mutex_);
   Sizes sizes_ QUORATE_GUARDED_BY(mutex_);
+  Sizes shared_sizes_ QUORATE_GUARDED_BY(mutex_);
+  std::uint64_t sum_of_sizes_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace quorate::cluster

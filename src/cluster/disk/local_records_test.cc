@@ -40,13 +40,15 @@ TEST(LocalRecordsTest, SizesAreThereAfterARestart) {
   {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
-    ASSERT_TRUE(records.SaveSize(PartitionId{5}, 50ULL << 30));
+    ASSERT_TRUE(records.SaveSize(PartitionId{5}, 50ULL << 30, /*shared=*/7));
     ASSERT_TRUE(records.SaveSize(PartitionId{6}, 1));
     ASSERT_TRUE(records.SaveSize(PartitionId{6}, 0));
   }
   LocalRecords records(store);
   ASSERT_TRUE(records.Load());
   EXPECT_EQ(records.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 50ULL << 30}}));
+  EXPECT_EQ(records.SharedSizeOf(PartitionId{5}), 7U);
+  EXPECT_EQ(records.SumOfSizes(), 50ULL << 30);
 }
 
 TEST(LocalRecordsTest, ANodeThatJoinsAnewSetsItsDataAside) {

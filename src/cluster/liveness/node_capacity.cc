@@ -53,10 +53,7 @@ void NodeCapacity::AskOthers() {
 }
 
 NodeSpace NodeCapacity::Here() const {
-  NodeSpace space;
-  for (const auto& [partition, bytes] : deps_.records.sizes()) {
-    space.held += bytes;
-  }
+  NodeSpace space{.held = deps_.records.SumOfSizes()};
   const std::uint64_t spare = deps_.guard.LastSpare();
   if (spare < env::FreeSpace::kNoLimit / 2) {
     space.spare = spare;

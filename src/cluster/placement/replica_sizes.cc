@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <set>
 
-#include "txn/lfs_records.h"
+#include "cluster/disk/replica_size.h"
 
 namespace quorate::cluster {
 namespace {
@@ -13,6 +13,7 @@ constexpr std::chrono::minutes kAgain(1);  // While a partition changes; and for
 constexpr int kPollsMax = 100;             // In one call.
 constexpr std::uint64_t kLarge = 1 << 20;  // Smaller replicas have no record.
 constexpr std::uint64_t kNoticeable = 16;  // A change by less than this part is not stored.
+constexpr std::size_t kRelativesMeasuredMax = 8;
 
 bool Differs(std::uint64_t a, std::uint64_t b) {
   return (a > b ? a - b : b - a) > b / kNoticeable;
@@ -20,12 +21,20 @@ bool Differs(std::uint64_t a, std::uint64_t b) {
 
 }  // namespace
 
-void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
-  const std::chrono::nanoseconds now = env_.clock.Monotonic();
-  if (now >= drops_at_) {
-    DropLost();
-    drops_at_ = now + kAgain;
+std::vector<PartitionId> ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open,
+                                            const std::vector<PartitionId>& closed) {
+  if (deps_.env.clock.Monotonic() >= reviews_at_) {
+    ReviewRecords();
   }
+  MeasureOpen(std::move(open));
+  for (const PartitionId partition : closed) {
+    MeasureWithRelatives(partition);
+  }
+  return std::exchange(changed_, {});
+}
+
+void ReplicaSizes::MeasureOpen(std::vector<std::shared_ptr<Partition>> open) {
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   // Continues where the last call ended, so that every partition has its turn.
   std::stable_partition(open.begin(), open.end(),
                         [this](const auto& partition) { return partition->id() > last_; });
@@ -42,7 +51,7 @@ void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
     }
     ++looks;
     last_ = partition->id();
-    const bool has_files = Measure(partition->id(), partition->objects().objects_directory());
+    const bool has_files = MeasureWithRelatives(partition->id());
     // The first push follows the creation within seconds, and may be the largest.
     seen_.insert_or_assign(partition->id(),
                            Seen{.applied = applied, .at = has_files ? now : now - kAgain});
@@ -50,43 +59,66 @@ void ReplicaSizes::Poll(std::vector<std::shared_ptr<Partition>> open) {
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
 }
 
-// A replica may be removed while it is measured, and its record is written after that.
-void ReplicaSizes::DropLost() {
-  for (const auto& [partition, bytes] : records_.sizes()) {
-    const auto member = stores_.logs->FindMember(records_.StoredAs(partition));
+// A replica may be removed while it is measured, and its record is written after that. An earlier release has not recorded
+// what a replica shares.
+void ReplicaSizes::ReviewRecords() {
+  LocalRecords& records = deps_.records;
+  for (int looks = 0; looks < kPollsMax; ++looks) {
+    reviewed_ = records.FindSizeAfter(reviewed_).value_or(PartitionId{});
+    if (reviewed_ == PartitionId{}) {
+      reviews_at_ = deps_.env.clock.Monotonic() + kAgain;
+      is_first_review_ = false;
+      return;
+    }
+    const auto member = deps_.stores.logs->FindMember(records.StoredAs(reviewed_));
     if (!member && member.error().code() == Code::kNotFound) {
-      static_cast<void>(records_.SaveSize(partition, 0));
+      static_cast<void>(records.SaveSize(reviewed_, 0));
+    } else if (is_first_review_ && records.SharedSizeOf(reviewed_) == 0 &&
+               HasRelatives(reviewed_)) {
+      Measure(reviewed_);
     }
   }
 }
 
-// Without the result the record stays as it is. Housekeeping may remove files meanwhile, for example.
-bool ReplicaSizes::Measure(PartitionId partition, const std::string& objects) {
-  const std::string packs = objects + "/pack/";
-  const Result<std::vector<std::string>> names =
-      env_.files.Exists(packs) ? env_.files.List(packs) : std::vector<std::string>();
-  const Result<txn::Snapshot> snapshot =
-      txn::Snapshot::Take(records_.StoredAs(partition), *stores_.store);
-  std::uint64_t bytes = 0;
-  const auto add = [&bytes](const txn::LfsFile& file) {
-    bytes += file.size;
-    return Ok();
-  };
-  if (!names || !snapshot || !txn::ForEachLfsFile(*snapshot, add)) {
+bool ReplicaSizes::HasRelatives(PartitionId partition) const {
+  return !deps_.catalog.ListFamily(partition, 1).empty();
+}
+
+// A repository begins to share its files without any change of its own.
+bool ReplicaSizes::MeasureWithRelatives(PartitionId partition) {
+  const LocalRecords& records = deps_.records;
+  const std::uint64_t before = records.SharedSizeOf(partition);
+  const bool has_files = Measure(partition);
+  if (const std::uint64_t shared = records.SharedSizeOf(partition); shared > before) {
+    for (const PartitionId relative : deps_.catalog.ListFamily(partition, kRelativesMeasuredMax)) {
+      if (records.SharedSizeOf(relative) < shared && records.SizeOf(relative) > 0) {
+        Measure(relative);
+      }
+    }
+  }
+  return has_files;
+}
+
+// Without the result the record stays as it is.
+bool ReplicaSizes::Measure(PartitionId partition) {
+  LocalRecords& records = deps_.records;
+  const PartitionId number = records.StoredAs(partition);
+  const Result<txn::Snapshot> state = txn::Snapshot::Take(number, *deps_.stores.store);
+  const Result<ReplicaSize> measured =
+      state ? MeasureReplica(deps_.env.files, deps_.folder_of(number) + "/objects", *state,
+                             HasRelatives(partition))
+            : state.error();
+  if (!measured) {
     return false;
   }
-  for (const std::string& name : *names) {
-    const Result<std::uint64_t> size = env_.files.FileSize(packs + name);
-    if (!size) {
-      return false;
-    }
-    bytes += *size;
+  const ReplicaSize size = measured->bytes < kLarge ? ReplicaSize() : *measured;
+  const std::uint64_t shared = records.SharedSizeOf(partition);
+  if (Differs(size.shared, shared) ||
+      Differs(size.bytes - size.shared, records.SizeOf(partition) - shared)) {
+    static_cast<void>(records.SaveSize(partition, size.bytes, size.shared));
+    changed_.push_back(partition);
   }
-  bytes = bytes < kLarge ? 0 : bytes;
-  if (Differs(bytes, records_.SizeOf(partition))) {
-    static_cast<void>(records_.SaveSize(partition, bytes));
-  }
-  return !names->empty();
+  return measured->has_packs;
 }
 
 }  // namespace quorate::cluster

@@ -5,32 +5,42 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 
 namespace quorate::cluster {
 
 class ReplicaSizes {
  public:
-  // All outlive it.
-  ReplicaSizes(const NodeEnv& env, const NodeStores& stores, LocalRecords& records)
-      : env_(env), stores_(stores), records_(records) {}
+  // All references outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const NodeStores& stores;
+    LocalRecords& records;
+    const Catalog& catalog;
+    std::function<std::string(PartitionId number)> folder_of;  // DataDirectory::partition()
+  };
+
+  explicit ReplicaSizes(Deps deps) : deps_(std::move(deps)) {}
 
   ReplicaSizes(const ReplicaSizes&) = delete;
   ReplicaSizes& operator=(const ReplicaSizes&) = delete;
 
   // Every few seconds, on one thread. Reads the directories of some partitions that have changed.
-  // `open` is in the order of ids. Now and then, records without a replica are dropped.
-  void Poll(std::vector<std::shared_ptr<Partition>> open);
-  // On the same thread. `objects` is ObjectStore::objects_directory(). Returns false if it has no files yet.
-  bool Measure(PartitionId partition, const std::string& objects);
+  // `open` is in the order of ids, and `closed` are those that were closed since the last call. Now and then, records
+  // without a replica are dropped. Returns the partitions whose records have changed.
+  std::vector<PartitionId> Poll(std::vector<std::shared_ptr<Partition>> open,
+                                const std::vector<PartitionId>& closed);
 
  private:
   struct Seen {
@@ -38,14 +48,20 @@ class ReplicaSizes {
     std::chrono::nanoseconds at;
   };
 
-  void DropLost();
+  void MeasureOpen(std::vector<std::shared_ptr<Partition>> open);
+  void ReviewRecords();
+  // These return false if the replica has no files yet.
+  bool MeasureWithRelatives(PartitionId partition);
+  bool Measure(PartitionId partition);
+  bool HasRelatives(PartitionId partition) const;
 
-  const NodeEnv& env_;
-  const NodeStores& stores_;
-  LocalRecords& records_;
-  PartitionId last_{};                    // That was measured.
-  std::chrono::nanoseconds drops_at_{0};  // Records without a replica.
-  std::map<PartitionId, Seen> seen_;      // When open partitions were measured.
+  const Deps deps_;
+  PartitionId last_{};                // That was measured.
+  std::map<PartitionId, Seen> seen_;  // When open partitions were measured.
+  std::vector<PartitionId> changed_;  // In this Poll().
+  PartitionId reviewed_{};            // The last one so far.
+  std::chrono::nanoseconds reviews_at_{0};
+  bool is_first_review_ = true;
 };
 
 }  // namespace quorate::cluster

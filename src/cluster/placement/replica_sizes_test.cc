@@ -24,7 +24,9 @@ TEST(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
   ASSERT_TRUE(records.Load());
   ASSERT_TRUE(records.SaveSize(PartitionId{5}, 1ULL << 30));
   ASSERT_TRUE(records.SaveSize(PartitionId{6}, 1ULL << 30));
-  ReplicaSizes(env, stores, records).Poll({});
+  const auto strand = env.storage.NewStrand();
+  const Catalog catalog(*strand, {});
+  ReplicaSizes({env, stores, records, catalog, nullptr}).Poll({}, {});
   EXPECT_EQ(records.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 1ULL << 30}}));
 }
 

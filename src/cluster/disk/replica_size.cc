@@ -1,0 +1,39 @@
+#include "cluster/disk/replica_size.h"
+
+#include <filesystem>
+#include <vector>
+
+#include "env/posix/hard_link.h"
+#include "objects/lfs_store.h"
+#include "txn/lfs_records.h"
+
+namespace quorate::cluster {
+
+Result<ReplicaSize> MeasureReplica(env::FileSystem& files, const std::string& objects,
+                                   const txn::Snapshot& state, bool may_share) {
+  ReplicaSize size;
+  const auto add = [&size, may_share](const std::string& path, std::uint64_t bytes) {
+    size.bytes += bytes;
+    size.shared += may_share && env::HasOtherNames(path) ? bytes : 0;
+  };
+  const std::string root = std::filesystem::path(objects).parent_path().string() + "/";
+  QUORATE_TRY(txn::ForEachLfsFile(state, [&](const txn::LfsFile& file) {
+    add(root + objects::NameOfLfsFile(file.id), file.size);
+    return Ok();
+  }));
+  const std::string packs = objects + "/pack/";
+  if (!files.Exists(packs)) {
+    return size;
+  }
+  for (const std::string& name : QUORATE_TRY(files.List(packs))) {
+    if (const Result<std::uint64_t> bytes = files.FileSize(packs + name); bytes) {
+      add(packs + name, *bytes);
+      size.has_packs = true;
+    } else if (bytes.error().code() != Code::kNotFound) {
+      return bytes.error();
+    }
+  }
+  return size;
+}
+
+}  // namespace quorate::cluster

@@ -89,6 +89,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     node.h
     other_nodes.h
     own_identity.h
+    partition/changed_groups.h
     partition/group_link.h
     partition/group_survey.h
     partition/heartbeat_repeater.h

@@ -349,7 +349,8 @@ void ClusterServices::AddTasks() {
   maintaining_.Add("measure_replicas", round, [this] {
     const std::vector<PartitionId> closed =
         local_.repositories.ClosedSince(measured_closings_, Closings::kAll);
-    sizes_.Poll(base_.registry.List(), closed);
+    survey_.NoteChanged(sizes_.Poll(base_.registry.List(), closed));
+    survey_.NoteChanged(closed);
   });
   maintaining_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   maintaining_.Add("catch_up", round, [this] { return catch_up_.Poll(); });

@@ -337,6 +337,31 @@ std::vector<PartitionId> Catalog::ListFamily(PartitionId partition, std::size_t 
   return found;
 }
 
+PartitionId Catalog::FindFirstOrigin(PartitionId partition) const {
+  constexpr int kDepthMax = 1000;
+  const MutexLock lock(mutex_);
+  for (int depth = 0; depth < kDepthMax; ++depth) {
+    const auto name = names_.find(partition);
+    const PartitionId origin =
+        name == names_.end() ? PartitionId{} : records_.at(name->second).identity.forked_from;
+    if (origin == PartitionId{}) {
+      break;
+    }
+    partition = origin;
+  }
+  return partition;
+}
+
+std::vector<PartitionId> Catalog::ListIdsAfter(PartitionId partition, std::size_t count) const {
+  std::vector<PartitionId> ids;
+  const MutexLock lock(mutex_);
+  for (auto next = names_.upper_bound(partition); next != names_.end() && ids.size() < count;
+       ++next) {
+    ids.push_back(next->first);
+  }
+  return ids;
+}
+
 std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
   const MutexLock lock(mutex_);
   const auto found = records_.find(name);

@@ -115,6 +115,10 @@ class Catalog {
   }
   // At most `count` of its origins, its forks and their relatives, the closest first. Origins may have been deleted.
   std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
+  // The first origin of its family, which may have been deleted. Itself if it is no fork.
+  PartitionId FindFirstOrigin(PartitionId partition) const;
+  // The next `count` ids, ascending.
+  std::vector<PartitionId> ListIdsAfter(PartitionId partition, std::size_t count) const;
   // Those that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   // Takes no lock unless some record is unfinished.

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -11,12 +13,36 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kGroupSurveyTimeout(10);
+constexpr std::ptrdiff_t kSurveyedInOneCall = 5000;
+
+// The answer to kSurveyGroups: each report with its bytes, and those that it shares.
+using SizedReports = std::vector<std::pair<SurveyedGroup, std::pair<std::uint64_t, std::uint64_t>>>;
+
+std::string EncodeSizedReports(const std::vector<SurveyedGroup>& reports) {
+  SizedReports sized;
+  sized.reserve(reports.size());
+  for (const SurveyedGroup& report : reports) {
+    sized.emplace_back(report, std::pair(report.bytes, report.shared));
+  }
+  return EncodeFields(sized);
+}
+
+std::vector<SurveyedGroup> DecodeSizedReports(std::string_view answer) {
+  std::vector<SurveyedGroup> reports;
+  for (auto& [report, sizes] : DecodeFields<SizedReports>(answer).value_or(SizedReports())) {
+    report.bytes = sizes.first;
+    report.shared = sizes.second;
+    reports.push_back(std::move(report));
+  }
+  return reports;
+}
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
@@ -71,10 +97,14 @@ void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups) {
   for (SurveyedGroup& report : reports) {
     SurveyedGroup& known = groups[report.partition];
     const NodeId leader = report.leader.value != 0 ? report.leader : known.leader;
+    const std::uint64_t bytes = std::max(known.bytes, report.bytes);
+    const std::uint64_t shared = std::max(known.shared, std::min(report.shared, report.bytes));
     if (known.voters.empty() || report.known_at > known.known_at) {
       known = std::move(report);
     }
     known.leader = leader;
+    known.bytes = bytes;
+    known.shared = shared;
   }
 }
 
@@ -91,83 +121,148 @@ Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeI
                            group, ListOf(report.voters), ListOf(live), node.value));
 }
 
-std::vector<SurveyedGroup> GroupSurvey::ListHere() const {
-  std::vector<PartitionId> partitions = {kMetaPartition};
-  for (const auto& [name, record] : deps_.catalog.List()) {
-    partitions.push_back(record.partition);
-  }
-  std::vector<SurveyedGroup> reports;
-  for (const PartitionId id : partitions) {
-    if (const std::shared_ptr<Partition> open = deps_.registry.Find(id)) {
-      reports.push_back(ReportOpen(*open));
-      continue;
-    }
-    const Result<log::Member> stored = deps_.stores.logs->FindMember(deps_.records.StoredAs(id));
-    const auto members = stored ? consensus::ConfState::Decode(stored->conf_state)
-                                : Result<consensus::ConfState>(stored.error());
-    if (members) {
-      reports.push_back({.partition = id,
-                         .voters = DecidingNodes(*members),
-                         .learners = NodesOf(members->learners),
-                         .known_at = stored->conf_state_lsn});
-    }
-  }
-  return reports;
+std::vector<PartitionId> GroupSurvey::ListAll() const {
+  std::vector<PartitionId> all =
+      deps_.catalog.ListIdsAfter(kMetaPartition, std::numeric_limits<std::size_t>::max());
+  all.insert(all.begin(), kMetaPartition);
+  return all;
 }
 
-std::string GroupSurvey::Answer() const {
-  return EncodeFields(ListHere());
-}
-
-Groups GroupSurvey::Ask() const {
-  Groups groups;
-  MergeReports(ListHere(), groups);
-  for (const peer::PeerState& peer : deps_.links.Peers()) {
-    if (!peer.alive || peer.node == self()) {
-      continue;
-    }
-    const Result<std::string> answer =
-        internal::WaitForCall(deps_.links, peer.node, peer::Channel::kCalls, internal::kListGroups,
-                              "", kGroupSurveyTimeout);
-    auto reports = answer ? DecodeFields<std::vector<SurveyedGroup>>(*answer) : std::nullopt;
-    if (reports) {
-      MergeReports(*std::move(reports), groups);
-    }
-  }
-  return groups;
-}
-
-void GroupSurvey::AddSizes(Groups& groups) const {
-  const auto add = [&groups](const LocalRecords::Sizes& sizes) {
-    for (const auto& [partition, bytes] : sizes) {
-      if (const auto group = groups.find(partition); group != groups.end()) {
-        group->second.bytes = std::max(group->second.bytes, bytes);
-      }
-    }
-  };
-  add(deps_.records.sizes());
+std::vector<NodeId> GroupSurvey::ListOthers() const {
   std::vector<NodeId> others;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
     if (peer.alive && peer.node != self()) {
       others.push_back(peer.node);
     }
   }
-  for (auto& [node, answer] :
-       internal::CallAll(deps_.links, others, internal::kListSizes, "", kGroupSurveyTimeout)) {
-    const Result<std::string> sizes = answer.get();
-    if (const auto known = sizes ? DecodeFields<LocalRecords::Sizes>(*sizes) : std::nullopt) {
-      add(*known);
+  return others;
+}
+
+std::optional<SurveyedGroup> GroupSurvey::ReportHere(PartitionId partition) const {
+  if (partition != kMetaPartition && !deps_.catalog.FindName(partition)) {
+    return std::nullopt;
+  }
+  if (const std::shared_ptr<Partition> open = deps_.registry.Find(partition)) {
+    return ReportOpen(*open);
+  }
+  const Result<log::Member> stored =
+      deps_.stores.logs->FindMember(deps_.records.StoredAs(partition));
+  const auto members = stored ? consensus::ConfState::Decode(stored->conf_state)
+                              : Result<consensus::ConfState>(stored.error());
+  if (!members) {
+    return std::nullopt;
+  }
+  return SurveyedGroup{.partition = partition,
+                       .voters = DecidingNodes(*members),
+                       .learners = NodesOf(members->learners),
+                       .known_at = stored->conf_state_lsn};
+}
+
+std::vector<SurveyedGroup> GroupSurvey::ListHere(const std::vector<PartitionId>& partitions) const {
+  std::vector<SurveyedGroup> reports;
+  for (const PartitionId id : partitions) {
+    if (std::optional<SurveyedGroup> report = ReportHere(id)) {
+      report->bytes = deps_.records.SizeOf(id);
+      report->shared = deps_.records.SharedSizeOf(id);
+      reports.push_back(*std::move(report));
     }
   }
+  return reports;
+}
+
+Groups GroupSurvey::Ask() const {
+  return AskInPieces(ListAll());
+}
+
+Groups GroupSurvey::AskAbout(const std::set<PartitionId>& partitions) const {
+  return AskInPieces({partitions.begin(), partitions.end()});
+}
+
+Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const {
+  Groups groups;
+  std::vector<NodeId> others = ListOthers();
+  for (auto next = ascending.begin(); next != ascending.end();) {
+    const std::vector piece(next, next + std::min(kSurveyedInOneCall, ascending.end() - next));
+    next += std::ssize(piece);
+    internal::Answers answers = internal::CallAll(deps_.links, others, internal::kSurveyGroups,
+                                                  EncodeFields(piece), kGroupSurveyTimeout);
+    MergeReports(ListHere(piece), groups);
+    for (auto& [node, future] : answers) {
+      const Result<std::string> answer = future.get();
+      if (answer) {
+        MergeReports(DecodeSizedReports(*answer), groups);
+        continue;
+      }
+      std::erase(others, node);  // It must not cost a timeout for each piece.
+      if (internal::IsUnknownCall(answer)) {
+        MergeReports(AskEarlierRelease(node, ascending), groups);
+      }
+    }
+  }
+  for (auto& [partition, group] : groups) {
+    group.family = group.shared > 0 ? deps_.catalog.FindFirstOrigin(partition) : PartitionId{};
+  }
+  return groups;
+}
+
+std::vector<SurveyedGroup> GroupSurvey::AskEarlierRelease(
+    NodeId node, const std::vector<PartitionId>& ascending) const {
+  const auto ask = [this, node]<class Answer>(std::string_view method, Answer none) {
+    const Result<std::string> answer = internal::WaitForCall(
+        deps_.links, node, peer::Channel::kCalls, method, "", kGroupSurveyTimeout);
+    return answer ? DecodeFields<Answer>(*answer).value_or(none) : std::move(none);
+  };
+  std::vector<SurveyedGroup> reports = ask(internal::kListGroups, std::vector<SurveyedGroup>());
+  LocalRecords::Sizes sizes = ask(internal::kListSizes, LocalRecords::Sizes());
+  std::erase_if(reports, [&ascending](const SurveyedGroup& report) {
+    return !std::ranges::binary_search(ascending, report.partition);
+  });
+  for (SurveyedGroup& report : reports) {
+    report.bytes = sizes[report.partition];
+  }
+  return reports;
+}
+
+ChangedGroups GroupSurvey::ListChangedHere(const ChangeCursor& cursor) const {
+  ChangedGroups changed = changes_.Read(cursor);
+  if (changed.partitions) {
+    std::ranges::transform(deps_.registry.List(), std::back_inserter(*changed.partitions),
+                           &Partition::id);
+  }
+  return changed;
+}
+
+// A node that does not answer keeps its cursor, and reports its changes later.
+std::optional<std::set<PartitionId>> GroupSurvey::AskWhichChanged(Cursors& cursors) const {
+  internal::Answers answers;
+  for (const NodeId node : ListOthers()) {
+    answers.merge(internal::CallAll(deps_.links, {node}, internal::kListChangedGroups,
+                                    EncodeFields(cursors[node]), kGroupSurveyTimeout));
+  }
+  std::set<PartitionId> all;
+  bool is_complete = true;
+  const auto add = [&](NodeId node, const ChangedGroups& changed) {
+    cursors[node] = changed.cursor;
+    if (changed.partitions) {
+      all.insert(changed.partitions->begin(), changed.partitions->end());
+    } else {
+      is_complete = false;
+    }
+  };
+  add(self(), ListChangedHere(cursors[self()]));
+  for (auto& [node, future] : answers) {
+    if (const Result<std::string> answer = future.get(); answer) {
+      add(node, DecodeFields<ChangedGroups>(*answer).value_or(ChangedGroups()));
+    } else if (internal::IsUnknownCall(answer)) {
+      is_complete = false;
+    }
+  }
+  return is_complete ? std::optional(std::move(all)) : std::nullopt;
 }
 
 Status GroupSurvey::CheckCanLose(NodeId node) const {
-  std::vector<NodeId> alive = {self()};
-  for (const peer::PeerState& peer : deps_.links.Peers()) {
-    if (peer.alive) {
-      alive.push_back(peer.node);
-    }
-  }
+  std::vector<NodeId> alive = ListOthers();
+  alive.push_back(self());
   const Groups groups = Ask();
   if (const auto meta = groups.find(kMetaPartition); meta != groups.end()) {
     QUORATE_TRY(cluster::CheckCanLose(meta->second, "the catalog", node, alive));
@@ -189,8 +284,16 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
 }
 
 void GroupSurvey::Register(RpcServer& rpc) {
-  rpc.Handle({internal::kListGroups}, Pool::kRemote, [this](const Call&) { return Answer(); });
-  rpc.Handle({internal::kListSizes}, Pool::kRemote, [this](const Call&) { return AnswerSizes(); });
+  rpc.HandleFields<std::vector<PartitionId>>(
+      internal::kSurveyGroups, Pool::kRemote,
+      [this](const auto& partitions, NodeId) { return EncodeSizedReports(ListHere(partitions)); });
+  rpc.HandleFields<ChangeCursor>(
+      internal::kListChangedGroups, Pool::kRemote,
+      [this](const auto& cursor, NodeId) { return EncodeFields(ListChangedHere(cursor)); });
+  rpc.Handle({internal::kListGroups}, Pool::kRemote,
+             [this](const Call&) { return EncodeFields(ListHere(ListAll())); });
+  rpc.Handle({internal::kListSizes}, Pool::kRemote,
+             [this](const Call&) { return EncodeFields(deps_.records.sizes()); });
 }
 
 }  // namespace quorate::cluster

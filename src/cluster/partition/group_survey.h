@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +19,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/descriptors.h"
+#include "cluster/partition/changed_groups.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/rpc/rpc_server.h"
 #include "consensus/conf_state.h"
@@ -31,7 +34,9 @@ struct SurveyedGroup {
   std::vector<NodeId> learners{};
   NodeId leader{};  // That runs; 0 if the group has none.
   Lsn known_at{};   // Of reports about one group, that with the highest one has the members.
-  std::uint64_t bytes = 0;    // Of a large replica's objects. Only with AddSizes().
+  std::uint64_t bytes = 0;    // Of its largest replica. 0 if all are small.
+  std::uint64_t shared = 0;   // The part of them that a node with relatives stores only once.
+  PartitionId family{};       // Catalog::FindFirstOrigin(), if it shares anything.
   bool stays = false;         // Balancer moves none of its replicas.
   bool leader_stays = false;  // Balancer does not move its leadership.
 
@@ -73,15 +78,16 @@ class GroupSurvey {
   GroupSurvey(const GroupSurvey&) = delete;
   GroupSurvey& operator=(const GroupSurvey&) = delete;
 
-  // Answers the call kListGroups: the groups that have a replica here.
-  std::string Answer() const;
-
   // A group is missing if none of its replicas can be reached.
   Groups Ask() const;
-  // Answers the call kListSizes.
-  std::string AnswerSizes() const { return EncodeFields(deps_.records.sizes()); }
-  // Each of a group's replicas knows about how large all of them are. Nodes of earlier releases do not answer.
-  void AddSizes(Groups& groups) const;
+  Groups AskAbout(const std::set<PartitionId>& partitions) const;
+
+  // The groups that are open anywhere, or have changed since the last call with these cursors. Nothing: any may have.
+  using Cursors = std::map<NodeId, ChangeCursor>;
+  std::optional<std::set<PartitionId>> AskWhichChanged(Cursors& cursors) const;
+  // These replicas of this node were closed, or have another size.
+  void NoteChanged(const std::vector<PartitionId>& partitions) { changes_.Add(partitions); }
+
   // Of every group, as above.
   Status CheckCanLose(NodeId node) const;
 
@@ -89,10 +95,18 @@ class GroupSurvey {
   void Register(RpcServer& rpc);
 
  private:
-  std::vector<SurveyedGroup> ListHere() const;
+  std::vector<PartitionId> ListAll() const;
+  std::vector<NodeId> ListOthers() const;
+  std::optional<SurveyedGroup> ReportHere(PartitionId partition) const;
+  std::vector<SurveyedGroup> ListHere(const std::vector<PartitionId>& partitions) const;
+  ChangedGroups ListChangedHere(const ChangeCursor& cursor) const;
+  Groups AskInPieces(const std::vector<PartitionId>& ascending) const;
+  std::vector<SurveyedGroup> AskEarlierRelease(NodeId node,
+                                               const std::vector<PartitionId>& ascending) const;
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
+  GroupChangeLog changes_{deps_.env.random.Next() | 1};
 };
 
 }  // namespace quorate::cluster

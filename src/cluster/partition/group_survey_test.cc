@@ -51,5 +51,35 @@ TEST(GroupSurveyTest, TheLatestReportHasTheMembers) {
   EXPECT_EQ(group.leader, kTwo);
 }
 
+TEST(GroupSurveyTest, ANewReplicaWithoutDataDoesNotHideTheSize) {
+  constexpr PartitionId kId{2};
+  Groups groups;
+  MergeReports({{.partition = kId, .voters = {NodeId{1}}, .bytes = 9, .shared = 7}}, groups);
+  MergeReports({{.partition = kId, .voters = {NodeId{2}}, .known_at = Lsn{5}}}, groups);
+  EXPECT_EQ(groups.at(kId).bytes, 9U);
+  EXPECT_EQ(groups.at(kId).shared, 7U);
+}
+
+TEST(GroupChangeLogTest, AReaderGetsEachChangeOrLearnsOfTheGap) {
+  const std::vector first = {PartitionId{2}};
+  const std::vector second = {PartitionId{3}};
+  GroupChangeLog log(/*run=*/1);
+  log.Add(first);
+  const ChangeCursor cursor = log.Read({}).cursor;
+  log.Add(second);
+  EXPECT_EQ(log.Read(cursor).partitions, second);
+  EXPECT_EQ(log.Read(cursor).partitions, second) << "the answer may have been lost";
+
+  GroupChangeLog restarted(/*run=*/2);
+  restarted.Add(first);
+  EXPECT_EQ(restarted.Read(cursor).partitions, first);
+
+  log.Add(std::vector(GroupChangeLog::kKeptMax, PartitionId{4}));
+  const ChangedGroups gap = log.Read(cursor);
+  EXPECT_EQ(gap.partitions, std::nullopt);
+  log.Add(second);
+  EXPECT_EQ(log.Read(gap.cursor).partitions, second);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -35,7 +35,6 @@ void Balancer::Continue() {
   for (auto& [partition, group] : groups) {  // To the plans, a learner is a replica that moves.
     std::erase_if(group.learners, [this](NodeId node) { return deps_.roles.IsReadReplica(node); });
   }
-  deps_.survey.AddSizes(groups);
   const bool replica = MoveReplicas(groups);
   const bool leader = MoveLeader(groups);
   rests_until_ = replica || leader ? now : now + kRest;

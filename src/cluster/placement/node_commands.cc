@@ -212,7 +212,7 @@ Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
   }
   QUORATE_TRY(FindFullNode(move.from));
   QUORATE_TRY(FindFullNode(move.to));
-  Groups groups = deps_.survey.Ask();
+  const Groups groups = deps_.survey.AskAbout({partition});
   const auto group = groups.find(partition);
   if (group == groups.end()) {
     return deps_.catalog.FindName(partition)
@@ -220,7 +220,6 @@ Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
                        fmt::format("no replica of partition {} can be reached", partition.value))
                : Error(Code::kNotFound, fmt::format("there is no partition {}", partition.value));
   }
-  deps_.survey.AddSizes(groups);
   QUORATE_TRY(CheckMove(group->second, move));
   QUORATE_TRY(CheckTarget(group->second, move.to));
   return deps_.orders.Order(partition, move);
@@ -277,7 +276,6 @@ Result<NodeLoad> NodeCommands::DescribeLoad(NodeId node) const {
   QUORATE_TRY(FindNode(node));
   NodeLoad load{.replicas_can_move = deps_.roles.CountFree(node) >= deps_.nodes.replicas()};
   Groups groups = deps_.survey.Ask();
-  deps_.survey.AddSizes(groups);
   for (const auto& [partition, group] : groups) {
     const bool has_replica = partition != kMetaPartition && group.HasMember(node);
     load.replicas += has_replica ? 1 : 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 #include "cluster/common/replica_count.h"
 #include "cluster/common/replica_ids.h"
@@ -303,7 +304,11 @@ std::vector<NodeId> SetAsideReplicas::FindVoters(PartitionId partition) {
                : std::vector<NodeId>();
   }
   if (!groups_) {
-    groups_ = deps_.survey.Ask();
+    std::set<PartitionId> wanted;
+    for (const PartitionId number : deps_.records.SetAside()) {
+      wanted.insert(LocalRecords::PartitionOf(number));
+    }
+    groups_ = deps_.survey.AskAbout(wanted);
   }
   const auto group = groups_->find(partition);
   return group == groups_->end() ? std::vector<NodeId>() : group->second.voters;

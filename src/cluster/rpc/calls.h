@@ -274,6 +274,12 @@ inline constexpr std::string_view kListGroups = "list-groups/1";
 // How large the large replicas of the node are. Answer: LocalRecords::Sizes.
 inline constexpr std::string_view kListSizes = "list-sizes/1";
 
+// Both for a list of partitions. Releases up to 0.3.0 make and know only the two calls above.
+inline constexpr std::string_view kSurveyGroups = "list-groups/2";
+
+// Which groups are open, or have changed since a ChangeCursor. Answer: ChangedGroups (changed_groups.h).
+inline constexpr std::string_view kListChangedGroups = "list-changed-groups/1";
+
 // How much data the node has, and how much more it can take. Answer: a NodeSpace (node_capacity.h).
 inline constexpr std::string_view kFreeSpace = "room/1";
 

@@ -114,6 +114,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/descriptor_publisher.h
     placement/first_members.h
     placement/group_plan.h
+    placement/group_table.h
     placement/group_waker.h
     placement/hibernation.h
     placement/manual_moves.h
@@ -121,6 +122,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/member_plan.h
     placement/move_plan.h
     placement/node_commands.h
+    placement/node_loads.h
     placement/node_roles.h
     placement/placement.h
     placement/removal_waits.h
@@ -274,6 +276,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/descriptor_publisher.cc
     placement/first_members.cc
     placement/group_plan.cc
+    placement/group_table.cc
     placement/group_waker.cc
     placement/hibernation.cc
     placement/manual_moves.cc
@@ -281,6 +284,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/member_plan.cc
     placement/move_plan.cc
     placement/node_commands.cc
+    placement/node_loads.cc
     placement/node_roles.cc
     placement/placement.cc
     placement/removal_waits.cc

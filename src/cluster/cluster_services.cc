@@ -165,12 +165,16 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .records = base_.records,
                  .meta = local_.meta,
                  .survey = survey_,
+                 .catalog = local_.catalog,
                  .capacity = capacity_,
                  .orders = orders_,
                  .chosen = chosen_leaders_,
                  .roles = roles_,
                  .placement = placement_,
-                 .links = network_.links}),
+                 .links = network_.links,
+                 .round = base_.options.sync_interval,
+                 .moves_max = static_cast<std::size_t>(
+                     CountUnfinishedMax(base_.options.open_partitions_max))}),
       publisher_({.version = base_.version,
                   .registry = base_.registry,
                   .catalog = local_.catalog,
@@ -354,7 +358,7 @@ void ClusterServices::AddTasks() {
   });
   maintaining_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   maintaining_.Add("catch_up", round, [this] { return catch_up_.Poll(); });
-  maintaining_.Add("balance", round, [this] { balancer_.Continue(); });
+  maintaining_.Add("balance", soon, [this] { balancer_.Continue(); });
   maintaining_.Add("publish_members", round, [this] { return publisher_.Poll(); });
   maintaining_.Add("drop_removed_replicas", round, [this] { gc_.FollowDescriptors(); });
   maintaining_.Add("ask_if_removed", round, [this] { gc_.AskAboutRemoved(); });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "cluster/rpc/calls.h"
 
@@ -35,20 +36,30 @@ Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes) {
   return weights;
 }
 
-void NodeCapacity::AskOthers() {
+std::vector<env::Future<bool>> NodeCapacity::SendQuestions() {
+  std::vector<env::Future<bool>> answered;
   for (const peer::PeerState& peer : deps_.links.Peers()) {
     if (!peer.alive) {
       continue;
     }
-    deps_.links.Call(peer.node, peer::Channel::kCalls, std::string(internal::kFreeSpace), "",
-                     kCapacityTimeout,
-                     [heard = heard_, node = peer.node](const Result<std::string>& answer) {
-                       const auto space = answer ? DecodeFields<NodeSpace>(*answer) : std::nullopt;
-                       if (space) {
-                         const MutexLock lock(heard->mutex);
-                         heard->rooms.insert_or_assign(node, *space);
-                       }
-                     });
+    deps_.links.Call(
+        peer.node, peer::Channel::kCalls, std::string(internal::kFreeSpace), "", kCapacityTimeout,
+        [heard = heard_, node = peer.node,
+         done = answered.emplace_back().NewCallback()](const Result<std::string>& answer) mutable {
+          const auto space = answer ? DecodeFields<NodeSpace>(*answer) : std::nullopt;
+          if (space) {
+            const MutexLock lock(heard->mutex);
+            heard->rooms.insert_or_assign(node, *space);
+          }
+          std::move(done)(space.has_value());
+        });
+  }
+  return answered;
+}
+
+void NodeCapacity::Refresh() {
+  for (env::Future<bool>& answered : SendQuestions()) {
+    answered.get();
   }
 }
 

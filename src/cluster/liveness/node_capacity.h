@@ -1,13 +1,14 @@
 // NodeCapacity knows how much data each node of the cluster has, and how much more fits on its disks. Nodes
 // ask one another now and then.
 //
-// Safe from any thread. The space on this node's disks is that of DiskGuard's last sample, so nothing blocks.
+// Safe from any thread. The space on this node's disks is that of DiskGuard's last sample, so only Refresh() blocks.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "base/fields.h"
 #include "base/ids.h"
@@ -15,6 +16,7 @@
 #include "cluster/disk/disk_guard.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/rpc/rpc_server.h"
+#include "env/wait.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {
@@ -55,7 +57,9 @@ class NodeCapacity {
   NodeCapacity& operator=(const NodeCapacity&) = delete;
 
   // Every few seconds.
-  void AskOthers();
+  void AskOthers() { static_cast<void>(SendQuestions()); }
+  // The same, and waits for the answers.
+  void Refresh();
   // Answers the call kFreeSpace.
   std::string Answer() const { return EncodeFields(Here()); }
 
@@ -71,6 +75,7 @@ class NodeCapacity {
     NodeSpaceMap rooms QUORATE_GUARDED_BY(mutex);
   };
 
+  std::vector<env::Future<bool>> SendQuestions();
   NodeSpace Here() const;
 
   const Deps deps_;

@@ -37,7 +37,6 @@ struct SurveyedGroup {
   std::uint64_t bytes = 0;    // Of its largest replica. 0 if all are small.
   std::uint64_t shared = 0;   // The part of them that a node with relatives stores only once.
   PartitionId family{};       // Catalog::FindFirstOrigin(), if it shares anything.
-  bool stays = false;         // Balancer moves none of its replicas.
   bool leader_stays = false;  // Balancer does not move its leadership.
 
   bool HasMember(NodeId node) const {

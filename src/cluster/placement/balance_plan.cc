@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <string_view>
+#include <span>
+#include <utility>
 
 #include "cluster/liveness/node_capacity.h"
 
@@ -26,217 +28,385 @@ constexpr double kDifferenceLeft = 0.1;
 constexpr double kShareMin = 0.001;
 
 // Replicas below this size count as empty. Relief must not pass them from one full node to the next.
-constexpr std::uint64_t kReliefMargin = 1 << 20;
+constexpr std::uint64_t kSmallBytes = 1 << 20;
 
-// Of one node, or of one replica.
-struct Load {
-  double replicas = 0;
-  double data = 0;  // In replicas of average size, so that data and numbers count equally.
+// A node gets no further large replica while so much is on its way to it, or this part of its free space. Its
+// repairs wait in the same line.
+constexpr std::uint64_t kArrivingBytesMax = 512 << 20;
+constexpr std::uint64_t kArrivingPart = 10;
 
-  friend Load operator+(const Load& a, const Load& b) {
-    return {.replicas = a.replicas + b.replicas, .data = a.data + b.data};
-  }
-  friend Load operator-(const Load& a, const Load& b) {
-    return {.replicas = a.replicas - b.replicas, .data = a.data - b.data};
-  }
-};
-
-// Of all nodes, as they are.
-class Loads {
+// Weighs the loads of the nodes against each other, by the sums at its construction.
+class Scales {
  public:
-  Loads(const Groups& groups, const std::vector<BalancedNode>& nodes) {
-    NodeSpaceMap rooms;
-    for (const BalancedNode& node : nodes) {
-      rooms.emplace(node.node, NodeSpace{.held = 0, .spare = node.spare});
-      loads_.emplace(node.node, Load{});
-    }
+  using Sum = NodeLoads::Sum;
+
+  Scales(const NodeLoads& loads, const std::vector<BalancedNode>& nodes) {
     double replicas = 0;
     double bytes = 0;
-    const auto for_each = [&](auto&& use) {
-      for (const auto& [partition, group] : groups) {
-        for (const std::vector<NodeId>* members : {&group.voters, &group.learners}) {
-          for (const NodeId node : *members) {
-            if (partition != kMetaPartition && loads_.contains(node)) {
-              use(node, group);
-            }
-          }
-        }
-      }
-    };
-    for_each([&](NodeId node, const SurveyedGroup& group) {
-      rooms.at(node).held += group.bytes;
-      bytes += static_cast<double>(group.bytes);
-      ++replicas;
-    });
-    mean_bytes_ = bytes > 0 ? bytes / replicas : 1;
-    mean_replicas_ = replicas / static_cast<double>(std::max<std::size_t>(1, nodes.size()));
-    for_each([&](NodeId node, const SurveyedGroup& group) {
-      loads_.at(node) = loads_.at(node) + Of(group);
-    });
-    SetShares(rooms);
-  }
-
-  Load Of(const SurveyedGroup& group) const {
-    return {.replicas = 1, .data = static_cast<double>(group.bytes) / mean_bytes_};
-  }
-
-  // The sum over all nodes is lowest when each has its share.
-  double Cost(NodeId node, const Load& load) const {
-    return (load.replicas * load.replicas + load.data * load.data) / shares_.at(node);
-  }
-  double Cost() const {
-    double sum = 0;
-    for (const auto& [node, load] : loads_) {
-      sum += Cost(node, load);
+    for (const BalancedNode& node : nodes) {
+      const Sum sum = loads.Of(node.node);
+      rooms_.emplace(node.node, NodeSpace{.held = sum.bytes, .spare = node.spare});
+      replicas += static_cast<double>(sum.replicas);
+      bytes += static_cast<double>(sum.bytes);
     }
-    return sum;
+    const auto count = static_cast<double>(std::max<std::size_t>(1, nodes.size()));
+    unit_ = std::max(static_cast<double>(kSmallBytes), bytes / std::max(1.0, replicas));
+    mean_data_ = bytes / unit_ / count;
+    plenty_ = PlentyOfSpace(rooms_);
+    for (const BalancedNode& node : nodes) {
+      mean_size_ += SizeOf(node.node) / count;
+    }
   }
 
-  // By how much that falls when a replica moves. `begun`: it counts already on both nodes.
-  double Gain(const Load& replica, NodeId from, NodeId to, bool begun) const {
-    const Load& source = loads_.at(from);
-    const Load target = begun ? loads_.at(to) - replica : loads_.at(to);
-    return Cost(from, source) - Cost(from, source - replica) + Cost(to, target) -
-           Cost(to, target + replica);
+  // The node's part of replicas and data, 1 on average. It is the same before and after a move: what a node gives away
+  // becomes spare.
+  double ShareOf(NodeId node) const {
+    return std::max(kShareMin, SizeOf(node) / std::max(1.0, mean_size_));
   }
-  double GainNeeded(const Load& replica) const {
-    return kGainMin + replica.data * std::max(replica.data, 2 * kDifferenceLeft * mean_replicas_);
+
+  // Divided by their shares, the sum over all nodes is lowest when each has its share.
+  double Weigh(const Sum& load) const {
+    const auto replicas = static_cast<double>(load.replicas);
+    const double data = static_cast<double>(load.bytes) / unit_;
+    return replicas * replicas + data * data;
+  }
+
+  double GainNeeded(const Sum& copied) const {
+    const auto replicas = static_cast<double>(copied.replicas);
+    const double data = static_cast<double>(copied.bytes) / unit_;
+    return kGainMin * replicas * replicas + data * std::max(data, 2 * kDifferenceLeft * mean_data_);
   }
 
  private:
-  // Each node's part of replicas and data, 1 on average. It is the same before and after a move: what a
-  // node gives away becomes spare.
-  void SetShares(const NodeSpaceMap& rooms) {
-    const std::uint64_t plenty = PlentyOfSpace(rooms);
-    double sum = 0;
-    for (const auto& [node, space] : rooms) {
-      const std::uint64_t size = space.spare ? std::min(plenty, space.held + *space.spare) : plenty;
-      shares_[node] = static_cast<double>(size);
-      sum += static_cast<double>(size);
-    }
-    for (auto& [node, share] : shares_) {
-      share = std::max(kShareMin, share * static_cast<double>(rooms.size()) / std::max(1.0, sum));
-    }
+  double SizeOf(NodeId node) const {
+    const NodeSpace& space = rooms_.at(node);
+    return static_cast<double>(std::min(plenty_, space.held + space.spare.value_or(plenty_)));
   }
 
-  std::map<NodeId, Load> loads_;
-  std::map<NodeId, double> shares_;
-  double mean_bytes_ = 1;     // Of a replica.
-  double mean_replicas_ = 0;  // Of a node.
+  NodeSpaceMap rooms_;
+  std::uint64_t plenty_ = 0;
+  double unit_ = 1;  // The bytes of an average replica, so that data and numbers count equally.
+  double mean_data_ = 0;  // Of a node, in these units.
+  double mean_size_ = 0;  // Of a node's disks.
 };
 
 class ReplicaPlanner {
  public:
-  ReplicaPlanner(const Groups& groups, const std::vector<BalancedNode>& nodes, std::size_t replicas)
-      : groups_(groups), loads_(groups, nodes), replicas_(replicas) {
-    for (const BalancedNode& node : nodes) {
-      nodes_.emplace(node.node, &node);
+  ReplicaPlanner(GroupTable& table, const BalanceRound& round)
+      : table_(table), loads_(table.loads()), round_(round), scales_(loads_, round.nodes) {
+    for (const BalancedNode& node : round.nodes) {
+      const auto first = std::ranges::find(round.nodes, node.zone, &BalancedNode::zone);
+      nodes_.emplace(node.node, Place{.node = &node,
+                                      .zone = first - round.nodes.begin(),
+                                      .share = scales_.ShareOf(node.node),
+                                      .load = loads_.Of(node.node)});
+    }
+  }
+  ~ReplicaPlanner() {
+    for (; !tried_.empty(); tried_.pop_back()) {
+      const Tried& last = tried_.back();
+      if (last.added) {
+        loads_.Remove(*last.group, last.node);
+      } else {
+        loads_.Add(*last.group, last.node);
+      }
     }
   }
 
-  std::optional<ReplicaMove> Run() {
-    for (const auto& [partition, group] : groups_) {
-      if (partition != kMetaPartition && MayMove(group) && !group.learners.empty()) {
-        Consider(group, group.learners.front(), /*begun=*/true);
+  ReplicaPlanner(const ReplicaPlanner&) = delete;
+  ReplicaPlanner& operator=(const ReplicaPlanner&) = delete;
+
+  BalancePlan Run() {
+    // Their learners go first, so that the files of a family count as arriving.
+    for (const ReplicaMove& move : round_.moving) {
+      if (const SurveyedGroup& group = table_.groups().at(move.partition);
+          group.HasMember(move.move.to)) {
+        Try(group, move.move.to, /*adds=*/false);
       }
     }
-    for (const auto& [partition, group] : groups_) {
-      if (best_ && best_gain_.begun) {
-        break;  // One at a time.
-      }
-      if (partition == kMetaPartition || !MayMove(group) || !group.learners.empty()) {
-        continue;
-      }
-      const std::uint64_t needed = group.bytes + (CountFull(group.voters) > 0 ? kReliefMargin : 0);
-      for (const auto& [to, node] : nodes_) {
-        if (!group.HasMember(to) && !node->is_full && (!node->spare || needed < *node->spare)) {
-          Consider(group, to, /*begun=*/false);
-        }
+    for (const ReplicaMove& move : round_.moving) {
+      Assume(table_.groups().at(move.partition), move.move);
+    }
+    ContinueBegun();
+    std::vector<std::pair<Gain, Bundle>> wanted;
+    for (Bundle& bundle : ListBundles()) {
+      if (const std::optional<Choice> choice = Choose(bundle)) {
+        wanted.emplace_back(choice->gain, std::move(bundle));
       }
     }
-    return best_;
+    std::ranges::stable_sort(wanted, std::greater<>(), &std::pair<Gain, Bundle>::first);
+    for (const auto& [gain, bundle] : wanted) {
+      // The earlier moves have changed the loads.
+      const bool is_free = std::ranges::all_of(bundle, [this](auto* one) { return MayMove(*one); });
+      if (const std::optional<Choice> choice = is_free ? Choose(bundle) : std::nullopt) {
+        TakeUnlessBusy(bundle, *choice);
+      }
+    }
+    return std::move(plan_);
   }
 
  private:
+  // Groups with the same voters, whose replicas would move together.
+  using Bundle = std::vector<const SurveyedGroup*>;
+
+  // A node, as it will be after all moves so far.
+  struct Place {
+    const BalancedNode* node;
+    std::ptrdiff_t zone = 0;
+    double share = 1;
+    NodeLoads::Sum load{};
+    std::size_t moves = 0;
+    std::uint64_t arriving = 0;  // Bytes.
+    std::uint64_t leaving = 0;
+    std::uint64_t reserved = 0;  // What arrives, with the most that small replicas can have.
+  };
   // Compared field by field.
   struct Gain {
-    bool begun = false;
     bool relieves = false;
     int zones = 0;
-    double balance = 0;     // Beyond what is needed.
-    bool follower = false;  // The replica that goes does not lead.
+    bool frees_data = false;  // Only for relief.
+    double balance = 0;       // Beyond what is needed.
+    bool follower = false;    // The replica that goes does not lead.
 
     friend auto operator<=>(const Gain&, const Gain&) = default;
+  };
+  struct Choice {
+    MemberMove move;
+    Gain gain;
+    std::uint64_t cost = 0;
+  };
+  struct Source {
+    const Place* place;
+    std::uint64_t freed = 0;
+    double gain = 0;
+  };
+  struct Tried {
+    const SurveyedGroup* group;
+    NodeId node;
+    bool added = false;
   };
 
   bool MayMove(const SurveyedGroup& group) const {
     const auto runs = [this](NodeId node) { return nodes_.contains(node); };
-    return !group.stays && group.voters.size() == replicas_ &&
-           std::ranges::all_of(group.voters, runs) && std::ranges::all_of(group.learners, runs) &&
-           CountFull(group.learners) == 0;
+    return group.voters.size() == round_.replicas && !taken_.contains(group.partition) &&
+           !round_.staying.contains(group.partition) && std::ranges::all_of(group.voters, runs) &&
+           std::ranges::all_of(group.learners, runs) && CountFull(group.learners) == 0;
   }
 
   std::size_t CountFull(const std::vector<NodeId>& nodes) const {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(nodes, [this](NodeId node) { return nodes_.at(node)->is_full; }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        nodes, [this](NodeId node) { return nodes_.at(node).node->is_full; }));
+  }
+
+  // Returns by how many bytes the node's load changes.
+  std::uint64_t Try(const SurveyedGroup& group, NodeId node, bool adds) {
+    const std::uint64_t before = loads_.Of(node).bytes;
+    if (adds) {
+      loads_.Add(group, node);
+    } else {
+      loads_.Remove(group, node);
+    }
+    tried_.push_back({.group = &group, .node = node, .added = adds});
+    const NodeLoads::Sum after = loads_.Of(node);
+    if (const auto place = nodes_.find(node); place != nodes_.end()) {
+      place->second.load = after;
+    }
+    return adds ? after.bytes - before : before - after.bytes;
+  }
+
+  // The source may be a node that does not run.
+  void Assume(const SurveyedGroup& group, const MemberMove& move) {
+    taken_.insert(group.partition);
+    Place& to = nodes_.at(move.to);
+    const std::uint64_t cost = Try(group, move.to, /*adds=*/true);
+    ++to.moves;
+    to.arriving += cost;
+    to.reserved += group.bytes > 0 ? cost : kSmallBytes;
+    const std::uint64_t freed = Try(group, move.from, /*adds=*/false);
+    if (const auto from = nodes_.find(move.from); from != nodes_.end()) {
+      ++from->second.moves;
+      from->second.leaving += freed;
+    }
+  }
+
+  void Take(const Bundle& bundle, const MemberMove& move) {
+    for (const SurveyedGroup* group : bundle) {
+      Assume(*group, move);
+      plan_.moves.push_back({.partition = group->partition, .move = move});
+    }
+  }
+
+  // A busy node is not passed over for the next best, from which the replica would have to move again.
+  void TakeUnlessBusy(const Bundle& bundle, const Choice& choice) {
+    const Place& to = nodes_.at(choice.move.to);
+    const std::uint64_t arriving_max =
+        std::min(kArrivingBytesMax, to.node->spare.value_or(~std::uint64_t{0}) / kArrivingPart);
+    const bool is_large = choice.cost >= kSmallBytes;
+    if (std::max(to.moves, nodes_.at(choice.move.from).moves) >= round_.moves_max ||
+        (is_large && to.arriving > arriving_max) ||
+        (!round_.knows_space && (is_large || choice.gain.relieves))) {
+      plan_.has_more = true;
+    } else {
+      Take(bundle, choice.move);
+    }
+  }
+
+  // Such a move ends unless it makes things worse: its data is copied already.
+  void ContinueBegun() {
+    for (const PartitionId id : round_.candidates) {
+      const SurveyedGroup* const group = table_.Find(id);
+      if (group == nullptr || group->learners.empty() || !MayMove(*group)) {
+        continue;
+      }
+      const NodeId to = group->learners.front();
+      Try(*group, to, /*adds=*/false);
+      const Cargo cargo(*group);
+      std::optional<Choice> best;
+      Consider(*group, cargo, ListSources(*group, cargo), nodes_.at(to), best);
+      if (best) {
+        Take({group}, best->move);
+      } else {
+        Try(*group, to, /*adds=*/true);
+      }
+    }
+  }
+
+  std::vector<Bundle> ListBundles() const {
+    std::vector<Bundle> bundles;
+    std::set<PartitionId> families;
+    for (const PartitionId id : round_.candidates) {
+      const SurveyedGroup* const group = table_.Find(id);
+      if (group == nullptr || !group->learners.empty() || !MayMove(*group)) {
+        continue;
+      }
+      bundles.push_back({group});
+      if (round_.knows_space && group->shared > 0 && families.insert(group->family).second) {
+        AddBundlesOf(group->family, bundles);
+      }
+    }
+    return bundles;
+  }
+
+  // Half of them is for a family that outweighs all else on its nodes.
+  void AddBundlesOf(PartitionId family, std::vector<Bundle>& bundles) const {
+    std::map<std::vector<NodeId>, Bundle> by_voters;
+    for (const PartitionId id : table_.family(family)) {
+      if (const SurveyedGroup& group = table_.groups().at(id);
+          group.learners.empty() && MayMove(group)) {
+        by_voters[group.voters].push_back(&group);
+      }
+    }
+    for (const auto& [voters, all] : by_voters) {
+      for (const std::ptrdiff_t count : {std::ssize(all), std::ssize(all) / 2}) {
+        if (count > 1) {
+          bundles.emplace_back(all.begin(), all.begin() + count);
+        }
+      }
+    }
+  }
+
+  std::optional<Choice> Choose(const Bundle& bundle) const {
+    Cargo cargo;
+    for (const SurveyedGroup* group : bundle) {
+      cargo.Add(*group);
+    }
+    const SurveyedGroup& first = *bundle.front();
+    const std::vector<Source> sources = ListSources(first, cargo);
+    std::optional<Choice> best;
+    for (const auto& [node, to] : nodes_) {
+      if (!first.HasMember(node) && !to.node->is_full) {
+        Consider(first, cargo, sources, to, best);
+      }
+    }
+    return best;
+  }
+
+  std::vector<Source> ListSources(const SurveyedGroup& group, const Cargo& cargo) const {
+    std::vector<Source> sources;
+    sources.reserve(group.voters.size());
+    for (const NodeId voter : group.voters) {
+      const Place& from = nodes_.at(voter);
+      const std::uint64_t freed = loads_.Frees(cargo, voter);
+      const NodeLoads::Sum after{from.load.replicas - cargo.replicas(), from.load.bytes - freed};
+      sources.push_back({.place = &from,
+                         .freed = freed,
+                         .gain = (scales_.Weigh(from.load) - scales_.Weigh(after)) / from.share});
+    }
+    return sources;
   }
 
   // Each pair of voters in one zone costs more than a voter in a leader zone is worth.
-  int ScoreZones(const std::vector<NodeId>& nodes) const {
-    std::map<std::string_view, int> voters;
+  static int ScoreZones(std::span<const Source> voters, const Place* without, const Place& with) {
     int pairs = 0;
-    for (const NodeId node : nodes) {
-      pairs += voters[nodes_.at(node)->zone]++;
+    bool leads = with.node->in_leader_zone;
+    for (const Source& voter : voters) {
+      if (voter.place != without) {
+        pairs += voter.place->zone == with.zone ? 1 : 0;
+        leads = leads || voter.place->node->in_leader_zone;
+      }
     }
-    const auto leads = [this](NodeId node) { return nodes_.at(node)->in_leader_zone; };
-    return (std::ranges::any_of(nodes, leads) ? 1 : 0) - 2 * pairs;
+    return (leads ? 1 : 0) - 2 * pairs;
   }
 
-  // A move that has begun ends unless it makes things worse: its data is copied already.
-  void Consider(const SurveyedGroup& group, NodeId to, bool begun) {
-    const Load replica = loads_.Of(group);
-    const double needed = begun ? 0 : loads_.GainNeeded(replica);
-    const std::size_t full = CountFull(group.voters);
-    const bool refuses_pushes = full > group.voters.size() / 2;
-    for (const NodeId from : group.voters) {
-      const bool relieves = nodes_.at(from)->is_full;
-      if (full > 0 && !relieves) {
-        continue;  // The group needs its replicas that have space.
+  void Consider(const SurveyedGroup& group, const Cargo& cargo, std::span<const Source> voters,
+                const Place& to, std::optional<Choice>& best) const {
+    const bool begun = !group.learners.empty();
+    const auto full =
+        std::ranges::count_if(voters, [](auto& one) { return one.place->node->is_full; });
+    const std::uint64_t cost = loads_.Costs(cargo, to.node->node);
+    const std::uint64_t room = to.reserved + cost + (full > 0 ? kSmallBytes : 0);
+    if (!begun && room >= to.node->spare.value_or(~std::uint64_t{0})) {
+      return;
+    }
+    const NodeLoads::Sum after{to.load.replicas + cargo.replicas(), to.load.bytes + cost};
+    const double loss = (scales_.Weigh(after) - scales_.Weigh(to.load)) / to.share +
+                        (begun ? 0 : scales_.GainNeeded({cargo.replicas(), cost}));
+    for (const Source& source : voters) {
+      const Place& from = *source.place;
+      const bool relieves = from.node->is_full;
+      // The group needs its replicas that have space. One large replica may be enough for a full node, and the other
+      // full nodes need the same room.
+      if (relieves ? !begun && from.leaving >= kSmallBytes : full > 0) {
+        continue;
       }
-      std::vector<NodeId> after = group.voters;
-      std::ranges::replace(after, from, to);
-      const Gain gain{.begun = begun,
-                      .relieves = relieves,
-                      .zones = ScoreZones(after) - ScoreZones(group.voters),
-                      .balance = loads_.Gain(replica, from, to, begun) - needed,
-                      .follower = group.leader != from};
-      const bool better = relieves ? gain.zones >= 0 || refuses_pushes
+      const Gain gain{.relieves = relieves,
+                      .zones = ScoreZones(voters, &from, to) - ScoreZones(voters, &from, from),
+                      .frees_data = relieves && source.freed >= kSmallBytes,
+                      .balance = source.gain - loss,
+                      .follower = group.leader != from.node->node};
+      const bool better = relieves ? gain.zones >= 0 || full > std::ssize(voters) / 2
                                    : gain.zones > 0 || (gain.zones == 0 && gain.balance > 0);
-      if (better && (!best_ || gain > best_gain_)) {
-        best_ = ReplicaMove{.partition = group.partition, .move = {.from = from, .to = to}};
-        best_gain_ = gain;
+      if (better && (!best || gain > best->gain)) {
+        best = Choice{
+            .move = {.from = from.node->node, .to = to.node->node}, .gain = gain, .cost = cost};
       }
     }
   }
 
-  const Groups& groups_;
-  const Loads loads_;
-  const std::size_t replicas_;
-  std::map<NodeId, const BalancedNode*> nodes_;  // Those that run.
-  std::optional<ReplicaMove> best_;
-  Gain best_gain_;
+  const GroupTable& table_;
+  NodeLoads& loads_;
+  const BalanceRound& round_;
+  const Scales scales_;
+  std::map<NodeId, Place> nodes_;  // Those that run.
+  std::vector<Tried> tried_;       // The changes of loads_.
+  std::set<PartitionId> taken_;    // The groups that move.
+  BalancePlan plan_;
 };
 
 }  // namespace
 
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes) {
-  return Loads(groups, nodes).Cost();
+  const NodeLoads loads(groups);
+  const Scales scales(loads, nodes);
+  double sum = 0;
+  for (const BalancedNode& node : nodes) {
+    sum += scales.Weigh(loads.Of(node.node)) / scales.ShareOf(node.node);
+  }
+  return sum;
 }
 
-std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
-                                           const std::vector<BalancedNode>& nodes,
-                                           std::size_t replicas) {
-  return ReplicaPlanner(groups, nodes, replicas).Run();
+BalancePlan PlanReplicaMoves(GroupTable& table, const BalanceRound& round) {
+  return round.nodes.size() > round.replicas ? ReplicaPlanner(table, round).Run() : BalancePlan();
 }
 
 std::optional<LeaderMove> PlanLeaderMove(const Groups& groups,

@@ -1,4 +1,4 @@
-// Decides which replica and which leadership should move next, so that the nodes have about as much data,
+// Decides which replicas and which leadership should move next, so that the nodes have about as much data,
 // as many replicas and as many leaderships, and the replicas of a group are in different zones.
 //
 // Every step makes the cluster better by the same measure: a more even spread of a group over the zones first, then a voter in a
@@ -8,16 +8,21 @@
 // Relief comes before all that: a replica on a full node moves to any node on which it fits. That never fills its target,
 // so these steps end too. They spread a group less evenly only if it cannot take pushes otherwise.
 //
+// A single fork frees little, so the replicas of a family that have the same voters may also move together.
+//
 // Pure. The node that leads the meta partition asks.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
 #include "cluster/partition/group_survey.h"
+#include "cluster/placement/group_table.h"
 #include "cluster/placement/member_plan.h"
 
 namespace quorate::cluster {
@@ -43,11 +48,28 @@ struct ReplicaMove {
 // little lowers it. Without the catalog.
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
 
-// `nodes` are those that run and should have replicas. Only groups with `replicas` voters, all among these nodes, are
-// touched. A move that has begun comes first: its new replica is in the group, and does not vote yet.
-std::optional<ReplicaMove> PlanReplicaMove(const Groups& groups,
-                                           const std::vector<BalancedNode>& nodes,
-                                           std::size_t replicas);
+struct BalanceRound {
+  // Those that run and should have replicas. Only groups with `replicas` voters, all among these nodes, are touched.
+  std::vector<BalancedNode> nodes{};
+  std::size_t replicas = kDefaultReplicas;
+  // The plan looks only at these groups and their families.
+  std::set<PartitionId> candidates{};
+  std::set<PartitionId> staying{};
+  // They count as if they had ended.
+  std::vector<ReplicaMove> moving{};
+  // A node that gives and takes so many replicas gets no further move.
+  std::size_t moves_max = 1;
+  // False: the free space of the nodes may be out of date, so only small replicas move, and none for relief.
+  bool knows_space = true;
+};
+
+struct BalancePlan {
+  std::vector<ReplicaMove> moves{};
+  bool has_more = false;  // Some had to wait.
+};
+
+// A group that has a learner comes first: its move has begun. `table` is unchanged afterwards.
+BalancePlan PlanReplicaMoves(GroupTable& table, const BalanceRound& round);
 
 struct LeaderMove {
   PartitionId partition;

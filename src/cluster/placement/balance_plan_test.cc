@@ -10,6 +10,7 @@
 #include <set>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/testing/plan_all.h"
 
 namespace quorate::cluster {
 namespace {
@@ -59,19 +60,11 @@ class Cluster {
   void ComeToRest() {
     int moves = 0;
     const int moves_max = static_cast<int>(groups_.size() * kDefaultReplicas * 3 + 10);
-    while (const std::optional<ReplicaMove> move =
-               PlanReplicaMove(Report(), Running(), kDefaultReplicas)) {
-      ASSERT_LT(++moves, moves_max) << "it never ends";
-      GroupState& group = groups_[move->partition.value - 2];
-      const std::size_t zones = ZonesOf(group);
-      const double before = Imbalance(Report(), Running());
-      const bool begun = !group.members.learners.empty();
-      group.move = move->move;
-      Settle(group);
-      group.move.reset();
-      copied_ += begun ? 0 : bytes_[move->partition.value - 2];
-      if (ZonesOf(group) == zones && !begun) {
-        ASSERT_LT(Imbalance(Report(), Running()), before) << "a step for the worse";
+    for (int before = -1; before != moves;) {
+      before = moves;
+      for (const ReplicaMove& move : PlanForAll(Report(), Running(), kDefaultReplicas)) {
+        ASSERT_LT(++moves, moves_max) << "it never ends";
+        Carry(move);
       }
     }
     for (GroupState& group : groups_) {
@@ -156,6 +149,20 @@ class Cluster {
   std::vector<GroupState>& groups() { return groups_; }
 
  private:
+  void Carry(const ReplicaMove& move) {
+    GroupState& group = groups_[move.partition.value - 2];
+    const std::size_t zones = ZonesOf(group);
+    const double before = Imbalance(Report(), Running());
+    const bool begun = !group.members.learners.empty();
+    group.move = move.move;
+    Settle(group);
+    group.move.reset();
+    copied_ += begun ? 0 : bytes_[move.partition.value - 2];
+    if (ZonesOf(group) == zones && !begun) {
+      ASSERT_LT(Imbalance(Report(), Running()), before) << "a step for the worse";
+    }
+  }
+
   MemberPlan Plan(GroupState group) const {
     group.may_lead = {alive_.begin(), alive_.end()};
     return PlanMembers(group,
@@ -303,16 +310,16 @@ TEST(BalancePlanTest, WhatAPersonHasMovedStays) {
   Groups groups;
   for (std::uint64_t id = 2; id < 6; ++id) {
     groups[PartitionId{id}] = {.partition = PartitionId{id},
-                               .voters = {NodeId{1}, NodeId{2}, NodeId{3}},
-                               .stays = id != 4};
+                               .voters = {NodeId{1}, NodeId{2}, NodeId{3}}};
   }
   const std::vector<BalancedNode> nodes = {
       {.node = NodeId{1}}, {.node = NodeId{2}}, {.node = NodeId{3}}, {.node = NodeId{4}}};
-  const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes, kDefaultReplicas);
-  ASSERT_TRUE(move);
-  EXPECT_EQ(move->partition, PartitionId{4});
-  groups[PartitionId{4}].stays = true;
-  EXPECT_FALSE(PlanReplicaMove(groups, nodes, kDefaultReplicas));
+  std::set staying = {PartitionId{2}, PartitionId{3}, PartitionId{5}};
+  const std::vector<ReplicaMove> moves = PlanForAll(groups, nodes, kDefaultReplicas, staying);
+  ASSERT_EQ(moves.size(), 1U);
+  EXPECT_EQ(moves.front().partition, PartitionId{4});
+  staying.insert(PartitionId{4});
+  EXPECT_TRUE(PlanForAll(groups, nodes, kDefaultReplicas, staying).empty());
 }
 
 TEST(BalancePlanTest, ALeadershipStaysWhileAReplicaOfItsGroupMoves) {
@@ -443,10 +450,9 @@ TEST(LeaderZonesTest, AReplicaMovesThere) {
       {partition, {.partition = partition, .voters = {NodeId{1}, NodeId{2}, NodeId{3}}}}};
   std::vector<BalancedNode> nodes = {
       {NodeId{1}, "a"}, {NodeId{2}, "b"}, {NodeId{3}, "c"}, {NodeId{4}, "d"}};
-  EXPECT_FALSE(PlanReplicaMove(groups, nodes, kDefaultReplicas));
+  EXPECT_TRUE(PlanForAll(groups, nodes, kDefaultReplicas).empty());
   nodes.back().in_leader_zone = true;
-  EXPECT_EQ(PlanReplicaMove(groups, nodes, kDefaultReplicas).value_or(ReplicaMove()).move.to,
-            NodeId{4});
+  EXPECT_EQ(PlanForAll(groups, nodes, kDefaultReplicas).at(0).move.to, NodeId{4});
 }
 
 TEST(BalancePlanTest, NoZoneKeepsThreeOfFiveVoters) {
@@ -459,11 +465,8 @@ TEST(BalancePlanTest, NoZoneKeepsThreeOfFiveVoters) {
                           {.partition = partition,
                            .voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}}}}};
 
-  const std::optional<ReplicaMove> move = PlanReplicaMove(groups, nodes, 5);
-
-  ASSERT_TRUE(move);
-  EXPECT_LE(move->move.from, NodeId{3});
-  EXPECT_FALSE(PlanReplicaMove(groups, nodes, 3)) << "the group is about to shrink";
+  EXPECT_LE(PlanForAll(groups, nodes, 5).at(0).move.from, NodeId{3});
+  EXPECT_TRUE(PlanForAll(groups, nodes, 3).empty()) << "the group is about to shrink";
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/placement/move_plan.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 
@@ -12,78 +11,166 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kBalancerTimeout(10);
-// Asking every node about every group costs something, so a balanced cluster is asked seldom.
+// Asking every node about its open groups costs something, so a balanced cluster is asked seldom.
 constexpr std::chrono::seconds kRest(60);
-constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all groups.
+constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all open groups.
+constexpr std::size_t kVerifiedInOneRound = 200;
 
 }  // namespace
 
 void Balancer::Continue() {
   if (!deps_.meta.status().leading) {
+    state_ = {};
     return;
   }
-  std::vector<BalancedNode> nodes = deps_.roles.ListToBalance();
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  ManualMoves::Moves orders = deps_.orders.List();
-  if (nodes.size() < 2 || (nodes == nodes_ && orders == orders_ && now < rests_until_)) {
+  if (NoteChanges()) {
+    state_.planner.ReconsiderAll();
+    state_.rests_until = now;
+  }
+  const bool has_work = state_.planner.HasWork();
+  if (state_.nodes.size() < 2 || (!has_work && now < state_.rests_until)) {
     return;
   }
-  nodes_ = std::move(nodes);
-  orders_ = std::move(orders);
-  deps_.orders.Forget();
-  Groups groups = deps_.survey.Ask();
-  for (auto& [partition, group] : groups) {  // To the plans, a learner is a replica that moves.
-    std::erase_if(group.learners, [this](NodeId node) { return deps_.roles.IsReadReplica(node); });
+  if (now >= state_.next_round) {
+    deps_.orders.Forget();
+    Groups led = SurveyChanged();
+    deps_.capacity.Refresh();  // Afterwards, so that it counts each copy that has ended.
+    MoveReplicas(/*is_round=*/true);
+    const bool goes_on = MoveLeader(std::move(led)) || state_.planner.HasWork();
+    state_.next_round = deps_.env.clock.Monotonic() + deps_.round;
+    state_.rests_until = goes_on ? now : now + kRest;
+  } else if (has_work) {
+    Survey(ListMoving());
+    MoveReplicas(/*is_round=*/false);
   }
-  const bool replica = MoveReplicas(groups);
-  const bool leader = MoveLeader(groups);
-  rests_until_ = replica || leader ? now : now + kRest;
 }
 
-std::vector<BalancedNode> Balancer::NodesWithRooms() const {
-  const NodeSpaceMap rooms = deps_.capacity.List();
-  std::vector<BalancedNode> nodes = nodes_;
-  for (BalancedNode& node : nodes) {
-    if (const auto space = rooms.find(node.node); space != rooms.end()) {
-      node.spare = space->second.spare;
+bool Balancer::NoteChanges() {
+  const auto update = [](auto& known, auto present) {
+    return std::exchange(known, present) != present;
+  };
+  const bool nodes = update(state_.nodes, deps_.roles.ListToBalance());
+  const bool orders = update(state_.orders, deps_.orders.List());
+  const bool replicas = update(state_.replicas, deps_.roles.replicas());
+  return nodes || orders || replicas;
+}
+
+std::set<PartitionId> Balancer::ListMoving() const {
+  std::set<PartitionId> moving = state_.planner.ListBegun();
+  for (const auto& [partition, move] : state_.orders) {
+    if (move != kEndedMove) {
+      moving.insert(partition);
     }
   }
-  return nodes;
+  return moving;
 }
 
-bool Balancer::MoveReplicas(const Groups& groups) {
-  const MovePlan plan =
-      PlanMoves(groups, NodesWithRooms(), orders_, moving_, deps_.roles.replicas());
+// A survey misses the groups whose nodes do not answer, and a node that crashes forgets its last changes. So each round
+// also asks about the next few of all groups that the catalog or the planner has.
+void Balancer::AddNextToVerify(std::set<PartitionId>& partitions) {
+  const std::vector<PartitionId> next =
+      deps_.catalog.ListIdsAfter(state_.verified, kVerifiedInOneRound);
+  partitions.insert(next.begin(), next.end());
+  const bool is_last = next.size() < kVerifiedInOneRound;
+  const Groups& known = state_.planner.groups();
+  const auto end = is_last ? known.end() : known.upper_bound(next.back());
+  for (auto one = known.upper_bound(state_.verified); one != end; ++one) {
+    partitions.insert(one->first);
+  }
+  state_.verified = is_last ? PartitionId{} : next.back();
+}
+
+// This and the next two return the groups that have a leader.
+Groups Balancer::SurveyChanged() {
+  const bool is_first = state_.cursors.empty();
+  const std::optional<std::set<PartitionId>> changed = deps_.survey.AskWhichChanged(state_.cursors);
+  std::set<PartitionId> partitions = ListMoving();
+  AddNextToVerify(partitions);
+  if (changed && !is_first) {
+    partitions.insert(changed->begin(), changed->end());
+    return Survey(partitions);
+  }
+  ForgetDeleted(partitions);
+  Groups led = Learn(deps_.survey.Ask());
+  if (is_first) {
+    state_.planner.ReconsiderAll();
+  }
+  return led;
+}
+
+Groups Balancer::Survey(const std::set<PartitionId>& partitions) {
+  Groups led = Learn(deps_.survey.AskAbout(partitions));
+  ForgetDeleted(partitions);
+  return led;
+}
+
+Groups Balancer::Learn(Groups groups) {
+  Groups led;
+  for (; !groups.empty(); groups.erase(groups.begin())) {
+    SurveyedGroup& group = groups.begin()->second;
+    // To the plans, a learner is a replica that moves.
+    std::erase_if(group.learners, [this](NodeId node) { return deps_.roles.IsReadReplica(node); });
+    if (group.leader != NodeId{}) {
+      led.emplace(group.partition, group);
+    }
+    state_.planner.Update(std::move(group));
+  }
+  return led;
+}
+
+void Balancer::ForgetDeleted(const std::set<PartitionId>& partitions) {
+  for (const PartitionId partition : partitions) {
+    const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
+    if (!record || record->state == CatalogRecord::State::kDeleting) {
+      state_.planner.Erase(partition);
+    }
+  }
+}
+
+void Balancer::MoveReplicas(bool is_round) {
+  BalanceRound round{.nodes = state_.nodes,
+                     .replicas = state_.replicas,
+                     .moves_max = deps_.moves_max,
+                     .knows_space = is_round};
+  NodeSpaceMap rooms = deps_.capacity.List();
+  for (BalancedNode& node : round.nodes) {
+    node.spare = rooms[node.node].spare;
+  }
+  const MovePlan plan = state_.planner.Plan(std::move(round), state_.orders);
   if (!plan.ended.empty()) {
-    deps_.orders.End(plan.ended, orders_);
+    deps_.orders.End(plan.ended, state_.orders);
   }
-  moving_.clear();
-  for (const ReplicaMove& move : plan.moves) {
-    moving_.emplace(move.partition, move.move);
-    Order(groups.at(move.partition), move.move);
+  for (const ReplicaMove& move : plan.beginning) {
+    deps_.env.logger.Info("replica moves", {{"partition", move.partition.value},
+                                            {"from", move.move.from.value},
+                                            {"to", move.move.to.value}});
+    Order(move);
   }
-  return !plan.moves.empty();
+  if (is_round) {  // An order may get lost, and lasts only a minute.
+    for (const ReplicaMove& move : plan.continuing) {
+      Order(move);
+    }
+  }
 }
 
-void Balancer::Order(const SurveyedGroup& group, const MemberMove& move) {
-  deps_.env.logger.Info(
-      "replica moves",
-      {{"partition", group.partition.value}, {"from", move.from.value}, {"to", move.to.value}});
-  // Any of them may lead before the move ends.
-  for (const NodeId voter : group.voters) {
-    deps_.placement.OrderMoveAt(voter, group.partition, move);
+// Any member may lead before the move ends.
+void Balancer::Order(const ReplicaMove& move) {
+  for (const NodeId voter : state_.planner.groups().at(move.partition).voters) {
+    deps_.placement.OrderMoveAt(voter, move.partition, move.move);
   }
-  deps_.placement.OrderMoveAt(move.to, group.partition, move);
+  deps_.placement.OrderMoveAt(move.move.to, move.partition, move.move);
 }
 
 // If one leader is busy, another group may do as well.
 bool Balancer::MoveLeader(Groups groups) {
   for (auto& [partition, group] : groups) {
-    group.leader_stays = deps_.chosen.IsChosen(partition, group.leader);
+    group.leader_stays =
+        deps_.chosen.IsChosen(partition, group.leader) || state_.planner.IsPlanned(partition);
   }
   bool wanted = false;
   for (int attempt = 0; attempt < kLeaderAttempts; ++attempt) {
-    const std::optional<LeaderMove> move = PlanLeaderMove(groups, nodes_);
+    const std::optional<LeaderMove> move = PlanLeaderMove(groups, state_.nodes);
     if (!move) {
       break;
     }

@@ -1,11 +1,14 @@
 // Balancer moves replicas and leaderships until all nodes have their share of them (balance_plan.h). It
 // runs on the node that leads the meta partition.
 //
-//   replicas      those that a person wants elsewhere, and others one at a time (move_plan.h). The group's
+//   replicas      those that a person wants elsewhere, and others for balance (move_plan.h). The group's
 //                 leader adds the new replica, and drops the old one in the same change in which the new one
 //                 gets its vote
 //   leaderships   one in each round, among the nodes that are fit. A leader that a person has chosen, or that is
 //                 receiving a large push, keeps its group
+//
+// It surveys all groups once, and in later rounds only those that are open or have changed. Between two rounds it follows
+// the replicas that move, and begins the next small ones.
 //
 // It keeps no state that matters: another node that takes over finds a move that has begun, and continues.
 //
@@ -13,6 +16,7 @@
 #pragma once
 
 #include <chrono>
+#include <set>
 #include <vector>
 
 #include "cluster/common/node_env.h"
@@ -20,6 +24,7 @@
 #include "cluster/partition/group_survey.h"
 #include "cluster/placement/balance_plan.h"
 #include "cluster/placement/manual_moves.h"
+#include "cluster/placement/move_plan.h"
 #include "cluster/placement/placement.h"
 #include "peer/links.h"
 #include "txn/transaction_manager.h"
@@ -34,12 +39,15 @@ class Balancer {
     const LocalRecords& records;
     const txn::TransactionManager& meta;
     const GroupSurvey& survey;
-    const NodeCapacity& capacity;
+    const Catalog& catalog;
+    NodeCapacity& capacity;
     ManualMoves& orders;
     const ChosenLeaders& chosen;
     const NodeRoles& roles;
     Placement& placement;
     peer::Links& links;
+    std::chrono::nanoseconds round;  // NodeOptions::sync_interval
+    std::size_t moves_max;           // As in BalanceRound.
   };
 
   explicit Balancer(const Deps& deps) : deps_(deps) {}
@@ -47,22 +55,37 @@ class Balancer {
   Balancer(const Balancer&) = delete;
   Balancer& operator=(const Balancer&) = delete;
 
-  // Every few seconds. Takes the next step, if there is one.
+  // Every second. Takes the next steps, if there are any.
   void Continue();
 
  private:
-  std::vector<BalancedNode> NodesWithRooms() const;
-  bool MoveReplicas(const Groups& groups);
+  // What it has learned since this node leads.
+  struct State {
+    MovePlanner planner;
+    GroupSurvey::Cursors cursors;
+    PartitionId verified{};           // See AddNextToVerify().
+    std::vector<BalancedNode> nodes;  // As they were in the last step,
+    ManualMoves::Moves orders;        // and these, too.
+    std::size_t replicas = 0;
+    std::chrono::nanoseconds next_round{0};
+    std::chrono::nanoseconds rests_until{0};  // Unless there is work.
+  };
+
+  bool NoteChanges();
+  std::set<PartitionId> ListMoving() const;
+  void AddNextToVerify(std::set<PartitionId>& partitions);
+  Groups SurveyChanged();
+  Groups Survey(const std::set<PartitionId>& partitions);
+  Groups Learn(Groups groups);
+  void ForgetDeleted(const std::set<PartitionId>& partitions);
+  void MoveReplicas(bool is_round);
   bool MoveLeader(Groups groups);
-  void Order(const SurveyedGroup& group, const MemberMove& move);
+  void Order(const ReplicaMove& move);
   Status AskLeader(const LeaderMove& move);
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
-  std::vector<BalancedNode> nodes_;          // As they were in the last round,
-  ManualMoves::Moves orders_;                // and these, too.
-  ManualMoves::Moves moving_;                // What it moved in that round.
-  std::chrono::nanoseconds rests_until_{0};  // Unless they change.
+  State state_;
 };
 
 }  // namespace quorate::cluster

@@ -15,12 +15,11 @@ constexpr std::size_t kSeenAtOnce = 5000;
 // A group without a majority never gets a leader, and must not keep the others waiting.
 constexpr int kStartingPollsMax = 10;
 
-// Copying takes its time, and groups that are not complete stay open. Most places remain for clients.
+}  // namespace
+
 int CountUnfinishedMax(std::size_t open_max) {
   return static_cast<int>(std::clamp<std::size_t>(open_max / 8, 4, 150));
 }
-
-}  // namespace
 
 void GroupWaker::Poll() {
   // A node that is away for a moment wakes nothing.

@@ -14,6 +14,10 @@
 
 namespace quorate::cluster {
 
+// How many groups of a node may change their members at once. Copying takes its time, and they stay open meanwhile. Most of
+// the `open_max` places remain for clients.
+int CountUnfinishedMax(std::size_t open_max);
+
 class GroupWaker {
  public:
   // All outlive it.

@@ -160,9 +160,10 @@ void Placement::ForgetDeleted() {
   };
   const auto is_of_deleted = [&is_deleted](const auto& one) { return is_deleted(one.first); };
   std::erase_if(rounds_, is_of_deleted);
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   const MutexLock lock(mutex_);
   std::erase_if(complete_, is_deleted);
-  std::erase_if(moves_, is_of_deleted);
+  std::erase_if(moves_, [now](const auto& one) { return one.second.until <= now; });
   std::erase_if(deleted_, is_of_deleted);
   std::erase_if(asked_, is_of_deleted);
   std::erase_if(waits_, is_of_deleted);

@@ -5,11 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "base/prng.h"
-#include "cluster/placement/balance_plan.h"
+#include "cluster/testing/plan_all.h"
 
 namespace quorate::cluster {
 namespace {
@@ -17,7 +18,8 @@ namespace {
 // All nodes have all groups, and have just run out of space.
 class FilledCluster {
  public:
-  FilledCluster(Prng& prng, std::size_t replicas, bool has_zones) : replicas_(replicas) {
+  FilledCluster(Prng& prng, std::size_t replicas, bool has_zones, bool has_forks)
+      : replicas_(replicas) {
     std::vector<NodeId> voters;
     voters.reserve(replicas);
     while (voters.size() < replicas) {
@@ -26,6 +28,9 @@ class FilledCluster {
     for (std::uint64_t id = 2 + replicas + prng.Below(30); id >= 2; --id) {
       groups_[PartitionId{id}] = {
           .partition = PartitionId{id}, .voters = voters, .bytes = kSmallest << prng.Below(10)};
+    }
+    for (const auto& [origin, group] : has_forks ? groups_ : Groups()) {
+      AddForks(prng, origin);
     }
     for (const NodeId node : voters) {
       AddNode(has_zones ? std::to_string(node.value) : "", Held(node) - prng.Below(kSmallest));
@@ -41,14 +46,15 @@ class FilledCluster {
   int Balance() {
     constexpr int kMovesMax = 1000;
     int moves = 0;
-    while (const auto next = PlanReplicaMove(groups_, Measure(), replicas_)) {
-      std::ranges::replace(groups_.at(next->partition).voters, next->move.from, next->move.to);
-      EXPECT_FALSE(IsFull(next->move.to));
-      if (++moves == kMovesMax) {
-        ADD_FAILURE() << "it never ends";
-        break;
+    for (int before = -1; before != moves && moves < kMovesMax;) {
+      before = moves;
+      for (const ReplicaMove& next : PlanForAll(groups_, Measure(), replicas_)) {
+        std::ranges::replace(groups_.at(next.partition).voters, next.move.from, next.move.to);
+        EXPECT_FALSE(IsFull(next.move.to));
+        ++moves;
       }
     }
+    EXPECT_LT(moves, kMovesMax) << "it never ends";
     return moves;
   }
 
@@ -62,14 +68,29 @@ class FilledCluster {
 
   std::uint64_t Held(NodeId node) const {
     std::uint64_t held = 0;
+    std::set<PartitionId> families;
     for (const auto& [partition, group] : groups_) {
-      held += group.HasMember(node) ? group.bytes : 0;
+      if (group.HasMember(node)) {
+        held += group.bytes - (families.insert(group.family).second ? 0 : group.shared);
+      }
     }
     return held;
   }
 
  private:
   static constexpr std::uint64_t kSmallest = 4 << 20;
+
+  void AddForks(Prng& prng, PartitionId id) {
+    SurveyedGroup& origin = groups_.at(id);
+    for (std::uint64_t left = prng.Below(8); left > 0; --left) {
+      origin.shared = origin.bytes;
+      origin.family = id;
+      SurveyedGroup fork = origin;
+      fork.partition = groups_.rbegin()->first.Next();
+      fork.bytes += prng.OneIn(2) ? 0 : prng.Below(kSmallest);
+      groups_.emplace(fork.partition, fork);
+    }
+  }
 
   bool IsFull(NodeId node) const { return Held(node) >= disks_[node.value - 1]; }
 
@@ -89,11 +110,11 @@ class FilledCluster {
 };
 
 TEST(ReliefTest, OneNodeWithAnEqualDiskBringsPushesBack) {
-  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 800; ++seed) {
     SCOPED_TRACE(seed);
     Prng prng(seed);
     const bool has_zones = prng.OneIn(2);
-    FilledCluster cluster(prng, prng.OneIn(2) ? 3 : 5, has_zones);
+    FilledCluster cluster(prng, prng.OneIn(2) ? 3 : 5, has_zones, /*has_forks=*/seed > 400);
     ASSERT_FALSE(cluster.TakesPushes());
     EXPECT_EQ(cluster.Balance(), 0);
 

@@ -347,7 +347,7 @@ TEST(CallBytesTest, Surveys) {
                                 .leader = NodeId{6},
                                 .known_at = Lsn{7},
                                 .bytes = 8,
-                                .stays = true}},
+                                .shared = 1}},
       "01 02 02 03 04 01 05 06 07");
   Pin(LocalRecords::Sizes{{PartitionId{3}, 4}, {PartitionId{5}, 6}}, "02 03 04 05 06");
   Pin(NodeSpace{.held = 2, .spare = 3}, "02 01 03");

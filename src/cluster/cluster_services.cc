@@ -134,6 +134,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                   .records = base_.records,
                   .registry = base_.registry,
                   .catalog = local_.catalog,
+                  .descriptors = network_.descriptors,
                   .nodes = network_.nodes,
                   .meta = local_.meta,
                   .repositories = local_.repositories,

@@ -24,14 +24,18 @@ std::uint64_t PlentyOfSpace(const NodeSpaceMap& rooms) {
   return kPlenty * std::max(kHeldMin, held / std::max<std::size_t>(1, rooms.size()));
 }
 
-Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes) {
+Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes,
+                   const std::map<NodeId, std::uint64_t>& present) {
   const std::uint64_t plenty = PlentyOfSpace(rooms);
   Weights weights;
   for (const auto& [node, space] : rooms) {
-    const bool fits = !space.spare || *space.spare > bytes;
+    const std::uint64_t cost =
+        bytes - (present.contains(node) ? std::min(bytes, present.at(node)) : 0);
+    const double saving = static_cast<double>(bytes + 1) / static_cast<double>(cost + 1);
+    const bool fits = !space.spare || *space.spare > cost;
     const std::uint64_t counts = std::min(space.spare.value_or(plenty), plenty);
     const double part = static_cast<double>(counts) / static_cast<double>(plenty);
-    weights.emplace(node, fits ? std::max(part, kWeightMin) : 0);
+    weights.emplace(node, fits ? std::max(part, kWeightMin) * saving : 0);
   }
   return weights;
 }

@@ -40,7 +40,9 @@ std::uint64_t PlentyOfSpace(const NodeSpaceMap& rooms);
 
 // For a new replica of so many bytes: the more space a node has, the more of them it gets. Not simply the node with
 // the most, because all groups of a lost node choose at the same time. 0: it does not fit there.
-Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes);
+// The relatives of the replica on a node may have some of its bytes `present`. That node is preferred by what it saves.
+Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes,
+                   const std::map<NodeId, std::uint64_t>& present = {});
 
 class NodeCapacity {
  public:

@@ -24,5 +24,14 @@ TEST(NodeCapacityTest, AReplicaGoesWhereItFits) {
   EXPECT_EQ(weights.at(NodeId{2}), 1);
 }
 
+TEST(NodeCapacityTest, AForkFitsBesideItsOriginAndPrefersThatNode) {
+  const NodeSpaceMap rooms = {{NodeId{1}, {.spare = kGiB}},
+                              {NodeId{2}, {.spare = kGiB}},
+                              {NodeId{3}, {.spare = 100 * kGiB}}};
+  const Weights weights = WeighRooms(rooms, 5 * kGiB + 1000, {{NodeId{1}, 5 * kGiB}});
+  EXPECT_EQ(weights.at(NodeId{2}), 0);
+  EXPECT_GT(weights.at(NodeId{1}), 100 * weights.at(NodeId{3}));
+}
+
 }  // namespace
 }  // namespace quorate::cluster

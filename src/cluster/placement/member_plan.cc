@@ -25,6 +25,10 @@ std::uint64_t Rank(NodeId node, std::uint64_t salt) {
   return mixed ^ (mixed >> 29U);
 }
 
+std::uint64_t SaltOf(const GroupState& group) {
+  return (group.family == PartitionId{} ? group.partition : group.family).value;
+}
+
 // A node with twice the weight comes first twice as often: the ranks become waiting times of random events.
 void SortByRank(std::vector<NodeId>& nodes, std::uint64_t salt, const Weights& weights = {}) {
   std::ranges::sort(nodes, {}, [salt, &weights](NodeId node) {
@@ -302,7 +306,7 @@ class Planner {
       return !fits || std::ranges::any_of(good_voters_, lives_there) ||
              std::ranges::any_of(good_learners_, lives_there);
     });
-    SortByRank(free, group_.partition.value, weights_);
+    SortByRank(free, SaltOf(group_), weights_);
     std::vector<NodeId> members = NodesOf(good_voters_);
     for (const ReplicaId learner : good_learners_) {
       members.push_back(NodeOf(learner));
@@ -505,7 +509,7 @@ class Planner {
       const bool is_full = Has(nodes_.full, voter);
       return std::tuple(voter != group_.leader, is_full && !MayVote(voter),
                         CountInZoneOf(NodeOf(voter), members, nodes_.zones), is_full,
-                        !MayVote(voter), Rank(NodeOf(voter), group_.partition.value));
+                        !MayVote(voter), Rank(NodeOf(voter), SaltOf(group_)));
     });
   }
 

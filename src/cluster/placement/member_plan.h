@@ -101,6 +101,8 @@ struct GroupState {
   std::vector<NodeId> may_lead{};  // The nodes that could take over if the leader's replica leaves.
   std::vector<ReplicaId>
       keep_up{};  // Learners that may vote without the whole log (learner_rounds.h).
+  // Groups with the same one prefer the same free nodes, so that they can share their files there.
+  PartitionId family{};
 };
 
 struct MemberPlan {

@@ -355,15 +355,40 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                          .progress = std::move(group.progress),
                          .move = FindMove(partition.id()),
                          .may_lead = may_lead,
-                         .keep_up = std::move(keep_up)};
-  const MemberPlan plan =
-      NotePlan(partition.id(), PlanGroup(state, deps_.catalog.FindName(partition.id()), nodes,
-                                         WeighRooms(rooms, deps_.records.SizeOf(partition.id()))));
+                         .keep_up = std::move(keep_up),
+                         .family = FindFamilyToFollow(partition.id())};
+  const Weights weights =
+      WeighRooms(rooms, deps_.records.SizeOf(partition.id()), FindSharedBytes(partition.id()));
+  const MemberPlan plan = NotePlan(
+      partition.id(), PlanGroup(state, deps_.catalog.FindName(partition.id()), nodes, weights));
   if (plan.complete) {
     rounds_.erase(partition.id());
   }
   NoteWait(partition.id(), TakeStep(partition, state, plan, nodes));
   return plan.change || plan.hand_over;
+}
+
+PartitionId Placement::FindFamilyToFollow(PartitionId partition) const {
+  return deps_.records.SharedSizeOf(partition) > deps_.records.SizeOf(partition) / 2
+             ? deps_.catalog.FindFirstOrigin(partition)
+             : PartitionId{};
+}
+
+// How much of the replica each node probably has: the relatives that share files with it here have them there too.
+std::map<NodeId, std::uint64_t> Placement::FindSharedBytes(PartitionId partition) const {
+  constexpr std::size_t kRelativesMax = 32;
+  const std::uint64_t shared = deps_.records.SharedSizeOf(partition);
+  std::map<NodeId, std::uint64_t> present;
+  for (const PartitionId relative :
+       deps_.catalog.ListFamily(partition, shared > 0 ? kRelativesMax : 0)) {
+    const GroupDescriptor members = deps_.descriptors.Find(relative).value_or(GroupDescriptor{
+        .voters = deps_.catalog.Find(relative).value_or(CatalogRecord()).first_members});
+    for (const NodeId node : NodesOf(members.voters)) {
+      present[node] =
+          std::max(present[node], std::min(shared, deps_.records.SharedSizeOf(relative)));
+    }
+  }
+  return present;
 }
 
 std::string Placement::TakeStep(Partition& partition, const GroupState& group,

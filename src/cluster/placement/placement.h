@@ -20,6 +20,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/descriptors.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/placement/chosen_leaders.h"
 #include "cluster/placement/departures.h"
@@ -42,6 +43,7 @@ class Placement {
     const LocalRecords& records;
     const PartitionRegistry& registry;
     const Catalog& catalog;
+    const Descriptors& descriptors;
     const NodeTable& nodes;
     txn::TransactionManager& meta;
     Repositories& repositories;
@@ -108,6 +110,8 @@ class Placement {
   // Returns whether a change is under way.
   bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
+  PartitionId FindFamilyToFollow(PartitionId partition) const;
+  std::map<NodeId, std::uint64_t> FindSharedBytes(PartitionId partition) const;
   // Returns what the group waits for.
   std::string TakeStep(Partition& partition, const GroupState& group, const MemberPlan& plan,
                        const NodesForReplicas& nodes);

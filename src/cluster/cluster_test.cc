@@ -60,7 +60,8 @@ TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
   ASSERT_NE(elsewhere, nullptr);
   const auto refer = [&](const std::vector<NodeId>& failed) {
     auto [done, result] = World::Promise<Result<Referral>>();
-    elsewhere->Refer({.actor = "10.0.0.9", .caller = "may read"}, failed, std::move(done));
+    elsewhere->Refer({.actor = "10.0.0.9", .caller = "may read"}, Preference::kLeader, failed,
+                     std::move(done));
     return result.get();
   };
 

@@ -30,6 +30,7 @@
 #include "net/fiber.h"
 #include "net/hop.h"
 #include "service/admission/admission.h"
+#include "service/forwarder.h"
 #include "service/read_repository.h"
 #include "service/route.h"
 
@@ -360,7 +361,8 @@ Awaitable<Result<NodeId>> Dispatcher::FindOtherNode(const std::string& name, con
     co_return Error(Code::kUnavailable,
                     fmt::format("node {}: {}", deps_.node.id().value, reason.message()));
   }
-  Result<NodeId> node = co_await backend_.referrals.FindReplica(name, *elsewhere, failed_);
+  Result<NodeId> node = co_await backend_.referrals.FindReplica(
+      name, *elsewhere, service::PreferenceFor(rpc_.effect), failed_);
   if (!node) {
     failed_.clear();  // The next attempt asks all again.
   }

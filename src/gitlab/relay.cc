@@ -127,24 +127,26 @@ std::string Referrals::Describe(const grpc::Endpoint& endpoint) {
 
 Awaitable<Result<NodeId>> Referrals::FindReplica(const std::string& name,
                                                  const cluster::NoLocalReplica& elsewhere,
+                                                 cluster::Preference preference,
                                                  const std::vector<NodeId>& failed) {
   constexpr std::size_t kKnownMax = 20'000;
   // The best replica changes when a node becomes slow or far.
   constexpr std::chrono::seconds kKnownFor(5);
+  const std::pair key(name, preference);
   {
     const MutexLock lock(mutex_);
     if (const auto now = deps_.clock.Monotonic(); now >= replicas_expire_) {
       replicas_.clear();
       replicas_expire_ = now + kKnownFor;
     }
-    if (const auto known = replicas_.find(name); !name.empty() && known != replicas_.end() &&
-                                                 elsewhere.IsAlive(known->second) &&
-                                                 std::ranges::count(failed, known->second) == 0) {
+    if (const auto known = replicas_.find(key); !name.empty() && known != replicas_.end() &&
+                                                elsewhere.IsAlive(known->second) &&
+                                                std::ranges::count(failed, known->second) == 0) {
       co_return known->second;
     }
   }
-  auto refer = [&elsewhere, &failed](Callback<Result<cluster::Referral>> done) {
-    elsewhere.Refer({.actor = "gitlab:"}, failed, std::move(done));
+  auto refer = [&elsewhere, preference, &failed](Callback<Result<cluster::Referral>> done) {
+    elsewhere.Refer({.actor = "gitlab:"}, preference, failed, std::move(done));
   };
   const Result<cluster::Referral> referral =
       co_await net::AwaitCallback<Result<cluster::Referral>>(refer);
@@ -155,7 +157,7 @@ Awaitable<Result<NodeId>> Referrals::FindReplica(const std::string& name,
   if (replicas_.size() >= kKnownMax) {
     replicas_.clear();
   }
-  co_return replicas_[name] = referral->node;
+  co_return replicas_[key] = referral->node;
 }
 
 Awaitable<Result<grpc::Endpoint>> Referrals::FindEndpoint(NodeId node) {
@@ -184,7 +186,8 @@ Awaitable<Result<grpc::Endpoint>> Referrals::FindEndpoint(NodeId node) {
 
 void Referrals::Forget(const std::string& name, NodeId node) {
   const MutexLock lock(mutex_);
-  replicas_.erase(name);
+  replicas_.erase({name, cluster::Preference::kLeader});
+  replicas_.erase({name, cluster::Preference::kAny});
   endpoints_.erase(node);
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -29,6 +30,7 @@ class Referrals {
   // Fails like cluster::NoLocalReplica::Refer(). An empty name stands for any node, which is not remembered.
   Awaitable<Result<NodeId>> FindReplica(const std::string& name,
                                         const cluster::NoLocalReplica& elsewhere,
+                                        cluster::Preference preference,
                                         const std::vector<NodeId>& failed);
   // kUnavailable: the node does not answer, or has no gitlab.listen.
   Awaitable<Result<grpc::Endpoint>> FindEndpoint(NodeId node);
@@ -40,7 +42,8 @@ class Referrals {
  private:
   const service::ServiceDeps& deps_;
   Mutex mutex_;
-  std::map<std::string, NodeId> replicas_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::pair<std::string, cluster::Preference>, NodeId> replicas_
+      QUORATE_GUARDED_BY(mutex_);
   std::chrono::nanoseconds replicas_expire_ QUORATE_GUARDED_BY(mutex_){0};
   std::map<NodeId, grpc::Endpoint> endpoints_ QUORATE_GUARDED_BY(mutex_);
 };

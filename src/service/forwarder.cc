@@ -42,12 +42,13 @@ void Forwarder::NoteAccepted(NodeId leader) {
 
 Awaitable<Result<cluster::Referral>> Forwarder::Refer() {
   if (std::exchange(is_first_, false) && policy_.effect() != Effect::kWrites) {
-    if (std::optional<cluster::Referral> referral = elsewhere_.ReferAtOnce(client_)) {
+    if (std::optional<cluster::Referral> referral =
+            elsewhere_.ReferAtOnce(client_, PreferenceFor(policy_.effect()))) {
       co_return *std::move(referral);
     }
   }
   auto start = [this](Callback<Result<cluster::Referral>> done) {
-    elsewhere_.Refer(client_, failed_, std::move(done));
+    elsewhere_.Refer(client_, PreferenceFor(policy_.effect()), failed_, std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<cluster::Referral>>(std::move(start));
 }

@@ -17,6 +17,10 @@
 
 namespace quorate::service {
 
+inline cluster::Preference PreferenceFor(Effect effect) {
+  return effect == Effect::kReads ? cluster::Preference::kAny : cluster::Preference::kLeader;
+}
+
 class Forwarder {
  public:
   virtual ~Forwarder() = default;

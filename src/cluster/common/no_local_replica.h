@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,6 +37,12 @@ struct ReferredClient {
   PartitionId signed_for{};
 };
 
+// Which of several replicas that are equally near and sound gets a request.
+enum class Preference : std::uint8_t {
+  kLeader,  // A write takes one round trip less there.
+  kAny,     // By chance, so that all of them serve reads.
+};
+
 class NoLocalReplica : public ErrorDetail {
  public:
   // Finds a node that has a replica, for a request of `client`. Nodes in `failed` are not asked.
@@ -43,11 +50,12 @@ class NoLocalReplica : public ErrorDetail {
   //   kNotFound     the repository was deleted meanwhile
   //   kUnavailable  no node with a replica answers
   // REQUIRES: the cluster::Node that returned the error still runs.
-  virtual void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
-                     Callback<Result<Referral>> done) const = 0;
+  virtual void Refer(const ReferredClient& client, Preference preference,
+                     const std::vector<NodeId>& failed, Callback<Result<Referral>> done) const = 0;
   // Signs a ticket for the node that Refer() would ask first. Nothing: this node has no key of that one.
-  virtual std::optional<Referral> ReferAtOnce(const ReferredClient& client) const = 0;
-  // Later requests prefer this node, because a write takes one round trip less there. 0 has no effect.
+  virtual std::optional<Referral> ReferAtOnce(const ReferredClient& client,
+                                              Preference preference) const = 0;
+  // Later requests with Preference::kLeader go to this node. 0 has no effect.
   virtual void NoteLeader(NodeId leader) const = 0;
   // Whether this node hears from the other one. After a short pause a node counts as lost, and so
   // does one whose disk hangs.

@@ -35,17 +35,18 @@ class ReferredRepository final : public NoLocalReplica {
                      NodeId only = {})
       : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)), only_(only) {}
 
-  void Refer(const ReferredClient& client, const std::vector<NodeId>& failed,
+  void Refer(const ReferredClient& client, Preference preference, const std::vector<NodeId>& failed,
              Callback<Result<Referral>> done) const override {
     referrals_.Ask(
-        name_, client, failed, only_,
+        name_, client, failed, {.only = only_, .preference = preference},
         [damage = damage_, done = std::move(done)](Result<Referral> referral) mutable {
           const bool none = !referral && referral.error().code() == Code::kUnavailable;
           std::move(done)(none && damage ? Result<Referral>(*damage) : std::move(referral));
         });
   }
-  std::optional<Referral> ReferAtOnce(const ReferredClient& client) const override {
-    return referrals_.Sign(name_, client, only_);
+  std::optional<Referral> ReferAtOnce(const ReferredClient& client,
+                                      Preference preference) const override {
+    return referrals_.Sign(name_, client, {.only = only_, .preference = preference});
   }
   void NoteLeader(NodeId leader) const override { referrals_.Prefer(name_, leader); }
   bool IsAlive(NodeId node) const override { return referrals_.IsAlive(node); }
@@ -191,22 +192,24 @@ bool ReplicaLocator::IsAlive(NodeId node) const {
 }
 
 void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
-                         const std::vector<NodeId>& failed, NodeId only,
+                         const std::vector<NodeId>& failed, const Wish& wish,
                          Callback<Result<Referral>> done) {
   auto asking = std::make_shared<Asking>();
   asking->name = name;
   asking->method =
       deps_.version.in_use() >= kVersionOfServiceLayer ? internal::kReferCaller : internal::kRefer;
   asking->request = EncodeQuestion(asking->method, {.repository = name, .client = client});
-  asking->nodes = NodesFor(name, failed);
-  std::erase_if(asking->nodes, [only](NodeId node) { return only != NodeId{} && node != only; });
+  asking->nodes = NodesFor(name, failed, wish);
+  std::erase_if(asking->nodes,
+                [only = wish.only](NodeId node) { return only != NodeId{} && node != only; });
   asking->done = std::move(done);
   AskNext(asking);
 }
 
 // The members may have changed since the catalog heard of them, so all other nodes are asked after them.
 std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
-                                            const std::vector<NodeId>& failed) const {
+                                            const std::vector<NodeId>& failed,
+                                            const Wish& wish) const {
   std::vector<NodeId> likely;
   const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
   if (const auto record = partition ? deps_.catalog.Find(*partition) : std::nullopt) {
@@ -217,8 +220,13 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
   {
     const MutexLock lock(mutex_);
     if (const auto found = preferred_.find(name); found != preferred_.end()) {
+      std::erase(likely, found->second);
       likely.insert(likely.begin(), found->second);
     }
+  }
+  // Not in turns: a clone makes three requests, and the costly one would always go to the same node.
+  for (std::size_t left = likely.size(); wish.preference == Preference::kAny && left > 1; --left) {
+    std::swap(likely[left - 1], likely[deps_.random.Next() % left]);
   }
   std::deque<NodeId> nodes;
   for (const auto& [node, record] : deps_.nodes.List()) {
@@ -301,9 +309,10 @@ std::optional<Referral> ReplicaLocator::TakeAnswer(const Asking& asking, NodeId 
 }
 
 std::optional<Referral> ReplicaLocator::Sign(const std::string& name, const ReferredClient& client,
-                                             NodeId only) {
+                                             const Wish& wish) {
   const std::optional<PartitionId> partition = deps_.catalog.Resolve(name);
-  const std::deque<NodeId> nodes = only != NodeId{} ? std::deque{only} : NodesFor(name, {});
+  const std::deque<NodeId> nodes =
+      wish.only != NodeId{} ? std::deque{wish.only} : NodesFor(name, {}, wish);
   if (stopping_ || !partition || nodes.empty() || !IsAlive(nodes.front())) {
     return std::nullopt;
   }

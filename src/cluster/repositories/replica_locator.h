@@ -80,11 +80,16 @@ class ReplicaLocator {
   std::optional<ReferredClient> Redeem(std::string_view ticket);
   // Refers requests about a repository to one node. Null: they would fail there.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
-  // NoLocalReplica::Refer(). Unless `only` is 0, no other node is asked.
+  struct Wish {
+    NodeId only{};  // Unless it is 0, no other node is asked.
+    Preference preference = Preference::kLeader;
+  };
+  // NoLocalReplica::Refer()
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
-           NodeId only, Callback<Result<Referral>> done);
+           const Wish& wish, Callback<Result<Referral>> done);
   // NoLocalReplica::ReferAtOnce() and NoteLeader().
-  std::optional<Referral> Sign(const std::string& name, const ReferredClient& client, NodeId only);
+  std::optional<Referral> Sign(const std::string& name, const ReferredClient& client,
+                               const Wish& wish);
   void Prefer(const std::string& name, NodeId node);
   // NoLocalReplica::IsAlive(). A node whose disk hangs counts as lost, unless this node's disk stalls too.
   bool IsAlive(NodeId node) const;
@@ -105,7 +110,8 @@ class ReplicaLocator {
     Callback<Result<Referral>> done;
   };
 
-  std::deque<NodeId> NodesFor(const std::string& name, const std::vector<NodeId>& failed) const;
+  std::deque<NodeId> NodesFor(const std::string& name, const std::vector<NodeId>& failed,
+                              const Wish& wish) const;
   void AskNext(const std::shared_ptr<Asking>& asking);
   std::optional<Referral> TakeAnswer(const Asking& asking, NodeId node,
                                      const Result<std::string>& answer);

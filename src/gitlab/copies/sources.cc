@@ -33,8 +33,9 @@ Result<RemoteServer> NodeWithReplica(Context& context, const std::string& name,
   Backend& backend = context.request().backend;
   net::Fiber& fiber = context.worker().fiber();
   const std::vector<NodeId> failed;
-  const NodeId node = QUORATE_TRY(fiber.Await<Result<NodeId>>(
-      [&] { return backend.referrals.FindReplica(name, elsewhere, failed); }));
+  const NodeId node = QUORATE_TRY(fiber.Await<Result<NodeId>>([&] {
+    return backend.referrals.FindReplica(name, elsewhere, cluster::Preference::kLeader, failed);
+  }));
   RemoteServer server{.name = fmt::format("node {}", node.value),
                       .token = backend.options.tokens.front(),
                       .on_lost = [&backend, name, node] { backend.referrals.Forget(name, node); }};

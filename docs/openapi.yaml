@@ -1597,6 +1597,28 @@ paths:
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {replicas: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/cluster/room:
+    get:
+      operationId: showRoom
+      tags: [cluster]
+      summary: Estimate whether the data would fit without a node, or with more replicas
+      parameters:
+        - {name: without, in: query, schema: {type: integer}}
+        - {name: replicas, in: query, schema: {type: integer, enum: [3, 5]}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  bytes: {type: integer}
+                  missing_bytes: {type: integer}
+                  short_nodes: {type: array, items: {type: integer}}
+                  unknown_nodes: {type: array, items: {type: integer}}
+                  unknown_repositories: {type: integer}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/finalize:
     post:
       operationId: finalize
@@ -1669,6 +1691,7 @@ paths:
                   id: {type: integer}
                   replicas: {type: integer}
                   bytes: {type: integer}
+                  shared_bytes: {type: integer}
                   leads: {type: integer}
                   replicas_can_move: {type: boolean}
                   waits_for:
@@ -1834,6 +1857,7 @@ components:
         objects_not_indexed: {type: integer}
         lfs_files: {type: integer}
         lfs_bytes: {type: integer}
+        shared_bytes: {type: integer, description: The part of the packs and LFS files that other repositories on the node have too. Only for server administrators.}
     Event:
       type: object
       properties:

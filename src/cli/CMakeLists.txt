@@ -16,6 +16,7 @@ quorate_module(cli UNOPTIMIZED
     cluster/cluster_commands.h
     cluster/cluster_health.h
     cluster/cluster_replicas.h
+    cluster/cluster_room.h
     cluster/cluster_status.h
     cluster/cluster_top.h
     cluster/status_json.h
@@ -75,6 +76,7 @@ quorate_module(cli UNOPTIMIZED
     cluster/cluster_commands.cc
     cluster/cluster_health.cc
     cluster/cluster_replicas.cc
+    cluster/cluster_room.cc
     cluster/cluster_status.cc
     cluster/cluster_top.cc
     cluster/status_json.cc

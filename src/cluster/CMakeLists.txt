@@ -128,6 +128,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/removal_waits.h
     placement/replica_release.h
     placement/replica_sizes.h
+    placement/room_forecast.h
     process_probe.h
     raft_router.h
     recovery/damaged_log.h
@@ -290,6 +291,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/removal_waits.cc
     placement/replica_release.cc
     placement/replica_sizes.cc
+    placement/room_forecast.cc
     process_probe.cc
     raft_router.cc
     recovery/damaged_log.cc
@@ -396,6 +398,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/move_plan_test.cc
     placement/relief_test.cc
     placement/replica_sizes_test.cc
+    placement/room_forecast_test.cc
     recovery/damaged_log_test.cc
     recovery/history_test.cc
     recovery/live_recovery_test.cc

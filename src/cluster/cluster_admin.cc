@@ -26,6 +26,14 @@ Error StandsAlone() {
   return Error(Code::kInvalidArgument, "this node stands alone");
 }
 
+Status CheckReplicaCount(std::size_t replicas) {
+  if (replicas != kDefaultReplicas && replicas != kReplicasMax) {
+    return Error(Code::kInvalidArgument, fmt::format("the number of replicas must be {} or {}",
+                                                     kDefaultReplicas, kReplicasMax));
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
@@ -115,10 +123,7 @@ Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) 
 }
 
 Status ClusterAdmin::SetReplicas(std::size_t replicas) {
-  if (replicas != kDefaultReplicas && replicas != kReplicasMax) {
-    return Error(Code::kInvalidArgument, fmt::format("the number of replicas must be {} or {}",
-                                                     kDefaultReplicas, kReplicasMax));
-  }
+  QUORATE_TRY(CheckReplicaCount(replicas));
   if (impl_->others() == nullptr) {
     return StandsAlone();
   }
@@ -148,6 +153,14 @@ Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
   NodeLoad load = QUORATE_TRY(services.commands().DescribeLoad(node));
   load.waits_for = services.removal_waits().List(node);
   return load;
+}
+
+Result<RoomForecast> ClusterAdmin::ForecastRoom(NodeId without, std::size_t replicas) const {
+  QUORATE_TRY(replicas == 0 ? Ok() : CheckReplicaCount(replicas));
+  if (impl_->others() == nullptr) {
+    return StandsAlone();
+  }
+  return impl_->others()->services().commands().ForecastRoom(without, replicas);
 }
 
 Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {

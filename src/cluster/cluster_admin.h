@@ -68,6 +68,9 @@ class ClusterAdmin {
   Result<std::size_t> DiscardKept(NodeId node);
   // kNotFound: there is no such node. Asks all other nodes. Blocks.
   Result<NodeLoad> DescribeLoad(NodeId node) const;
+  // Whether the data would fit without a node, or with so many replicas. 0 stands for no change. Errors as those of
+  // RemoveNode() and SetReplicas(). Asks all other nodes. Blocks.
+  Result<RoomForecast> ForecastRoom(NodeId without, std::size_t replicas) const;
 
   // For a cluster that has lost its majority for good: LiveRecovery::Ask() and Begin(). Block.
   Result<std::vector<std::string>> AskForRecovery();

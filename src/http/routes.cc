@@ -176,6 +176,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/cluster/leader", kManageCluster, kWithoutMajority, &TransferLeadership, kJson},
     {"POST",   "/api/v1/cluster/move", kManageCluster, kWithoutMajority, &MoveReplica, kJson, 202},
     {"PUT",    "/api/v1/cluster/replicas", kManageCluster, kWithoutMajority, &SetReplicas, kJson, 202},
+    {"GET",    "/api/v1/cluster/room", kManageCluster, kWithoutMajority, &ShowRoom},
     {"POST",   "/api/v1/cluster/finalize", kManageCluster, kWithoutMajority, &Finalize},
     {"GET",    "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &ShowRecovery},
     {"POST",   "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &BeginRecovery, kJson, 202},

@@ -342,6 +342,7 @@ SERVER = [
     server_read(f"GET {API}/cluster/top", "callers"),
     server_read(f"POST {API}/cluster/init", '"founded":false'),
     server_read(f"POST {API}/cluster/leader", f'"leader":{OTHER}', {"partition": "$partition", "node": OTHER}, is_job=True),
+    server_read(f"GET {API}/cluster/room", '"missing_bytes":0'),
     server_read(f"POST {API}/cluster/finalize", "version"),
     server_read(f"GET {API}/cluster/recovery", "majority", status=409),
     server_read(f"GET {API}/cluster/recovery/result", "set_aside"),

@@ -8,11 +8,14 @@
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_health.h"
 #include "cli/cluster/cluster_replicas.h"
+#include "cli/cluster/cluster_room.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/cluster_top.h"
 
 namespace quorate::cli {
 namespace {
+
+constexpr const char* kRoomHelp = "Change nothing, and exit with 0 if the data would fit.";
 
 struct ClusterArguments {
   std::uint64_t partition = 0;
@@ -20,6 +23,7 @@ struct ClusterArguments {
   std::uint64_t target = 0;  // Another node.
   std::uint64_t replicas = 0;
   bool undo = false;
+  bool dry_run = false;
   bool json = false;
   bool all = false;
   std::size_t rows = 10;
@@ -50,14 +54,20 @@ void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
 }
 
 void AddClusterReplicas(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
-  line.AddClientCommand(
-          cluster, "replicas",
-          "Show or set the number of voters of every repository. 3 survive the failure of one "
-          "node, and 5 of two.",
-          [&arguments](ApiClient& c) { return ClusterReplicas(c, arguments.replicas); })
-      ->add_option("NUMBER", arguments.replicas,
-                   "5 needs five nodes that can vote, and finishes an upgrade.")
-      ->check(CLI::IsMember({"3", "5"}));
+  CLI::App* replicas = line.AddClientCommand(
+      cluster, "replicas",
+      "Show or set the number of voters of every repository. 3 survive the failure of one "
+      "node, and 5 of two.",
+      [&arguments](ApiClient& c) {
+        return arguments.dry_run ? CheckRoom(c, {.replicas = arguments.replicas})
+                                 : ClusterReplicas(c, arguments.replicas);
+      });
+  CLI::Option* number =
+      replicas
+          ->add_option("NUMBER", arguments.replicas,
+                       "5 needs five nodes that can vote, and finishes an upgrade.")
+          ->check(CLI::IsMember({"3", "5"}));
+  replicas->add_flag("--dry-run", arguments.dry_run, kRoomHelp)->needs(number);
 }
 
 void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
@@ -127,11 +137,15 @@ CLI::App& AddClusterCommands(CommandLine& line) {
       *cluster, "remove-node",
       "Remove a node permanently. A running node first moves its replicas to others.",
       [&arguments](ApiClient& c) {
+        if (arguments.dry_run) {
+          return CheckRoom(c, {.without = arguments.node});
+        }
         return arguments.undo ? ClusterKeepNode(c, arguments.node)
                               : ClusterRemoveNode(c, arguments.node);
       });
   remove->add_option("NODE", arguments.node, "Its id.")->required();
   remove->add_flag("--undo", arguments.undo, "Cancel a removal that is in progress.");
+  remove->add_flag("--dry-run", arguments.dry_run, kRoomHelp)->excludes("--undo");
   CLI::App* drain = line.AddClientCommand(
       *cluster, "drain",
       "Move all leaderships and replicas away from a running node. It stays a member.",

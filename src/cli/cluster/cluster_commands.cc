@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/cluster/cluster_health.h"
+#include "cli/cluster/cluster_room.h"
 #include "cli/cluster/status_json.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
@@ -251,6 +252,7 @@ Status ClusterRemoveNode(ApiClient& client, std::uint64_t node) {
   constexpr int kPollsBeforeReport = 6;
   constexpr int kPollsPerReport = 20;
   WarnOfSetAside(client, node);  // A removed node answers no more.
+  WarnOfRoom(client, {.without = node});
   QUORATE_TRY(client.Request("DELETE", NodePath(node), ""));
   Json status = QUORATE_TRY(FetchCluster(client));
   std::vector<std::string> reported;

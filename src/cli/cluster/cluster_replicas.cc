@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/cluster/cluster_room.h"
 #include "cli/cluster/status_json.h"
 #include "cli/cluster/tolerance.h"
 #include "cli/common/terminal.h"
@@ -38,6 +39,9 @@ Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
   if (replicas == 0) {
     PrintReplicas(QUORATE_TRY(FetchCluster(client)));
     return Ok();
+  }
+  if (replicas > 3) {
+    WarnOfRoom(client, {.replicas = replicas});
   }
   const auto answer =
       client.Request("PUT", "/api/v1/cluster/replicas", Json{{"replicas", replicas}}.dump());

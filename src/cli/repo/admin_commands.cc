@@ -51,6 +51,9 @@ void PrintStorage(const Json& storage) {
     Print("{:<16} {} in {} files\n", "lfs",
           ReadableSize(storage.value("lfs_bytes", std::uint64_t{0})), Text(storage, "lfs_files"));
   }
+  if (const auto shared = storage.value("shared_bytes", std::uint64_t{0}); shared > 0) {
+    Print("{:<16} {}\n", "shared", ReadableSize(shared));
+  }
   Print("{:<16} {}\n", "packs_joined",
         joined ? EventTime(storage, "last_joined_unix_micros") : "-");
   Print("{:<16} {}\n", "upkeep", DescribeRepack(storage));

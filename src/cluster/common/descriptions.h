@@ -177,10 +177,22 @@ struct RemovalWait {
 struct NodeLoad {
   std::size_t replicas = 0;  // Without that of the catalog.
   std::uint64_t bytes = 0;   // Of their objects, about. Small replicas count as none.
-  std::size_t leads = 0;     // Groups that have a leader now.
+  std::uint64_t shared_bytes =
+      0;                  // The part of them that takes no space, because forks share files.
+  std::size_t leads = 0;  // Groups that have a leader now.
   // Its replicas leave it if it is drained. Otherwise too few others run.
   bool replicas_can_move = false;
   std::vector<RemovalWait> waits_for{};  // While it leaves.
+};
+
+// What a change of the nodes, or of the number of replicas, would ask of the disks. Small replicas count as empty.
+struct RoomForecast {
+  std::uint64_t bytes = 0;          // That the new replicas take.
+  std::uint64_t missing_bytes = 0;  // By how much the disks are too small for them.
+  std::vector<NodeId> short_nodes{};
+  // What was not checked: nodes whose free space is unknown, and repositories without a replica that answers.
+  std::vector<NodeId> unknown_nodes{};
+  std::size_t unknown_repositories = 0;
 };
 
 // How far the archive is behind (archive/write/archiver.h).

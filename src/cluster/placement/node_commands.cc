@@ -4,15 +4,21 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/placement/node_loads.h"
+#include "cluster/placement/room_forecast.h"
 #include "cluster/rpc/wait_until_current.h"
 
 namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kCurrentTimeout(2);
+constexpr std::size_t kRelativesSurveyedMax = 500;
 
 }  // namespace
 
@@ -212,7 +218,11 @@ Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
   }
   QUORATE_TRY(FindFullNode(move.from));
   QUORATE_TRY(FindFullNode(move.to));
-  const Groups groups = deps_.survey.AskAbout({partition});
+  const std::vector<PartitionId> relatives =
+      deps_.catalog.ListFamily(partition, kRelativesSurveyedMax);
+  std::set<PartitionId> family(relatives.begin(), relatives.end());
+  family.insert(partition);
+  const Groups groups = deps_.survey.AskAbout(family);
   const auto group = groups.find(partition);
   if (group == groups.end()) {
     return deps_.catalog.FindName(partition)
@@ -221,7 +231,8 @@ Status NodeCommands::OrderMove(PartitionId partition, const MemberMove& move) {
                : Error(Code::kNotFound, fmt::format("there is no partition {}", partition.value));
   }
   QUORATE_TRY(CheckMove(group->second, move));
-  QUORATE_TRY(CheckTarget(group->second, move.to));
+  QUORATE_TRY(
+      CheckTarget(partition, NodeLoads(groups).Costs(Cargo(group->second), move.to), move.to));
   return deps_.orders.Order(partition, move);
 }
 
@@ -251,7 +262,7 @@ Status NodeCommands::CheckMove(const SurveyedGroup& group, const MemberMove& mov
                                         group.partition.value, deps_.nodes.replicas())));
 }
 
-Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
+Status NodeCommands::CheckTarget(PartitionId partition, std::uint64_t bytes, NodeId to) const {
   if (!deps_.roles.IsAlive(to)) {
     return Error(Code::kConflict, fmt::format("node {} cannot be reached", to.value));
   }
@@ -263,11 +274,10 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
   }
   const NodeSpaceMap rooms = deps_.capacity.List();
   const auto space = rooms.find(to);
-  if (space != rooms.end() && space->second.spare && *space->second.spare <= group.bytes) {
-    return Error(
-        Code::kConflict,
-        fmt::format("partition {} has {} MiB, and node {} has {} MiB free", group.partition.value,
-                    group.bytes >> 20, to.value, *space->second.spare >> 20));
+  if (space != rooms.end() && space->second.spare && *space->second.spare <= bytes) {
+    return Error(Code::kConflict,
+                 fmt::format("partition {} has {} MiB, and node {} has {} MiB free",
+                             partition.value, bytes >> 20, to.value, *space->second.spare >> 20));
   }
   return Ok();
 }
@@ -275,14 +285,51 @@ Status NodeCommands::CheckTarget(const SurveyedGroup& group, NodeId to) const {
 Result<NodeLoad> NodeCommands::DescribeLoad(NodeId node) const {
   QUORATE_TRY(FindNode(node));
   NodeLoad load{.replicas_can_move = deps_.roles.CountFree(node) >= deps_.nodes.replicas()};
-  Groups groups = deps_.survey.Ask();
+  const Groups groups = deps_.survey.Ask();
   for (const auto& [partition, group] : groups) {
     const bool has_replica = partition != kMetaPartition && group.HasMember(node);
     load.replicas += has_replica ? 1 : 0;
     load.bytes += has_replica ? group.bytes : 0;
     load.leads += group.leader == node ? 1 : 0;
   }
+  load.shared_bytes = load.bytes - NodeLoads(groups).Of(node).bytes;
   return load;
+}
+
+Result<RoomForecast> NodeCommands::ForecastRoom(NodeId without, std::size_t replicas) const {
+  if (without != NodeId{}) {
+    QUORATE_TRY(FindNode(without));
+  }
+  QUORATE_TRY(replicas > deps_.nodes.replicas() ? CheckEnoughCanVote(replicas) : Ok());
+  replicas = replicas == 0 ? deps_.nodes.replicas() : replicas;
+  NodesForReplicas nodes = deps_.roles.Sort(NodeRoles::Silent::kUsable);
+  std::vector<NodeId> leaving = {without};
+  std::ranges::copy(nodes.leaving, std::back_inserter(leaving));
+  std::ranges::copy(nodes.gone, std::back_inserter(leaving));
+  std::ranges::transform(nodes.read_replicas, std::back_inserter(leaving), &ReadReplica::node);
+  std::erase(nodes.usable, without);
+  std::ranges::remove_copy(
+      nodes.drained, std::back_inserter(nodes.usable.size() < replicas ? nodes.usable : leaving),
+      without);
+
+  const std::size_t repositories = deps_.catalog.size();
+  const std::size_t unfinished = deps_.catalog.ListUnfinished().size();
+  const Groups groups = deps_.survey.Ask();
+  deps_.capacity.Refresh();
+  NodeSpaceMap rooms = deps_.capacity.List();
+  NodeSpaceMap targets;
+  std::vector<NodeId> unknown;
+  for (const NodeId node : nodes.usable) {
+    if (!rooms.contains(node) || !deps_.roles.IsAlive(node)) {
+      unknown.push_back(node);
+    }
+    targets.emplace(node, rooms[node]);
+  }
+  RoomForecast forecast = cluster::ForecastRoom(groups, targets, leaving, replicas);
+  forecast.unknown_nodes = std::move(unknown);
+  const std::size_t surveyed = groups.size() - groups.count(kMetaPartition);
+  forecast.unknown_repositories = repositories - std::min(repositories, surveyed + unfinished);
+  return forecast;
 }
 
 }  // namespace quorate::cluster

@@ -27,7 +27,7 @@ class NodeCommands {
     txn::TransactionManager& meta;
     const NodeRoles& roles;
     const GroupSurvey& survey;
-    const NodeCapacity& capacity;
+    NodeCapacity& capacity;
     ManualMoves& orders;
     ClusterVersion& version;
   };
@@ -41,6 +41,7 @@ class NodeCommands {
   Status SetReplicas(std::size_t replicas);
   Status OrderMove(PartitionId partition, const MemberMove& move);
   Result<NodeLoad> DescribeLoad(NodeId node) const;
+  Result<RoomForecast> ForecastRoom(NodeId without, std::size_t replicas) const;
 
  private:
   Result<NodeRecord> FindNode(NodeId node) const;
@@ -50,7 +51,7 @@ class NodeCommands {
   bool CanReplaceSome(NodeId node) const;
   std::string AdviseMoreNodes() const;
   Status CheckMove(const SurveyedGroup& group, const MemberMove& move) const;
-  Status CheckTarget(const SurveyedGroup& group, NodeId to) const;
+  Status CheckTarget(PartitionId partition, std::uint64_t bytes, NodeId to) const;
 
   const Deps deps_;
 };

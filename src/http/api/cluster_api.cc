@@ -340,9 +340,23 @@ Result<Json> ShowNode(Request& request) {
   return Json{{"id", node.value},
               {"replicas", load.replicas},
               {"bytes", load.bytes},
+              {"shared_bytes", load.shared_bytes},
               {"leads", load.leads},
               {"replicas_can_move", load.replicas_can_move},
               {"waits_for", std::move(waits)}};
+}
+
+Result<Json> ShowRoom(Request& request) {
+  constexpr std::uint64_t kNumberMax = ~std::uint64_t{0};
+  const NodeId without{QUORATE_TRY(request.QueryNumber("without", 0, 1, kNumberMax))};
+  const std::uint64_t replicas = QUORATE_TRY(request.QueryNumber("replicas", 0, 1, kNumberMax));
+  const cluster::RoomForecast room =
+      QUORATE_TRY(request.node().admin().ForecastRoom(without, replicas));
+  return Json{{"bytes", room.bytes},
+              {"missing_bytes", room.missing_bytes},
+              {"short_nodes", IdsJson(room.short_nodes)},
+              {"unknown_nodes", IdsJson(room.unknown_nodes)},
+              {"unknown_repositories", room.unknown_repositories}};
 }
 
 Result<Json> RemoveNode(Request& request) {

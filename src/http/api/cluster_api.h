@@ -16,6 +16,7 @@ Result<Json> ShowRecovery(Request& request);
 Result<Json> BeginRecovery(Request& request);
 Result<Json> ShowRecoveryResult(Request& request);
 Result<Json> ShowNode(Request& request);
+Result<Json> ShowRoom(Request& request);
 Result<Json> RemoveNode(Request& request);
 Result<Json> KeepNode(Request& request);
 Result<Json> DrainNode(Request& request);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/renaming.h"
+#include "cluster/disk/replica_size.h"
 #include "http/api/storage_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/fork.h"
@@ -135,6 +136,13 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   }
   json["storage"] = StorageJson(QUORATE_TRY(repository.DescribeStorage()));
   QUORATE_TRY(AddLfsFigures(view.snapshot, json["storage"]));
+  // To anyone else it would reveal forks that they may not read.
+  if (request.Allows(service::Action::kManageCluster, "")) {
+    const cluster::ReplicaSize size = QUORATE_TRY(cluster::MeasureReplica(
+        request.services.deps.files, repository.objects().objects_directory(), view.snapshot,
+        /*may_share=*/true));
+    json["storage"]["shared_bytes"] = size.shared;
+  }
   return json;
 }
 

@@ -110,6 +110,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/balancer.h
     placement/catch_up.h
     placement/chosen_leaders.h
+    placement/creators.h
     placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
@@ -273,6 +274,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/balancer.cc
     placement/catch_up.cc
     placement/chosen_leaders.cc
+    placement/creators.cc
     placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
@@ -392,6 +394,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/heartbeat_repeater_test.cc
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
+    placement/creators_test.cc
     placement/group_plan_test.cc
     placement/learner_rounds_test.cc
     placement/member_plan_test.cc

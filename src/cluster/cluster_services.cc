@@ -485,16 +485,39 @@ Status ClusterServices::Announce() {
   return stored;
 }
 
-std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() const {
-  return PlaceNewGroup({.self = self_,
-                        .zone = base_.options.zone,
-                        .nodes = network_.nodes,
-                        .catalog_voters = NodesOf(local_.meta.members().voters),
-                        .in_leader_zones = roles_.ListInLeaderZones(),
-                        .capacity = capacity_,
-                        .peers = health_.table(),
-                        .links = network_.links},
-                       base_.env.random);
+std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() {
+  std::vector<ReplicaId> members =
+      PlaceNewGroup({.self = self_,
+                     .zone = base_.options.zone,
+                     .nodes = network_.nodes,
+                     .catalog_voters = NodesOf(local_.meta.members().voters),
+                     .in_leader_zones = roles_.ListInLeaderZones(),
+                     .capacity = capacity_,
+                     .peers = health_.table(),
+                     .links = network_.links},
+                    base_.env.random);
+  creators_.NoteCreated(NodesOf(members));
+  return members;
+}
+
+// The parallel uploads of one push have the same name, and must meet on one node.
+Status ClusterServices::CheckWithinShare(const std::string& name) {
+  NodesForReplicas nodes = roles_.Sort(NodeRoles::Silent::kLeftOut);
+  const PeerTable& peers = health_.table();
+  std::erase_if(nodes.usable, [&peers](NodeId node) {
+    return peers.RankOf(node).risk != ForwardingRank::Risk::kNone ||
+           peers.FitnessOf(node) >= Fitness::kHandicapped;
+  });
+  const std::uint64_t salt =
+      name.empty() ? base_.env.random.Next() : std::hash<std::string>()(name);
+  const std::optional<NodeId> other =
+      creators_.ChooseOther(nodes, WeighRooms(capacity_.List(), /*bytes=*/0), salt);
+  if (!other) {
+    return Ok();
+  }
+  return locator_.Elsewhere(
+      Error(Code::kUnavailable, "this node has more than its share of the repositories"), "",
+      *other);
 }
 
 std::vector<NodeDescription> ClusterServices::ListNodes() const {

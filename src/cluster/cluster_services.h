@@ -26,6 +26,7 @@
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/placement/balancer.h"
 #include "cluster/placement/catch_up.h"
+#include "cluster/placement/creators.h"
 #include "cluster/placement/descriptor_publisher.h"
 #include "cluster/placement/group_waker.h"
 #include "cluster/placement/hibernation.h"
@@ -110,6 +111,7 @@ class ClusterServices {
   NodeCommands& commands() { return commands_; }
   const RemovalWaits& removal_waits() const { return removal_waits_; }
   GroupWaker& waker() { return waker_; }
+  Creators& creators() { return creators_; }
   MissedPurges& missed_purges() { return missed_purges_; }
   ReplicaLocator& locator() { return locator_; }
   ReplicaProvisioner& provisioner() { return provisioner_; }
@@ -129,7 +131,8 @@ class ClusterServices {
   ReplicaFindings Findings() const;
   // Whether this node can serve clients: ReplicaLocator::CheckStall() and LeaderContact::Check().
   Status CheckContact() const;
-  std::vector<ReplicaId> ChooseFirstMembers() const;
+  std::vector<ReplicaId> ChooseFirstMembers();
+  Status CheckWithinShare(const std::string& name);  // As in Node.
   // OwnIdentity has changed.
   void AnnounceSoon() { announcing_.RunNow(); }
 
@@ -166,6 +169,7 @@ class ClusterServices {
   ManualMoves orders_;
   ChosenLeaders chosen_leaders_{{self_, base_.env.clock, health_, network_.links}};
   NodeRoles roles_;
+  Creators creators_{self_};
   ReplicaRelease release_;
   NodeCommands commands_;
   Departures departures_;

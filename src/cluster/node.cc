@@ -402,6 +402,10 @@ Status Node::CheckDisksServe(bool creates, const std::string& name) {
              : impl_->others()->services().locator().CheckDisks(creates, name);
 }
 
+Status Node::CheckWithinShare(const std::string& name) {
+  return impl_->others() == nullptr ? Ok() : impl_->others()->services().CheckWithinShare(name);
+}
+
 std::optional<ReferredClient> Node::RedeemTicket(std::string_view ticket) {
   return impl_->others() == nullptr ? std::nullopt
                                     : impl_->others()->services().locator().Redeem(ticket);

@@ -85,6 +85,9 @@ class Node {
   // Fails with such a detail if another node should serve a request because of this node's disks: one hangs, or the
   // request `creates` a repository and one is full. A creation also needs CheckMayLead(). Cheap.
   Status CheckDisksServe(bool creates, const std::string& name = {});
+  // Fails with such a detail if another node should create the next repository, because this one has more than its share.
+  // This node can still create it. `name` may be unknown yet. Cheap.
+  Status CheckWithinShare(const std::string& name = {});
   // Like cluster::RedeemTicket(), for a referral without a name and for a signed ticket.
   std::optional<ReferredClient> RedeemTicket(std::string_view ticket);
   // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still

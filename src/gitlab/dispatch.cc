@@ -88,6 +88,7 @@ class Dispatcher final : private service::ReplicaRequest {
   Awaitable<Result<CallStatus>> Attempt();
   Awaitable<Result<CallStatus>> Route(Request& request);
   Status ParseTarget(std::string_view message);
+  bool MayCreateElsewhere() const;
   Awaitable<Status> PrepareStorage();
   Awaitable<Result<CallStatus>> ServeInQuarantine(Request& request);
   Awaitable<Result<service::RepositoryHandle>> Find() override;
@@ -251,6 +252,14 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
       co_return node.error();
     }
   }
+  if (const Status within = MayCreateElsewhere() ? deps_.node.CheckWithinShare(name_) : Ok();
+      !within) {
+    const std::string any_node;
+    const Result<NodeId> node = co_await FindOtherNode(any_node, within.error());
+    if (node) {
+      co_return co_await RelayTo(*node);
+    }
+  }
   if (rpc_.needs != Rpc::Needs::kNothing && !deps_.node.access().IsInStorage(name_)) {
     const Status prepared = co_await PrepareStorage();
     if (!prepared) {
@@ -268,6 +277,13 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
   const Status answered =
       co_await service::ServeAtReplica(deps_.node, first_attempt, name_, rpc_.effect, *this);
   co_return answered ? Result<CallStatus>(answer_) : answered.error();
+}
+
+// Only the first attempt, because this node can do it too. A fork begins where its origin is.
+bool Dispatcher::MayCreateElsewhere() const {
+  return (rpc_.name.starts_with("RepositoryService/CreateRepository") ||
+          rpc_.name == "RepositoryService/ReplicateRepository") &&
+         !is_repeat_ && !exchange_.is_relayed() && !deps_.node.KnowsRepository(name_);
 }
 
 Status Dispatcher::ParseTarget(std::string_view message) {

@@ -73,7 +73,15 @@ bool IsOfGit(const Route& route) {
          route.path.starts_with("/{repository}/info/refs");
 }
 
+bool Creates(const Route& route, const Request& request) {
+  if (route.runs == Runs::kAtReplicaOrNew && request.repository == nullptr) {
+    return route.method == "PUT" || route.path.ends_with("/git-receive-pack");
+  }
+  return route.runs == Runs::kAnywhere && route.action == service::Action::kCreate;
+}
+
 Status CheckRunsHere(const Route& route, const Request& request) {
+  QUORATE_TRY(Creates(route, request) ? request.node().CheckWithinShare(request.name) : Ok());
   if (request.repository == nullptr && IsOfGit(route)) {
     return request.node().CheckDisksServe(/*creates=*/true);
   }

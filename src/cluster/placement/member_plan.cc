@@ -585,6 +585,11 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
   return next;
 }
 
+NodeId DrawNode(std::vector<NodeId> nodes, std::uint64_t salt, const Weights& weights) {
+  SortByRank(nodes, salt, weights);
+  return nodes.front();
+}
+
 std::vector<ReplicaId> ChooseFirstMembers(std::size_t count, NodeId self,
                                           std::vector<NodeId> others, std::vector<NodeId> away,
                                           std::uint64_t salt, const Zones& zones,

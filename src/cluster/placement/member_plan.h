@@ -127,6 +127,9 @@ std::optional<ReplicaId> ChooseNextLeader(const GroupState& group,
                                           const std::vector<NodeId>& may_lead,
                                           ReplicaId asked = {});
 
+// One of `nodes`, by `salt` and `weights`. REQUIRES: there is one.
+NodeId DrawNode(std::vector<NodeId> nodes, std::uint64_t salt, const Weights& weights);
+
 // The first members of a new group that `self` creates: `count` with itself, or itself alone if the
 // cluster has fewer nodes. A node that is `away` is chosen only if there is no other: the group then
 // begins without it, and needs the same majority. Members are spread evenly over the zones, and one is among

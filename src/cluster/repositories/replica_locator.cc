@@ -32,13 +32,13 @@ class ReferredRepository final : public NoLocalReplica {
  public:
   // `damage` is the answer if no other node has a replica that serves.
   ReferredRepository(ReplicaLocator& referrals, std::string name, std::optional<Error> damage,
-                     NodeId only = {})
-      : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)), only_(only) {}
+                     ReplicaLocator::Wish wish = {})
+      : referrals_(referrals), name_(std::move(name)), damage_(std::move(damage)), wish_(wish) {}
 
   void Refer(const ReferredClient& client, Preference preference, const std::vector<NodeId>& failed,
              Callback<Result<Referral>> done) const override {
     referrals_.Ask(
-        name_, client, failed, {.only = only_, .preference = preference},
+        name_, client, failed, {wish_.only, wish_.first, preference},
         [damage = damage_, done = std::move(done)](Result<Referral> referral) mutable {
           const bool none = !referral && referral.error().code() == Code::kUnavailable;
           std::move(done)(none && damage ? Result<Referral>(*damage) : std::move(referral));
@@ -46,7 +46,7 @@ class ReferredRepository final : public NoLocalReplica {
   }
   std::optional<Referral> ReferAtOnce(const ReferredClient& client,
                                       Preference preference) const override {
-    return referrals_.Sign(name_, client, {.only = only_, .preference = preference});
+    return referrals_.Sign(name_, client, {wish_.only, wish_.first, preference});
   }
   void NoteLeader(NodeId leader) const override { referrals_.Prefer(name_, leader); }
   bool IsAlive(NodeId node) const override { return referrals_.IsAlive(node); }
@@ -55,7 +55,7 @@ class ReferredRepository final : public NoLocalReplica {
   ReplicaLocator& referrals_;
   const std::string name_;
   const std::optional<Error> damage_;
-  const NodeId only_;
+  const ReplicaLocator::Wish wish_;
 };
 
 struct ReferQuestion {
@@ -135,11 +135,11 @@ FindDone ReplicaLocator::Wrap(const std::string& name, FindDone done) {
   };
 }
 
-Error ReplicaLocator::Elsewhere(Error reason, const std::string& name) {
+Error ReplicaLocator::Elsewhere(Error reason, const std::string& name, NodeId first) {
   if (std::ranges::none_of(deps_.links.Peers(), &peer::PeerState::alive)) {
     return reason;
   }
-  auto detail = std::make_shared<ReferredRepository>(*this, name, reason);
+  auto detail = std::make_shared<ReferredRepository>(*this, name, reason, Wish{.first = first});
   return std::move(reason).WithDetail(std::move(detail));
 }
 
@@ -181,7 +181,8 @@ std::unique_ptr<const NoLocalReplica> ReplicaLocator::OnlyAt(std::string name, N
   if (deps_.peers.RankOf(node).risk == ForwardingRank::Risk::kFails) {
     return nullptr;
   }
-  return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt, node);
+  return std::make_unique<ReferredRepository>(*this, std::move(name), std::nullopt,
+                                              Wish{.only = node});
 }
 
 bool ReplicaLocator::IsAlive(NodeId node) const {
@@ -217,7 +218,9 @@ std::deque<NodeId> ReplicaLocator::NodesFor(const std::string& name,
     likely = NodesOf(descriptor ? descriptor->voters : record->first_members);
   }
   const std::set<NodeId> voters(likely.begin(), likely.end());
-  {
+  if (wish.first != NodeId{}) {
+    likely = {wish.first};
+  } else {
     const MutexLock lock(mutex_);
     if (const auto found = preferred_.find(name); found != preferred_.end()) {
       std::erase(likely, found->second);

@@ -75,13 +75,14 @@ class ReplicaLocator {
   // Node::CheckMayLead()
   Status CheckMayLead(const std::string& name);
   // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
-  Error Elsewhere(Error reason, const std::string& name);
+  Error Elsewhere(Error reason, const std::string& name, NodeId first = {});
   Status CheckDisks(bool creates, const std::string& name);
   std::optional<ReferredClient> Redeem(std::string_view ticket);
   // Refers requests about a repository to one node. Null: they would fail there.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
   struct Wish {
-    NodeId only{};  // Unless it is 0, no other node is asked.
+    NodeId only{};   // Unless it is 0, no other node is asked.
+    NodeId first{};  // For a request without a name.
     Preference preference = Preference::kLeader;
   };
   // NoLocalReplica::Refer()

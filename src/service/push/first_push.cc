@@ -77,7 +77,7 @@ bool MayCreateUnasked(const Services& services, const RequestContext& context,
   }
   const txn::TransactionManager::Members members = node.meta().members();
   return members.voters.size() > 1 && members.leader != ReplicaId{} && node.CheckContact() &&
-         node.CheckDisksServe(/*creates=*/true) &&
+         node.CheckDisksServe(/*creates=*/true) && node.CheckWithinShare(name) &&
          Authorize(node.access(), context, Action::kCreate, name);
 }
 

@@ -1,0 +1,42 @@
+// Creators decides which node creates a new repository. That node always gets one of its replicas, so a node that has more
+// than its share passes the request on.
+//
+// Safe from any thread. Nothing blocks.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "cluster/liveness/node_capacity.h"
+#include "cluster/placement/member_plan.h"
+
+namespace quorate::cluster {
+
+class Creators {
+ public:
+  using Counts = std::map<NodeId, std::size_t>;
+
+  explicit Creators(NodeId self) : self_(self) {}
+
+  // The replicas of each node, every second. In between, this node counts the groups that it creates.
+  void SetCounts(Counts counts);
+  void NoteCreated(const std::vector<NodeId>& members);
+
+  // Nothing: this node. The others are those of `nodes.usable`. Requests with one salt get the same answer.
+  std::optional<NodeId> ChooseOther(const NodesForReplicas& nodes, const Weights& weights,
+                                    std::uint64_t salt) const;
+
+ private:
+  bool IsAboveShare(const std::vector<NodeId>& others, const Weights& weights) const;
+
+  const NodeId self_;
+  mutable Mutex mutex_;
+  Counts counts_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

@@ -337,6 +337,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer.cc
     transfer/transfer_windows.cc
   TESTS
+    cluster_balance_test.cc
     cluster_clock_test.cc
     cluster_damage_test.cc
     cluster_disk_test.cc

@@ -15,3 +15,8 @@ add_executable(quorate-transactions EXCLUDE_FROM_ALL transactions/host.cc transa
 target_include_directories(quorate-transactions PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(quorate-transactions PRIVATE
   quorate_options quorate::txn quorate::raft quorate::env CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json quorate_rocksdb quorate_allocator)
+
+# The plans of placement without servers.
+add_executable(quorate-planner-bench EXCLUDE_FROM_ALL scale/planner_bench.cc)
+target_link_libraries(quorate-planner-bench PRIVATE
+  quorate_options quorate::cluster CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json quorate_allocator)

@@ -31,6 +31,7 @@ def replica_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, serve
     with_cluster("restarts", rolling_restart)
     with_cluster("wiped", lambda bench, cluster: wiped_node(bench, cluster, small))
     with_cluster("fourth", fourth_node)
+    with_cluster("filled", functools.partial(filled_node, count=small))
     with_cluster("idle", lambda bench, cluster: idle_repositories(bench, cluster, min(sleeping, IDLE)))
     with_cluster("asleep", lambda bench, cluster: sleeping_repositories(bench, cluster, sleeping))
     for count in (max(many // 10, CONNECTIONS), many):
@@ -92,12 +93,17 @@ def replace_node(cluster: Cluster, count: int) -> float:
     return time.monotonic() - begin
 
 
-def wiped_node(bench: Bench, cluster: Cluster, count: int) -> None:
-    create_many(bench, cluster, "wiped", count)
+def create_small(bench: Bench, cluster: Nodes, prefix: str, count: int) -> None:
+    """Each with one commit."""
+    create_many(bench, cluster, prefix, count)
     each = count // CONNECTIONS
     for i in range(CONNECTIONS):
-        bench.run(cluster, "push", prefix=f"wiped{i}-", connections=each, repositories=each, operations=1, prebuilt=1, seconds=600,
+        bench.run(cluster, "push", prefix=f"{prefix}{i}-", connections=each, repositories=each, operations=1, prebuilt=1, seconds=600,
                   tag=bench.new_tag())
+
+
+def wiped_node(bench: Bench, cluster: Cluster, count: int) -> None:
+    create_small(bench, cluster, "wiped", count)
     took = replace_node(cluster, count)
     bench.row(f"a wiped node with {count} small repositories: whole again", f"{took:.0f} s", "<= 60 s", "", took <= 60)
 
@@ -116,7 +122,6 @@ def fourth_node(bench: Bench, cluster: Cluster) -> None:
         return float(statistics.median(result["cpu_seconds"] / result["operations"] * 1000 for result in results))
 
     def moves() -> int:
-        """The order for a move is repeated until it ends."""
         return len({partition for node in cluster.nodes for partition in re.findall(r"replica moves.* partition=(\d+)", node.log())})
 
     alone = push()
@@ -131,6 +136,32 @@ def fourth_node(bench: Bench, cluster: Cluster) -> None:
     ours, theirs = middle(meanwhile, "rate"), middle(alone, "rate")
     bench.row("small pushes while replicas move to a fourth node", f"{ours / theirs:.2f}x", ">= 0.8x",
               f"{ours:.0f}/s / {theirs:.0f}/s, {moved} moves; CPU per push {cost(meanwhile):.2f} / {cost(alone):.2f} ms", ours / theirs >= 0.8)
+
+
+def filled_node(bench: Bench, cluster: Cluster, count: int) -> None:
+    """From the start of a fourth node until it votes in nine tenths of its share. A client pushes to the repositories that move."""
+    create_small(bench, cluster, "filled", count)
+    three, each = Nodes(cluster.nodes), count // CONNECTIONS
+    results: list[Result] = []
+    begin = time.monotonic()
+    fourth = Node(cluster.binary, cluster.folder / "node4", cluster.nodes[0].peer)
+    votes = 0
+
+    def has_share() -> bool:
+        nonlocal votes
+        results.append(bench.run(three, "push", prefix=f"filled{len(results) % CONNECTIONS}-", connections=each, repositories=each, operations=1,
+                                 prebuilt=1, seconds=600, tag=bench.new_tag()))
+        votes = sum(SIZE + 1 in group["voters"] for group in cluster.nodes[0].status()["partitions"])
+        return votes >= 0.9 * each * CONNECTIONS * SIZE / (SIZE + 1)
+
+    try:
+        wait_until(has_share, "the new node has its share", deadline=3600, interval=0.5)
+        rate = votes / (time.monotonic() - begin)
+    finally:
+        fourth.stop()
+    failed = sum(result["failed"] + result["refused"] for result in results)
+    bench.row("small replicas that a new node gets in a second", f"{rate:.1f}", ">= 20",
+              f"{votes} replicas; {failed} of {each * len(results)} pushes failed", rate >= 20 and not failed)
 
 
 def cpu_share(cluster: Cluster) -> float:

@@ -35,6 +35,7 @@ foreach(name push_and_clone fetch shared_clones indexed_clones fairness protocol
 endforeach()
 quorate_e2e(alerts SCRIPT alerts.sh LABEL ${slow_unless_sanitized} TIMEOUT 600)
 quorate_e2e(cluster SCRIPT cluster.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(spread SCRIPT spread.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirrors SCRIPT mirrors.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirror_faults SCRIPT mirror_faults.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(mirrors_in_a_cluster SCRIPT mirrors_in_a_cluster.sh LABEL e2e TIMEOUT 600)

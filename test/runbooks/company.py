@@ -64,6 +64,7 @@ class Company:
 
     def fill_forks(self):
         tool, node, large = self.create("team/tool"), self.cluster.any_node, 2 * sizes.INLINE_BYTES
+        tool.push(node(), sizes.INHERITED_BYTES // 2, sizes.INHERITED_BYTES // 2)
         for number, fork in enumerate(["ann/tool", "bob/tool"]):
             tool.push(node(), large, large)
             tool.push(node(), self.random.choice([200, large]), self.random.choice([200, large]), ref=f"{HIDDEN}{number}/head")

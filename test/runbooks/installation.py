@@ -33,7 +33,8 @@ keep = "30d"
 class Node:
     def __init__(self, cluster):
         self.cluster, self.name, self.process = cluster, f"machine-{len(cluster.machines) + 1}", None
-        self.data, self.log = cluster.folder / self.name, cluster.folder / f"{self.name}.log"
+        self.data, self.log = cluster.folder / self.name / "data", cluster.folder / f"{self.name}.log"
+        cluster.disks.add(self.data.parent)
         self.socket, self.log_bytes_read = self.data / "admin.sock", 0
         self.reservations = [reserve_port() for _ in range(2)]
         self.http, self.peer = (one.getsockname()[1] for one in self.reservations)
@@ -111,8 +112,8 @@ class Node:
 
 
 class Installation:
-    def __init__(self, folder, random):
-        self.folder, self.random, self.token = folder, random, None
+    def __init__(self, folder, random, disks):
+        self.folder, self.random, self.disks, self.token = folder, random, disks, None
         self.machines, self.neighbours = [], []
         self.nodes = []  # Those that take clients. Threads read it, so it is replaced and never changed.
         self.links, self.bucket_link = SlowLinks(), SlowLinks()

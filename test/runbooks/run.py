@@ -17,7 +17,9 @@ sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("t
 from clients import WalkError
 from company import Company
 from comparison import compare
+from costs import BUDGETS, check_costs, object_bytes
 from data_runbooks import export_and_import, purge, repair_damage, restore_everything, restore_repository
+from disks import Disks, enter_own_mounts
 from expectations import Missing, isolate_git
 from installation import BUCKET_PYTHON, Installation
 from node_runbooks import add_and_remove_node, change_replicas, recover, replace_disk, replace_node
@@ -64,6 +66,9 @@ def take_step(company, step, options):
     print(f"{step.__name__:20}", end="", flush=True)
     for name, generator in [("data", company.random), ("nodes", cluster.random)]:  # Waiting draws more numbers in some runs.
         generator.seed(f"{options.seed} {step.__name__} {name}")
+    if budget := BUDGETS.get(step.__name__):
+        data = object_bytes(cluster)
+        cluster.disks.fit(budget.added * data)
     began, before = time.monotonic(), cluster.bytes_moved()
     step(company)
     cluster.await_health()
@@ -72,6 +77,8 @@ def take_step(company, step, options):
     compare(company)
     wait_for("sleeping repositories", lambda: all(node.open_repositories() < len(company.repositories) for node in cluster.nodes))
     print(f"{seconds:8.0f}", *(f"{count / 2**20:13.1f}" for count in moved.values()), *(f"{count / 2**20:7.1f}" for count in disks))
+    if budget:
+        check_costs(cluster, budget, data, moved, seconds)
     if options.figures:
         with options.figures.open("a") as file:
             print(json.dumps({"seed": options.seed, "runbook": step.__name__, "seconds": seconds, "disks": disks} | moved), file=file)
@@ -104,10 +111,13 @@ def main():
     if not BUCKET_PYTHON.exists():
         print("moto is not here; tools/install test installs it")
         return 77
+    disks = Disks(can_mount=enter_own_mounts())
+    if not disks.can_mount:
+        print("this user cannot mount a tmpfs, so the disks have no size, and the test counts as skipped")
     sys.stdout.reconfigure(line_buffering=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     folder, has_passed = make_folder("runbooks"), False
-    cluster = Installation(folder, random.Random(options.seed))
+    cluster = Installation(folder, random.Random(options.seed), disks)
     try:
         prepare_environment(folder, options.binary)
         follow_runbooks(cluster, options)
@@ -121,11 +131,12 @@ def main():
             )
     finally:
         cluster.end()
+        disks.end(keep=options.keep and not has_passed)
         if options.keep and not has_passed:
             print(f"kept {folder}")
         else:
             shutil.rmtree(folder, ignore_errors=True)
-    return 0 if has_passed else 1
+    return (0 if disks.can_mount else 77) if has_passed else 1
 
 
 if __name__ == "__main__":

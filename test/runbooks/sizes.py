@@ -36,6 +36,8 @@ OBJECTS = [
 ]
 INFLATED_BYTES = constant("objects/internal/receive/small_check.cc", "kMemoryBytesMax")
 TRANSACTION_BYTES = constant("txn/transaction_manager.h", "small_bytes_max")
+RESERVE_BYTES = constant("cluster/common/node_options.h", "free_bytes_min")
+INHERITED_BYTES = 4 << 20  # By each fork of team/tool.
 
 
 def pushes(random, large):

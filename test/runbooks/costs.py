@@ -1,0 +1,48 @@
+"""What a runbook may cost, in copies of all the objects and LFS files that one node had before it."""
+
+import dataclasses
+
+import sizes
+from expectations import need
+from nodes import wait_for
+
+PUSHED_BYTES = sizes.INHERITED_BYTES * 3 // 4  # By the clients meanwhile. One fork that stops sharing adds more.
+IDLE_BYTES_PER_SECOND = 100_000  # Heartbeats, the status, and the listings of the bucket.
+OVERHEAD = 1.3
+
+
+@dataclasses.dataclass
+class Budget:
+    between_nodes: float = 0
+    to_bucket: float = 0
+    from_bucket: float = 0
+    added: float = 0  # To each node, while the runbook runs.
+    unshared: int = 0  # The forks that become repositories of their own.
+
+
+BUDGETS = {
+    "replace_node": Budget(between_nodes=1),
+    "replace_disk": Budget(between_nodes=1),
+    "add_and_remove_node": Budget(between_nodes=3),
+    "change_replicas": Budget(between_nodes=5),
+    "repair_damage": Budget(between_nodes=1, added=1),
+    "recover": Budget(between_nodes=2, to_bucket=1),
+    "restore_repository": Budget(between_nodes=2, to_bucket=1, from_bucket=1, added=1, unshared=1),
+    "restore_everything": Budget(between_nodes=2, to_bucket=1, from_bucket=3),
+    "purge": Budget(),
+    "export_and_import": Budget(between_nodes=3, to_bucket=1.5, from_bucket=1.5, unshared=2),
+}
+
+
+def object_bytes(cluster):
+    """Of the node that has most."""
+    return max(sum(size for path, size in node.files().items() if "/partitions/" in path) for node in cluster.nodes)
+
+
+def check_costs(cluster, budget, data, moved, seconds):
+    for kind, count in moved.items():
+        limit = OVERHEAD * getattr(budget, kind) * data + 2 * PUSHED_BYTES + seconds * IDLE_BYTES_PER_SECOND
+        need(count <= limit, f"{count} bytes have moved {kind.replace('_', ' ')}, and {limit:.0f} are allowed")
+    limit = data + PUSHED_BYTES + OVERHEAD * budget.unshared * sizes.INHERITED_BYTES
+    # A replaced replica, and the packs before a repack, go a little later.
+    wait_for(f"the objects of each node to take at most {limit:.0f} bytes instead of {object_bytes(cluster)}", lambda: object_bytes(cluster) <= limit)

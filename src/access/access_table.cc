@@ -14,7 +14,7 @@ namespace quorate::access {
 
 void AccessTable::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
   const MutexLock lock(mutex_);
-  for (const auto& [key, value] : updates) {
+  for (const auto& [key, value, former_value] : updates) {
     if (!ParseKey(key)) {
       continue;
     }

@@ -82,6 +82,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/catalog_record.h
     meta/cluster_version.h
     meta/descriptors.h
+    meta/key_watch.h
     meta/node_table.h
     meta/other_spellings.h
     meta/upgrade_finalizer.h
@@ -237,6 +238,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/catalog_record.cc
     meta/cluster_version.cc
     meta/descriptors.cc
+    meta/key_watch.cc
     meta/node_table.cc
     meta/other_spellings.cc
     meta/upgrade_finalizer.cc
@@ -383,6 +385,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/stale_reads_test.cc
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
+    meta/key_watch_test.cc
     meta/node_table_test.cc
     meta/other_spellings_test.cc
     meta/upgrade_finalizer_test.cc

@@ -481,6 +481,18 @@ txn::TransactionManager& Node::meta() {
   return impl_->meta();
 }
 
+KeyWatches& Node::key_watches() {
+  return impl_->key_watches();
+}
+
+std::map<PartitionId, Lsn> Node::ListOpen() const {
+  std::map<PartitionId, Lsn> open;
+  for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
+    open.emplace(partition->id(), partition->transactions().status().applied);
+  }
+  return open;
+}
+
 access::AccessChanges Node::ChangeAccess(std::string by) {
   return impl_->ChangeAccess(std::move(by));
 }

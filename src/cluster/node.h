@@ -25,6 +25,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <map>
 #include <vector>
 
 #include "access/access_changes.h"
@@ -43,6 +44,7 @@
 namespace quorate::cluster {
 
 class ClusterAdmin;
+class KeyWatches;
 class Quotas;
 
 class Node {
@@ -144,6 +146,8 @@ class Node {
   std::optional<std::string> FindName(PartitionId partition) const;
   // Those that are open and led here. Does not keep them open.
   std::vector<LedRepository> LedRepositories() const;
+  // All that are open, with the newest entry that each has applied.
+  std::map<PartitionId, Lsn> ListOpen() const;
   // The open repositories that may be in no node's LedRepositories(), because their leader is changing.
   std::vector<PartitionId> ListElecting() const;
   // Those that were closed since the last call with this cursor. A cursor begins at 0.
@@ -196,6 +200,8 @@ class Node {
 
   // The meta partition: the catalog, and who may use the server.
   txn::TransactionManager& meta();
+  // Reports changes of its keys (meta/key_watch.h).
+  KeyWatches& key_watches();
   // Who may use the server.
   access::AccessTable& access();
   // Changes that on behalf of `by`.

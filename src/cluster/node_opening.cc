@@ -33,6 +33,7 @@ Status Node::Impl::Open() {
   const std::chrono::nanoseconds begun = env_.clock.Monotonic();
   QUORATE_TRY(OpenDisks());
   catalog_strand_ = env_.storage.NewStrand();
+  key_watches_ = std::make_unique<KeyWatches>();
   catalog_ = std::make_unique<Catalog>(
       *catalog_strand_,
       Catalog::Observer{.deleted = [this](PartitionId id) { repositories_->Drop(id); },
@@ -254,6 +255,7 @@ Status Node::Impl::StartMeta() {
              // First, because the table understands the former name of a repository, but not its future one.
              access_.OnKeys(lsn, updates);
              catalog_->OnKeys(lsn, updates);
+key_watches_->OnKeys(lsn, updates);
              for (const txn::KeyUpdate& update : updates) {
                version_.OnKey(update.key, update.value);
                if (others_ != nullptr) {

@@ -49,6 +49,7 @@
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
+#include "cluster/meta/key_watch.h"
 #include "cluster/repositories/unfinished_names.h"
 
 namespace quorate::cluster {
@@ -93,6 +94,7 @@ class Node::Impl {
   Repositories& repositories() { return *repositories_; }
   const Catalog& catalog() const { return *catalog_; }
   txn::TransactionManager& meta() { return meta_->transactions(); }
+  KeyWatches& key_watches() { return *key_watches_; }
   access::AccessTable& access() { return access_; }
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   ClusterVersion& version() { return version_; }
@@ -230,6 +232,7 @@ class Node::Impl {
   std::unique_ptr<env::Strand> catalog_strand_;
   std::unique_ptr<Catalog> catalog_;
   std::unique_ptr<GroupCensus> census_;
+  std::unique_ptr<KeyWatches> key_watches_;
   std::unique_ptr<UnsyncedPartitions> unsynced_;
   std::unique_ptr<ObjectSyncer> syncer_;
   std::unique_ptr<Housekeeping> housekeeping_;

@@ -317,7 +317,7 @@ Status Applier::StageEntry(ApplyItem& item, const OnStaged& on_staged) {
   std::vector<KeyUpdate> updates;
   for (const Change& change : item.record->changes) {
     if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_keys_) {
-      updates.push_back({.key = key->key, .value = key->after});
+      updates.push_back({.key = key->key, .value = key->after, .before = key->before});
     }
   }
   if (!updates.empty()) {

@@ -12,6 +12,7 @@ quorate_module(archive COLD
     format/inventory.h
     format/lfs_copies.h
     format/manifest_times.h
+    format/partition_keys.h
     format/removals.h
     format/repository_files.h
     format/roster.h
@@ -44,6 +45,7 @@ quorate_module(archive COLD
     write/identity.h
     write/lfs_expiry.h
     write/lfs_writer.h
+    write/manifest_keys.h
     write/pack_plan.h
     write/positions.h
     write/renew.h
@@ -59,6 +61,7 @@ quorate_module(archive COLD
     format/inventory.cc
     format/lfs_copies.cc
     format/manifest_times.cc
+    format/partition_keys.cc
     format/removals.cc
     format/repository_files.cc
     format/roster.cc
@@ -91,6 +94,7 @@ quorate_module(archive COLD
     write/identity.cc
     write/lfs_expiry.cc
     write/lfs_writer.cc
+    write/manifest_keys.cc
     write/pack_plan.cc
     write/positions.cc
     write/renew.cc

@@ -17,33 +17,23 @@ namespace {
 constexpr std::int64_t kOverdueMicros = 3'000'000;
 constexpr std::size_t kAwaitedAtOnce = 5000;
 
-std::string AwaitedKeyOf(PartitionId partition) {
-  return fmt::format("{}{}", kAwaitedKeys, partition.value);
-}
-
-// Of a repository without a position. Nothing: this node has no overdue change of it. A replica that cannot be read is
-// fenced, and must not hold up the manifest.
-std::optional<Awaited> FindOverdue(const cluster::Node& node, PartitionId partition,
+Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId partition,
                                    std::int64_t now_unix_micros) {
-  const auto find = [&]() -> Result<std::optional<Awaited>> {
     const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
     const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
     const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
     const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
     const std::int64_t age = stamp ? now_unix_micros - stamp->time_unix_micros : 0;
     if (!stamp || !info || (age < kOverdueMicros && age >= -kClockSlack)) {
-      return std::optional<Awaited>();
+      return FirstChanges{.may_exist = stamp && info};
     }
     const Lsn lfs_version = QUORATE_TRY(stored.snapshot.LfsVersion());
     const Lsn last = std::max(info->ref_version, lfs_version);
     const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
-    return std::optional(
+    return FirstChanges{.may_exist = true, .overdue =
         Awaited{.cluster = HexEncode(node.cluster_id()),
                 .lsn = is_change ? last : stamp->lsn,
-                .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)});
-  };
-  const Result<std::optional<Awaited>> found = find();
-  return found ? *found : std::nullopt;
+                .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)}};
 }
 
 Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snapshot& meta,
@@ -81,24 +71,19 @@ std::optional<Awaited> Awaited::Decode(std::string_view text) {
   return Awaited{.cluster = std::string(words[0]), .lsn = Lsn{*entry}, .first_unix_micros = *first};
 }
 
+std::string AwaitedKeyOf(PartitionId partition) {
+  return fmt::format("{}{}", kAwaitedKeys, partition.value);
+}
+
 std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition) {
   const auto found = records.find(AwaitedKeyOf(partition));
   return found == records.end() ? std::nullopt : Awaited::Decode(found->second);
 }
 
-Status AddAwaited(const cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
-                  ServerRecords& records) {
-  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
-    const auto position = records.find(PositionKeyOf(repository.partition));
-    if ((position != records.end() && position->second.starts_with(archive)) ||
-        records.contains(AwaitedKeyOf(repository.partition))) {
-      continue;
-    }
-    if (const auto overdue = FindOverdue(node, repository.partition, now_unix_micros)) {
-      records[AwaitedKeyOf(repository.partition)] = overdue->Encode();
-    }
-  }
-  return Ok();
+// A replica that cannot be read is fenced, and must not hold up the manifest.
+FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition, std::int64_t now_unix_micros) {
+  const Result<FirstChanges> read = ReadFirstChanges(node, partition, now_unix_micros);
+  return read ? *read : FirstChanges{.may_exist = true};
 }
 
 Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
@@ -112,7 +97,7 @@ Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t
     if (QUORATE_TRY(FindPosition(meta, lagging[i], archive)) || QUORATE_TRY(meta.FindKey(key))) {
       continue;
     }
-    if (const auto overdue = FindOverdue(node, lagging[i], now_unix_micros)) {
+    if (const auto overdue = FindFirstChanges(node, lagging[i], now_unix_micros).overdue) {
       values[key] = overdue->Encode();
     }
   }

@@ -34,12 +34,15 @@ struct Awaited {
   static std::optional<Awaited> Decode(std::string_view text);
 };
 
+std::string AwaitedKeyOf(PartitionId partition);
 std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition);
 
-// Adds the keys of this node's replicas to a manifest. The first manifest of an archive precedes RecordAwaited().
-// `archive` is the archive's id; empty: it is not known yet.
-Status AddAwaited(const cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
-                  ServerRecords& records);
+struct FirstChanges {
+  bool may_exist = false;  // Otherwise none becomes overdue before the replica changes.
+  std::optional<Awaited> overdue{};
+};
+// Of this node's replica of a repository without a position.
+FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition, std::int64_t now_unix_micros);
 
 // Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
 Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,

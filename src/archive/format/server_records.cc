@@ -19,40 +19,134 @@ constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ManifestFileName>;
 
-bool BelongsToNodes(std::string_view key) {
-  return key.starts_with("node/") || key == "next-partition" || key.starts_with("archive/") ||
-         key.starts_with("cluster/") || key.starts_with("members/") || key.starts_with("secret/");
+bool IsKeyOfRules(std::string_view key) {
+  return key.starts_with("rules/");
+}
+
+void AppendSetLine(std::string& text, std::string_view key, std::string_view value) {
+  text += "set ";
+  AppendWord(text, key);
+  text += ' ';
+  AppendWord(text, value);
+  text += '\n';
+}
+
+std::string LinesOfChanges(const RecordChanges& changes) {
+  std::string text;
+  for (const auto& change : changes) {
+    if (const std::optional<std::string>& value = change.second) {
+      AppendSetLine(text, change.first, *value);
+    } else {
+      text += fmt::format("remove {}\n", Word(change.first));
+    }
+  }
+  return text;
 }
 
 std::string_view FirstLineOf(const ManifestFile& file) {
   if (!file.is_manifest) {
     return kFormerServerLine;
   }
-  const auto is_of_rules = [](const auto& change) { return change.first.starts_with("rules/"); };
-  return std::ranges::any_of(file.changes, is_of_rules) ? kServerLineWithRules : kServerLine;
+  const auto is_of_rules = [](const auto& change) { return IsKeyOfRules(change.first); };
+  const bool has_rules = (file.packed && file.packed->has_rules()) || std::ranges::any_of(file.changes, is_of_rules);
+  return has_rules ? kServerLineWithRules : kServerLine;
 }
 
-bool ReadServerLine(const std::vector<std::string_view>& words, ManifestFile& file) {
-  const auto first = words.size() >= 2 ? TextOfWord(words[1]) : std::nullopt;
-  const auto second = words.size() == 3 ? TextOfWord(words[2]) : std::nullopt;
-  if (!first || words.size() > 3 || (words.size() == 3 && !second)) {
-    return false;
+// Takes a file in pieces, and holds only the keys that its caller keeps.
+class ManifestParser {
+ public:
+  // Both outlive it.
+  ManifestParser(const ManifestFileName& name, const RecordFilter& keeps)
+      : name_(name), keeps_(keeps) {}
+
+  void Add(std::string_view piece) {
+    rest_ += piece;
+    Parse(BeforeSeal().rfind('\n') + 1);  // 0 without a whole line.
   }
-  if (words[0] == (second ? "set" : "remove")) {
-    file.changes[*first] = second;
-  } else if (words[0] == "follows" && second) {
-    file.follows = {.name = *first, .digest = *second};
-  } else if (words[0] == "cluster" && !second) {
-    file.cluster = *first;
-  } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
-             words[0] == "keep" && seconds) {
-    file.keep_seconds = *seconds;
-  } else if (const auto term = ParseNumber<std::uint64_t>(*first); words[0] == "term" && term) {
-    file.begins_term = *term;
-  } else {
-    return false;
+
+  Result<ManifestFile> Finish() {
+    Parse(BeforeSeal().size());
+    const Sealer::End end = sealer_.Finish();
+    if (rest_ != end.line || (!name_.digest.empty() && name_.digest != end.digest_of_file)) {
+      return Damaged(name_.path(), "its bytes have changed");
+    }
+    if (first_ != kServerLine && first_ != kServerLineWithRules && first_ != kFormerServerLine) {
+      return Error(Code::kInvalidArgument, name_.path() + " was written by a newer release");
+    }
+    if (!is_readable_) {
+      return Damaged(name_.path(), "a line cannot be read");
+    }
+    file_.is_manifest = first_ != kFormerServerLine;
+    return std::move(file_);
   }
-  return true;
+
+ private:
+  std::string_view BeforeSeal() const {
+    return {rest_.data(), rest_.size() - std::min(rest_.size(), Sealer::kLineBytes)};
+  }
+
+  void Parse(std::size_t bytes) {
+    std::string_view text(rest_.data(), bytes);
+    sealer_.Add(text);
+    if (!first_ && !text.empty()) {
+      first_ = TakeLine(text);
+    }
+    while (is_readable_ && !text.empty()) {
+      is_readable_ = ParseLine(WordsOf(TakeLine(text)));
+    }
+    rest_.erase(0, bytes);
+  }
+
+  bool ParseLine(const std::vector<std::string_view>& words) {
+    const auto first = words.size() >= 2 ? TextOfWord(words[1]) : std::nullopt;
+    const auto second = words.size() == 3 ? TextOfWord(words[2]) : std::nullopt;
+    if (!first || words.size() > 3 || (words.size() == 3 && !second)) {
+      return false;
+    }
+    if (words[0] == (second ? "set" : "remove")) {
+      Set(*first, second);
+    } else if (words[0] == "follows" && second) {
+      file_.follows = {.name = *first, .digest = *second};
+    } else if (words[0] == "cluster" && !second) {
+      file_.cluster = *first;
+    } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
+               words[0] == "keep" && seconds) {
+      file_.keep_seconds = *seconds;
+    } else if (const auto term = ParseNumber<std::uint64_t>(*first); words[0] == "term" && term) {
+      file_.begins_term = *term;
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void Set(const std::string& key, const std::optional<std::string>& value) {
+    if (!value || !keeps_ || keeps_(key, *value)) {
+      file_.changes.insert_or_assign(file_.changes.end(), key, value);
+    } else if (!name_.all) {
+      file_.changes[key] = std::nullopt;  // The caller may have kept its former value.
+    }
+  }
+
+  const ManifestFileName& name_;
+  const RecordFilter& keeps_;
+  std::string rest_;
+  Sealer sealer_;
+  std::optional<std::string> first_;  // Line.
+  bool is_readable_ = true;
+  ManifestFile file_;
+};
+
+// ManifestFile::ApplyTo() without a second copy of the keys.
+void MoveChanges(RecordChanges& changes, ServerRecords& records) {
+  while (!changes.empty()) {
+    const auto change = changes.extract(changes.begin());
+    if (std::optional<std::string>& value = change.mapped()) {
+      records.insert_or_assign(records.end(), std::move(change.key()), *std::move(value));
+    } else {
+      records.erase(change.key());
+    }
+  }
 }
 
 // The first file of the timeline that was being written at a time.
@@ -99,7 +193,7 @@ std::optional<std::size_t> FindFollowed(const Names& names, std::size_t begin, s
 // depend on one file.
 Result<std::vector<ManifestFile>> ReadBack(const ArchiveFiles& files, const Names& names,
                                            const std::vector<TimeSpan>& times, std::size_t begin,
-                                           ServerState& state) {
+                                           const RecordFilter& keeps, ServerState& state) {
   std::vector<ManifestFile> parts;
   std::set<std::size_t> read;
   std::size_t at = state.index;
@@ -110,7 +204,7 @@ Result<std::vector<ManifestFile>> ReadBack(const ArchiveFiles& files, const Name
   for (;;) {
     read.insert(at);
     state.first = names[*read.begin()];
-    Result<ManifestFile> file = ReadManifestFile(files, names[at]);
+    Result<ManifestFile> file = ReadManifestFile(files, names[at], keeps);
     if (!file && file.error().code() != Code::kCorruption) {
       return std::move(file).error();
     }
@@ -137,15 +231,31 @@ Result<std::vector<ManifestFile>> ReadBack(const ArchiveFiles& files, const Name
 
 }  // namespace
 
-Result<ServerRecords> ReadServerRecords(const txn::Snapshot& meta) {
+void PackedRecords::Add(std::string_view key, std::string_view value) {
+  constexpr std::size_t kPieceBytes = 64 << 10;
+  const std::size_t line_bytes_max = 3 * (key.size() + value.size()) + 8;
+  if (pieces_.empty() || pieces_.back().size() + line_bytes_max > kPieceBytes) {
+    pieces_.emplace_back().reserve(kPieceBytes - 1);
+  }
+  AppendSetLine(pieces_.back(), key, value);
+  ++size_;
+  has_rules_ = has_rules_ || IsKeyOfRules(key);
+}
+
+ServerRecords PackedRecords::Unpack() const {
   ServerRecords records;
-  QUORATE_TRY(meta.ForEachKey("", [&records](std::string_view key, std::string_view value) {
-    if (!BelongsToNodes(key)) {
-      records.emplace_hint(records.end(), key, value);
+  for (std::string_view text : pieces_) {
+    while (!text.empty()) {
+      const std::vector<std::string_view> words = WordsOf(TakeLine(text));
+      records.emplace(TextOfWord(words[1]).value_or(""), TextOfWord(words[2]).value_or(""));
     }
-    return true;
-  }));
+  }
   return records;
+}
+
+bool IsManifestKey(std::string_view key) {
+  return !key.starts_with("node/") && key != "next-partition" && !key.starts_with("archive/") &&
+         !key.starts_with("cluster/") && !key.starts_with("members/") && !key.starts_with("secret/");
 }
 
 RecordChanges Difference(const ServerRecords& before, const ServerRecords& after) {
@@ -183,6 +293,9 @@ std::optional<ManifestFileName> ManifestFileName::Parse(std::string_view text) {
 }
 
 void ManifestFile::ApplyTo(ServerRecords& records) const {
+  if (packed) {
+    records.merge(std::exchange(records, packed->Unpack()));
+  }
   for (const auto& [key, value] : changes) {
     if (value) {
       records[key] = *value;
@@ -248,24 +361,13 @@ Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name) {
   return files.Write("server/" + SetBackNameOf(name), "");
 }
 
-Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name) {
-  const std::string bytes = QUORATE_TRY(files.Read(name.path()));
-  const Result<std::string_view> unsealed = Unseal(bytes);
-  if (!unsealed || (!name.digest.empty() && name.digest != DigestOfFile(bytes))) {
-    return Damaged(name.path(), "its bytes have changed");
-  }
-  std::string_view text = *unsealed;
-  const std::string_view first = TakeLine(text);
-  if (first != kServerLine && first != kServerLineWithRules && first != kFormerServerLine) {
-    return Error(Code::kInvalidArgument, name.path() + " was written by a newer release");
-  }
-  ManifestFile file{.is_manifest = first != kFormerServerLine};
-  while (!text.empty()) {
-    if (!ReadServerLine(WordsOf(TakeLine(text)), file)) {
-      return Damaged(name.path(), "a line cannot be read");
-    }
-  }
-  return file;
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name, const RecordFilter& keeps) {
+  ManifestParser parser(name, keeps);
+  QUORATE_TRY(files.Read(name.path(), [&parser](std::string_view piece) {
+    parser.Add(piece);
+    return Ok();
+  }));
+  return parser.Finish();
 }
 
 Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
@@ -276,18 +378,29 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
                         Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
     text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
   }
-  for (const auto& [key, value] : file.changes) {
-    text += value ? fmt::format("set {} {}\n", Word(key), Word(*value))
-                  : fmt::format("remove {}\n", Word(key));
+  std::vector<std::string_view> pieces = {text};
+  if (file.packed) {
+    pieces.insert(pieces.end(), file.packed->pieces().begin(), file.packed->pieces().end());
   }
-  text = Seal(std::move(text));
-  name.digest = file.is_manifest ? DigestOfFile(text) : "";
-  QUORATE_TRY(files.Write(name.path(), text));
+  const std::string changes = LinesOfChanges(file.changes);
+  pieces.emplace_back(changes);
+  Sealer sealer;
+  for (const std::string_view piece : pieces) {
+    sealer.Add(piece);
+  }
+  const Sealer::End end = sealer.Finish();
+  name.digest = file.is_manifest ? end.digest_of_file : "";
+  QUORATE_TRY(files.Write(name.path(), [&](const ArchiveFiles::Append& append) -> Status {
+    for (const std::string_view piece : pieces) {
+      QUORATE_TRY(append(piece));
+    }
+    return append(end.line);
+  }));
   return name;
 }
 
 Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& names,
-                                    std::int64_t until_unix_micros, std::int64_t now_unix_micros) {
+                                    std::int64_t until_unix_micros, std::int64_t now_unix_micros, const RecordFilter& keeps) {
   if (names.empty()) {
     return Error(Code::kNotFound, fmt::format("{} has no archive yet", files.address()));
   }
@@ -314,9 +427,9 @@ Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& name
       state.unplaced.emplace_back(names[i], WidenToFaults(times[i], dated.faults));
     }
   }
-  const std::vector<ManifestFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, state));
+  std::vector<ManifestFile> parts = QUORATE_TRY(ReadBack(files, names, times, begin, keeps, state));
   for (auto part = parts.rbegin(); part != parts.rend(); ++part) {
-    part->ApplyTo(state.records);
+    MoveChanges(part->changes, state.records);
     state.keep_seconds = part->keep_seconds;
   }
   return state;

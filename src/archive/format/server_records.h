@@ -14,6 +14,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <functional>
+#include <memory>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -34,8 +36,28 @@ using ServerRecords = std::map<std::string, std::string>;
 // The new value of each key that has changed; nothing: it was removed.
 using RecordChanges = std::map<std::string, std::optional<std::string>>;
 
-// Without those of nodes, which belong to one cluster.
-Result<ServerRecords> ReadServerRecords(const txn::Snapshot& meta);
+// Which keys a reader keeps. The others count as absent. Null: it keeps all.
+using RecordFilter = std::function<bool(std::string_view key, std::string_view value)>;
+
+// Keys as the lines of a file, which take less than half the memory of a map.
+class PackedRecords {
+ public:
+  // REQUIRES: it lacks the key.
+  void Add(std::string_view key, std::string_view value);
+  ServerRecords Unpack() const;
+
+  const std::vector<std::string>& pieces() const { return pieces_; }
+  std::size_t size() const { return size_; }
+  bool has_rules() const { return has_rules_; }
+
+ private:
+  std::vector<std::string> pieces_;  // Of whole lines.
+  std::size_t size_ = 0;
+  bool has_rules_ = false;
+};
+
+// The keys of nodes are none, because they belong to one cluster.
+bool IsManifestKey(std::string_view key);
 RecordChanges Difference(const ServerRecords& before, const ServerRecords& after);
 
 // A leader writes all keys at least so often.
@@ -57,6 +79,7 @@ struct ManifestFileName {
 
 struct ManifestFile {
   RecordChanges changes{};
+  std::shared_ptr<const PackedRecords> packed{};  // Precedes `changes`. Only writers set it.
   // The former format has none of the following.
   bool is_manifest = false;
   std::string cluster{};  // Its id. A recovery makes a new one.
@@ -65,6 +88,7 @@ struct ManifestFile {
   std::uint64_t begins_term =
       0;  // Not 0: the first file of a leader. The last ones of the leader before may be lacking.
 
+  std::size_t CountKeys() const { return changes.size() + (packed ? packed->size() : 0); }
   void ApplyTo(ServerRecords& records) const;
 };
 
@@ -80,8 +104,8 @@ Result<std::vector<ManifestFileName>> ListRecentManifestFiles(const ArchiveFiles
 // For a file that is dated before an earlier one: writes an empty file that points to it, and is listed after all others.
 Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name);
 std::string SetBackNameOf(const ManifestFileName& name);
-// kInvalidArgument: a newer release has written it.
-Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name);
+// kInvalidArgument: a newer release has written it. `keeps` may also see the keys of a file that turns out to be damaged.
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name, const RecordFilter& keeps = {});
 // Returns the name with its digest.
 Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
                                            const ManifestFile& file);
@@ -115,6 +139,6 @@ struct ServerState {
 Result<ServerState> LoadServerState(const ArchiveFiles& files,
                                     const std::vector<ManifestFileName>& names,
                                     std::int64_t until_unix_micros,
-                                    std::int64_t now_unix_micros = kLatest);
+                                    std::int64_t now_unix_micros = kLatest, const RecordFilter& keeps = {});
 
 }  // namespace quorate::archive

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <utility>
 #include <algorithm>
 
 #include "base/digest.h"
@@ -10,7 +11,11 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kSeal = "end ";
+constexpr std::size_t kDigitsOfFileDigest = 32;
+
+std::string SealLineOf(const Sha256Digest& digest) {
+  return fmt::format("end {}\n", digest.ToHex());
+}
 
 Error Changed() {
   return Error(Code::kCorruption, "its bytes have changed");
@@ -19,20 +24,28 @@ Error Changed() {
 }  // namespace
 
 std::string Word(std::string_view text) {
-  if (text.empty()) {
-    return "-";
-  }
   std::string word;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    // A lone "-" stands for nothing.
-    if (byte <= ' ' || byte >= 0x7f || c == '%' || (c == '-' && text.size() == 1)) {
-      word += fmt::format("%{:02x}", byte);
-    } else {
-      word += c;
+  AppendWord(word, text);
+  return word;
+}
+
+void AppendWord(std::string& line, std::string_view text) {
+  constexpr std::string_view kHexDigits = "0123456789abcdef";
+  // A lone "-" stands for nothing.
+  if (text.empty() || text == "-") {
+    line += text.empty() ? "-" : "%2d";
+    return;
+  }
+  std::size_t copied = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto byte = static_cast<unsigned char>(text[i]);
+    if (byte <= ' ' || byte >= 0x7f || byte == '%') {
+      line += text.substr(copied, i - copied);
+      line += {'%', kHexDigits[byte / 16], kHexDigits[byte % 16]};
+      copied = i + 1;
     }
   }
-  return word;
+  line += text.substr(copied);
 }
 
 std::optional<std::string> TextOfWord(std::string_view word) {
@@ -52,18 +65,16 @@ std::vector<std::string_view> WordsOf(std::string_view line, char separator) {
 }
 
 std::string Seal(std::string text) {
-  const std::string digest = Sha256(text).ToHex();
-  text += fmt::format("{}{}\n", kSeal, digest);
+  text += SealLineOf(Sha256(text));
   return text;
 }
 
 Result<std::string_view> Unseal(std::string_view bytes) {
-  constexpr std::size_t kSealBytes = kSeal.size() + 64 + 1;
-  if (bytes.size() < kSealBytes) {
+  if (bytes.size() < Sealer::kLineBytes) {
     return Changed();
   }
-  const std::string_view text = bytes.substr(0, bytes.size() - kSealBytes);
-  return bytes.substr(text.size()) == fmt::format("{}{}\n", kSeal, Sha256(text).ToHex())
+  const std::string_view text = bytes.substr(0, bytes.size() - Sealer::kLineBytes);
+  return bytes.substr(text.size()) == SealLineOf(Sha256(text))
              ? Result<std::string_view>(text)
              : Changed();
 }
@@ -75,8 +86,19 @@ std::string_view TakeLine(std::string_view& text) {
 }
 
 std::string DigestOfFile(std::string_view bytes) {
-  constexpr std::size_t kDigits = 32;
-  return Sha256(bytes).ToHex().substr(0, kDigits);
+  return Sha256(bytes).ToHex().substr(0, kDigitsOfFileDigest);
+}
+
+void Sealer::Add(std::string_view piece) {
+  text_.Update(piece);
+  file_.Update(piece);
+}
+
+Sealer::End Sealer::Finish() {
+  std::string line = SealLineOf(text_.Finish());
+  file_.Update(line);
+  return {.line = std::move(line),
+          .digest_of_file = file_.Finish().ToHex().substr(0, kDigitsOfFileDigest)};
 }
 
 }  // namespace quorate::archive

@@ -5,14 +5,17 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <cstddef>
 #include <vector>
 
+#include "base/digest.h"
 #include "base/result.h"
 
 namespace quorate::archive {
 
 // Any bytes as one word of visible ASCII, and back. An empty text is "-".
 std::string Word(std::string_view text);
+void AppendWord(std::string& line, std::string_view text);
 std::optional<std::string> TextOfWord(std::string_view word);
 
 // Splits at each single separator.
@@ -34,6 +37,23 @@ Result<std::string_view> Unseal(std::string_view bytes);
 
 // What stands for a file in its own name and in the file that follows it: half of its SHA-256, in hexadecimal.
 std::string DigestOfFile(std::string_view bytes);
+
+// Seal() and DigestOfFile() for a text that comes in pieces. One use.
+class Sealer {
+ public:
+  static constexpr std::size_t kLineBytes = 69;
+  struct End {
+    std::string line;
+    std::string digest_of_file;
+  };
+
+  void Add(std::string_view piece);
+  End Finish();
+
+ private:
+  Sha256Hasher text_;
+  Sha256Hasher file_;
+};
 
 // The file before another one.
 struct Predecessor {

@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <set>
 #include <utility>
 
-#include "archive/format/awaited.h"
 #include "archive/format/dating.h"
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
-#include "cluster/meta/catalog.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -18,41 +15,16 @@ namespace {
 constexpr std::chrono::minutes kPositionsEvery(1);
 constexpr std::chrono::seconds kLastFileAfter(1);
 constexpr std::chrono::seconds kRoundMax(5);
-constexpr std::size_t kClockFaultsMax = 100;
-constexpr std::size_t kFilesBetweenAllMax = 1000;
+// A reader needs each file since the last one with all keys. On a large server there may be more of them, so that each
+// bears the cost of only so many keys.
+constexpr std::size_t kFilesBetweenAll = 1000;
+constexpr std::size_t kKeysPerFileBetweenAll = 200;
 // Beyond these, changes are gathered into one file.
 constexpr std::size_t kPendingFilesMax = 10'000;
 constexpr std::size_t kPendingKeysMax = 500'000;
-// Reading the keys of a large server takes a tenth of a second, and far longer on a busy machine.
-constexpr int kRestPerWork = 20;
-constexpr std::chrono::seconds kRestMax(5);
 
 SegmentName SegmentOfStoredPosition(const std::string& text) {
   return ArchivedPosition::Decode(text).value_or(ArchivedPosition()).segment;
-}
-
-KeyValues FindOrphans(const ServerRecords& records) {
-  std::set<std::string> wanted;
-  for (const auto& [key, value] : records) {
-    if (key.starts_with(kRepositoryKeys)) {
-      if (const Result<cluster::CatalogRecord> record = cluster::CatalogRecord::Decode(value)) {
-        wanted.insert(PositionKeyOf(record->partition));
-      }
-    }
-  }
-  KeyValues orphans;
-  for (const auto& [key, value] : records) {
-    if (key.starts_with(kPositionKeys) && !wanted.contains(key)) {
-      orphans[key] = std::nullopt;
-    }
-  }
-  std::size_t faults = 0;
-  for (auto record = records.rbegin(); record != records.rend(); ++record) {
-    if (record->first.starts_with(kClockFaultKeys) && ++faults > kClockFaultsMax) {
-      orphans[record->first] = std::nullopt;
-    }
-  }
-  return orphans;
 }
 
 }  // namespace
@@ -103,6 +75,9 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
 Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   ReadClock();
   const auto status = deps_.node.meta().status();
+  if (!status.leading) {
+ keys_.reset();
+}
   leads_ = leads_ && status.leading;
   stepped_ = stepped_ && leads_;
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
@@ -119,36 +94,24 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
     const bool is_full = pending_.size() >= kPendingFilesMax || pending_keys_ >= kPendingKeysMax;
     const bool has_news =
         status.applied != seen_.lsn || (deferred_ && positions_due) || beats || stepped_;
-    if (!status.leading || !has_news || is_full || (now < rests_until_ && !last && !stepped_)) {
+    if (!status.leading || !has_news || is_full) {
       return Ok();
     }
+  }
+  if (keys_ == nullptr) {
+    keys_ = std::make_unique<ManifestKeys>(deps_.node, deps_.clock);
   }
   const txn::Snapshot snapshot = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   if (!deps_.node.meta().status().leading) {
     return Ok();  // The snapshot may be of the next leader's term.
   }
-  ServerRecords records = QUORATE_TRY(ReadServerRecords(snapshot));
-  if (manifests) {
-    QUORATE_TRY(AddAwaited(deps_.node, archive, deps_.node.wall_clock().Now().count(), records));
-  }
+  QUORATE_TRY(keys_->AdvanceTo(snapshot, manifests ? std::optional(archive) : std::nullopt));
   ReadClock();  // A file is dated after its snapshot.
   if (stepped_ && snapshot.lsn() <= noted_lsn_) {
     return Ok();
   }
-  const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
-  RecordChanges changes = Difference(noted_, records);
-  // In another term, another leader may have written what these changes would build on.
-  const bool begins_term =
-      snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
-  noted_as_manifest_ = manifests;
-  deferred_ = !changes.empty();
-  if (const bool rewrites = std::exchange(noted_rewrite_, rewrite) != rewrite || stepped_;
-      begins_term || rewrites || beats || IsUrgent(changes) || (deferred_ && positions_due)) {
-    Add(snapshot, std::move(records), std::move(changes), begins_term, rewrites);
-    noted_last_ = last;
-  }
-  const std::chrono::nanoseconds work = deps_.clock.Monotonic() - now;
-  rests_until_ = now + std::min(kRestPerWork * work, work + kRestMax);
+  deferred_ = !keys_->differences().empty();
+  QUORATE_TRY(NoteKeys(snapshot, manifests, beats || (deferred_ && positions_due), last));
   const MutexLock lock(mutex_);
   if (snapshot.position().term != seen_.term) {
     seen_until_ = now;  // AwaitsFirstFile() covers the earlier terms.
@@ -157,59 +120,79 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   return Ok();
 }
 
+// Queues a file if one `is_due`, or the changes cannot wait. After an error nothing is noted.
+Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due, bool last) {
+  const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
+  // In another term, another leader may have written what these changes would build on.
+  const bool begins_term =
+      snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
+  const bool needs_all = begins_term || rewrite != noted_rewrite_ || stepped_ || !keys_->knows_differences();
+  if (!needs_all && !is_due && !IsUrgent()) {
+    return Ok();
+  }
+  const bool all = needs_all || IsAllDue();
+  KeyValues obsolete = QUORATE_TRY(keys_->FindObsolete(snapshot));
+  ManifestFile file = QUORATE_TRY(TakeFile(snapshot, all));
+  noted_at_ = deps_.clock.Monotonic();
+  noted_as_manifest_ = manifests;
+  noted_rewrite_ = rewrite;
+  noted_last_ = last;
+  noted_term_ = snapshot.position().term;
+  noted_lsn_ = snapshot.lsn();
+  noted_unix_micros_ = steps_.reading();
+  leads_ = true;
+  Queue({.unix_micros = noted_unix_micros_, .lsn = noted_lsn_, .all = all}, std::move(file),
+        begins_term);
+  deferred_ = stepped_ = false;
+  const MutexLock lock(mutex_);
+  to_commit_.merge(obsolete);
+  return Ok();
+}
+
 // A segment that another clock has dated needs this one as a witness.
-bool ServerWriter::IsUrgent(const RecordChanges& changes) const {
-  return std::ranges::any_of(changes, [this](const auto& change) {
-    const auto before = noted_.find(change.first);
-    if (!change.first.starts_with(kPositionKeys) || before == noted_.end()) {
+bool ServerWriter::IsUrgent() const {
+  return std::ranges::any_of(keys_->differences(), [this](const auto& change) {
+    const cluster::KeyDifference& values = change.second;
+    if (!change.first.starts_with(kPositionKeys) || !values.before) {
       return true;
     }
-    const SegmentName was = SegmentOfStoredPosition(before->second);
-    const SegmentName is = change.second ? SegmentOfStoredPosition(*change.second) : was;
+    const SegmentName was = SegmentOfStoredPosition(*values.before);
+    const SegmentName is = values.after ? SegmentOfStoredPosition(*values.after) : was;
     return is.timeline != was.timeline ||
            (is.written != was.written &&
             std::abs(MicrosOfSeconds(is.written) - steps_.reading()) > 2 * kClockSlack);
   });
 }
 
-void ServerWriter::Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
-                       bool begins_term, bool rewrites) {
-  noted_at_ = deps_.clock.Monotonic();
-  ++files_since_all_;
-  keys_since_all_ += changes.size();
-  const bool all = begins_term || rewrites || files_since_all_ >= kFilesBetweenAllMax ||
-                   noted_at_ - all_at_ >= kAllEvery ||
-                   keys_since_all_ >= std::max(2 * records.size(), kFilesBetweenAllMax);
-  const bool removes =
-      std::ranges::any_of(changes, [](const auto& change) { return !change.second; });
-  if (all) {
-    changes = {records.begin(), records.end()};
-    all_at_ = noted_at_;
-    files_since_all_ = keys_since_all_ = 0;
-  }
-  KeyValues orphans = all || removes ? FindOrphans(records) : KeyValues();
-  noted_ = std::move(records);
-  noted_term_ = snapshot.position().term;
-  noted_lsn_ = snapshot.lsn();
-  noted_unix_micros_ = steps_.reading();
-  leads_ = true;
-  Queue({.unix_micros = noted_unix_micros_, .lsn = noted_lsn_, .all = all}, std::move(changes),
-        begins_term);
-  deferred_ = stepped_ = false;
-  const MutexLock lock(mutex_);
-  to_commit_.merge(orphans);
+bool ServerWriter::IsAllDue() const {
+  return files_since_all_ + 1 >= std::max(kFilesBetweenAll, keys_in_all_ / kKeysPerFileBetweenAll) ||
+         keys_since_all_ + keys_->differences().size() >= std::max(2 * keys_in_all_, kFilesBetweenAll) ||
+         deps_.clock.Monotonic() - all_at_ >= kAllEvery;
 }
 
-void ServerWriter::Queue(const ManifestFileName& name, RecordChanges changes, bool begins_term) {
+Result<ManifestFile> ServerWriter::TakeFile(const txn::Snapshot& snapshot, bool all) {
+  if (!all) {
+    ++files_since_all_;
+    keys_since_all_ += keys_->differences().size();
+    return ManifestFile{.changes = keys_->TakeChanges()};
+  }
+  PackedRecords records = QUORATE_TRY(keys_->TakeAll(snapshot));
+  all_at_ = deps_.clock.Monotonic();
+  keys_in_all_ = records.size();
+  files_since_all_ = keys_since_all_ = 0;
+  return ManifestFile{.packed = std::make_shared<const PackedRecords>(std::move(records))};
+}
+
+void ServerWriter::Queue(const ManifestFileName& name, ManifestFile file, bool begins_term) {
+  file.is_manifest = noted_as_manifest_;
+  file.cluster = HexEncode(deps_.node.cluster_id());
+  file.keep_seconds = deps_.keep.count();
+  file.begins_term = begins_term ? noted_term_.value : 0;
   const MutexLock lock(mutex_);
-  const bool has_waited = !changes.empty() && noted_term_ == seen_.term;
-  pending_keys_ += changes.size();
+  const bool has_waited = file.CountKeys() > 0 && noted_term_ == seen_.term;
+  pending_keys_ += file.CountKeys();
   pending_.push_back({.name = name,
-                      .file = {.changes = std::move(changes),
-                               .is_manifest = noted_as_manifest_,
-                               .cluster = HexEncode(deps_.node.cluster_id()),
-                               .keep_seconds = deps_.keep.count(),
-                               .begins_term = begins_term ? noted_term_.value : 0},
+                      .file = std::move(file),
                       .term = noted_term_,
                       .begins_term = begins_term,
                       .since = has_waited ? seen_until_ : deps_.clock.Monotonic()});
@@ -231,7 +214,7 @@ Status ServerWriter::Flush() {
     }
     lock.Lock();
     written_term_ = is_replaced ? written_term_ : next.term;
-    pending_keys_ -= next.file.changes.size();
+    pending_keys_ -= next.file.CountKeys();
     pending_.pop_front();
   }
 }

@@ -3,6 +3,8 @@
 // Observe() notes what the keys are, with the time, and never touches the archive. Flush() writes what was noted. So the
 // moments of an outage can be restored afterwards, as long as this process lives.
 //
+// Most files have only the changed keys (manifest_keys.h). The more keys there are, the rarer is a file with all of them.
+//
 // A file precedes and follows each step of the clock, and one ends a planned stop. They tell a reader within a second or two
 // how long a clock was wrong (manifest_times.h).
 #pragma once
@@ -13,6 +15,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <memory>
 #include <string>
 
 #include "archive/format/server_records.h"
@@ -22,6 +25,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"
+#include "archive/write/manifest_keys.h"
 #include "env/clock.h"
 
 namespace quorate::archive {
@@ -77,15 +81,16 @@ class ServerWriter {
   void ReadClock();
   Status ReadKeys(bool last, const std::string& archive);
   std::optional<Term> FindLeadingTerm() const;
-  bool IsUrgent(const RecordChanges& changes) const;
-  void Add(const txn::Snapshot& snapshot, ServerRecords records, RecordChanges changes,
-           bool begins_term, bool rewrites);
-  void Queue(const ManifestFileName& name, RecordChanges changes, bool begins_term);
+  Status NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due, bool last);
+  bool IsUrgent() const;
+  bool IsAllDue() const;
+  Result<ManifestFile> TakeFile(const txn::Snapshot& snapshot, bool all);
+  void Queue(const ManifestFileName& name, ManifestFile file, bool begins_term);
 
   const Deps deps_;
 
   // Of Observe().
-  ServerRecords noted_;
+  std::unique_ptr<ManifestKeys> keys_;  // Null while another node leads.
   Term noted_term_;
   Lsn noted_lsn_;
   std::int64_t noted_unix_micros_ = 0;
@@ -98,7 +103,7 @@ class ServerWriter {
   std::atomic<bool> deferred_{false};
   std::chrono::nanoseconds noted_at_{0};
   std::chrono::nanoseconds all_at_{0};
-  std::chrono::nanoseconds rests_until_{0};
+  std::size_t keys_in_all_ = 0;
   std::size_t files_since_all_ = 0;
   std::size_t keys_since_all_ = 0;
 

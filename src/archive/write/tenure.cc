@@ -33,6 +33,16 @@ std::int64_t LatestTimeOf(const std::vector<ManifestFileName>& names) {
   return std::ranges::max(names, {}, &ManifestFileName::unix_micros).unix_micros;
 }
 
+Result<ManifestFile> ReadWithoutKeys(const ArchiveFiles& files, const ManifestFileName& name) {
+  return ReadManifestFile(files, name, [](std::string_view, std::string_view) { return false; });
+}
+
+ManifestFile WithRecords(ManifestFile file, const ServerRecords& records) {
+  file.packed = nullptr;
+  file.changes = {records.begin(), records.end()};
+  return file;
+}
+
 }  // namespace
 
 // Also if the clock was set back.
@@ -61,7 +71,7 @@ Result<bool> Tenure::IsCurrent(Term term) const {
 Result<bool> Tenure::IsOfAnotherHistory(const ManifestFileName& newest,
                                         const ManifestFileName& name, const ManifestFile& file,
                                         const Writers& recorded) const {
-  const Result<ManifestFile> read = ReadManifestFile(deps_.files, newest);
+  const Result<ManifestFile> read = ReadWithoutKeys(deps_.files, newest);
   if (!read && read.error().code() != Code::kCorruption) {
     return read.error();
   }
@@ -156,16 +166,13 @@ Status Tenure::Continue(const ManifestFileName& name, const ManifestFile& file) 
   held_.attempted = next.unix_micros;
   held_.written = QUORATE_TRY(Write(next, file, &held_.written));
   if (name.all) {
+    held_.state.packed = file.packed;
     held_.state.changes.clear();
     held_.chain.clear();
   }
   held_.chain.push_back(held_.written);
   for (const auto& [key, value] : file.changes) {
-    if (value) {
-      held_.state.changes[key] = value;
-    } else {
-      held_.state.changes.erase(key);
-    }
+    held_.state.changes[key] = value;
   }
   return Ok();
 }
@@ -190,6 +197,10 @@ bool Tenure::Leads() const {
 Status Tenure::Watch(bool at_once) {
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
+  // Only the leader of the term can need its keys.
+  if (const auto meta = deps_.node.meta().LocalSnapshot(); meta && meta->position().term > held_.term) {
+    held_.state = {};
+  }
   if ((begun < next_poll_ && !at_once) || !Leads()) {
     return Ok();
   }
@@ -296,7 +307,7 @@ Result<bool> Tenure::WasHereBefore(const ManifestFileName& foreign) const {
   if (held_.displaced && !HasPassed(Contest::kSettlesIn, held_.begun_at)) {
     return false;  // The displaced cluster may have changed its leader before it noticed.
   }
-  const Result<ManifestFile> file = ReadManifestFile(deps_.files, foreign);
+  const Result<ManifestFile> file = ReadWithoutKeys(deps_.files, foreign);
   if (!file) {
     return file.error().code() == Code::kCorruption ? Result<bool>(true) : file.error();
   }
@@ -348,7 +359,9 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
                                 .lsn = held_.written.lsn,
                                 .all = true,
                                 .timeline = timeline};
-    last = QUORATE_TRY(Write(name, held_.state, &last));
+    ServerRecords records;
+ held_.state.ApplyTo(records);
+ last = QUORATE_TRY(Write(name, WithRecords(held_.state, records), &last));
   }
   held_.written = last;
   held_.chain = {last};
@@ -365,8 +378,7 @@ Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t ti
   if (!state.damage.empty()) {
     return state.damage.front();
   }
-  ManifestFile file = held_.state;
-  file.changes = {state.records.begin(), state.records.end()};
+  ManifestFile file = WithRecords(held_.state, state.records);
   held_.own.insert(state.last.unix_micros);
   last = QUORATE_TRY(Write({.unix_micros = state.last.unix_micros,
                             .lsn = state.last.lsn,

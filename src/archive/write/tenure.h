@@ -72,7 +72,7 @@ class Tenure {
     bool reclaimed = false;
 
     ManifestFileName written{};
-    ManifestFile state{};  // All keys as of `written`.
+    ManifestFile state{};  // The last file with all keys, and the changes up to `written`.
     Manifests
         chain{};  // The files that a reader needs for `state`, unless one is known to be lost.
     // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.

@@ -1,0 +1,71 @@
+// ManifestKeys knows how the keys of the next manifest differ from those of the last one, without reading all of them.
+//
+// A manifest has the keys of the meta partition. It also has an awaited/ key for each replica of this node whose first
+// changes are overdue, because the first manifest of an archive precedes RecordAwaited(). Only a replica that is open can
+// change, so sleeping ones are read at the first call and then daily.
+//
+// One thread at a time. Calls with a snapshot block on the store, and may be repeated after an error.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <string>
+
+#include "archive/format/server_records.h"
+#include "archive/write/positions.h"
+#include "base/result.h"
+#include "cluster/meta/key_watch.h"
+#include "cluster/node.h"
+#include "env/clock.h"
+
+namespace quorate::archive {
+
+class ManifestKeys {
+ public:
+  // Both outlive it.
+  ManifestKeys(cluster::Node& node, const env::Clock& clock);
+
+  // `archive` is the id of the archive, or empty while that is unknown. Nothing: the format has no awaited/ keys.
+  Status AdvanceTo(const txn::Snapshot& meta, const std::optional<std::string>& archive);
+
+  // The following refer to the snapshot of the last AdvanceTo().
+
+  // Otherwise differences() is incomplete, and the next manifest needs TakeAll().
+  bool knows_differences() const { return knows_differences_; }
+  // Since the last TakeChanges() or TakeAll().
+  const cluster::KeyDifferences& differences() const { return differences_; }
+  RecordChanges TakeChanges();
+  Result<PackedRecords> TakeAll(const txn::Snapshot& meta);
+  // Removals of old clock faults, and of some positions whose repositories no longer exist.
+  Result<KeyValues> FindObsolete(const txn::Snapshot& meta) const;
+
+ private:
+  std::set<PartitionId> TakeChangedReplicas();
+  Status Survey(const txn::Snapshot& meta, std::set<PartitionId>& to_check) const;
+  Status Check(const txn::Snapshot& meta, PartitionId partition);
+  void SetAwaited(const std::string& key, std::optional<std::string> value);
+  bool IsOfArchive(std::string_view position) const {
+    return !archive_ || position.starts_with(*archive_);
+  }
+
+  cluster::Node& node_;
+  const env::Clock& clock_;
+  const std::shared_ptr<cluster::KeyWatch> watch_;
+  cluster::KeyDifferences differences_;
+  bool knows_differences_ = false;
+
+  std::optional<std::string> archive_;
+  std::optional<std::chrono::nanoseconds> surveyed_at_;  // Nothing: a survey is due.
+  std::map<PartitionId, Lsn> open_;
+  std::uint64_t closed_cursor_ = 0;
+  ServerRecords awaited_;          // Committed or not.
+  std::set<PartitionId> young_;    // Their first changes are not overdue yet.
+  std::set<PartitionId> orphans_;  // They have only a position.
+};
+
+}  // namespace quorate::archive

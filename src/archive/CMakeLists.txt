@@ -45,6 +45,7 @@ quorate_module(archive COLD
     write/identity.h
     write/lfs_expiry.h
     write/lfs_writer.h
+    write/listed_partitions.h
     write/manifest_keys.h
     write/pack_plan.h
     write/positions.h
@@ -94,6 +95,7 @@ quorate_module(archive COLD
     write/identity.cc
     write/lfs_expiry.cc
     write/lfs_writer.cc
+    write/listed_partitions.cc
     write/manifest_keys.cc
     write/pack_plan.cc
     write/positions.cc

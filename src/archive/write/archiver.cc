@@ -419,7 +419,7 @@ void Archiver::Control() {
     Note(kServer, CatchExceptions([this, last]() -> Status {
            QUORATE_TRY(tenure_.Watch(last && !watched_last_));
            QUORATE_TRY(server_.Flush());
-           return wants_listed_.exchange(false) ? ReadListed() : Ok();
+           return wants_listed_.exchange(false) ? listed_.Update(files_, WallMicros()) : Ok();
          }));
   }
   watched_last_ = last;
@@ -428,26 +428,6 @@ void Archiver::Control() {
   static_cast<void>(CatchExceptions([this] { return RecordPositions(); }));
   static_cast<void>(CatchExceptions([this] { return RecordOverdue(); }));
   BeginExpiry();
-}
-
-Status Archiver::ReadListed() {
-  const std::vector<ManifestFileName> names =
-      QUORATE_TRY(ListRecentManifestFiles(files_, WallMicros()));
-  if (names.empty() || names.back().path() == listed_by_) {
-    return Ok();
-  }
-  std::set<PartitionId> listed;
-  const ServerState state = QUORATE_TRY(LoadServerState(files_, names, kLatest));
-  for (const auto& [key, value] : state.records) {
-    if (const std::optional<ArchivedRepository> repository =
-            QUORATE_TRY(ParseRepository(key, value))) {
-      listed.insert(repository->partition);
-    }
-  }
-  listed_by_ = names.back().path();
-  const MutexLock lock(mutex_);
-  listed_ = std::move(listed);
-  return Ok();
 }
 
 Status Archiver::RecordPositions() {

@@ -21,7 +21,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -42,6 +41,7 @@
 #include "env/metrics.h"
 #include "env/random.h"
 #include "env/strand.h"
+#include "archive/write/listed_partitions.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -126,7 +126,6 @@ class Archiver {
   Status ContinueSweep();
   void Dispatch() QUORATE_REQUIRES(mutex_);
   void Control();
-  Status ReadListed();
   Status RecordPositions();
   Status RecordOverdue();
   void BeginExpiry();
@@ -154,7 +153,6 @@ class Archiver {
                            const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
                            Entry& work);
   Status CatchUp(const std::string& name);
-  bool IsListed(PartitionId partition) const;
   Status AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline);
   Result<bool> AwaitArchived(const cluster::StoredRepository& stored,
                              std::chrono::nanoseconds deadline);
@@ -181,6 +179,7 @@ class Archiver {
   ArchiveIdentity identity_;
   Tenure tenure_;
   ServerWriter server_;
+  ListedPartitions listed_;  // The control task updates it when a deletion asks.
   ExpiryJob
       expiry_;  // Of the expiry task while `expires_` is set, and otherwise of the control task.
   const std::unique_ptr<env::Strand> strand_;
@@ -213,7 +212,6 @@ class Archiver {
 
   // Of the control task.
   bool has_tidied_ = false;
-  std::string listed_by_;  // A file below server/.
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
@@ -222,8 +220,6 @@ class Archiver {
   int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
   std::chrono::nanoseconds known_at_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
-  std::set<PartitionId> listed_
-      QUORATE_GUARDED_BY(mutex_);  // By the manifest, when a deletion last asked.
   std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string> failures_
       QUORATE_GUARDED_BY(mutex_);  // Of what is not a repository.

@@ -389,7 +389,7 @@ Status Archiver::CatchUp(const std::string& name) {
     }
     const bool has_changes = QUORATE_TRY(HasChangeAfter(*stored, Lsn{}));
     const bool waited = QUORATE_TRY(AwaitArchived(*stored, deadline));
-    const bool waits_for_list = has_changes && !IsListed(stored->partition);
+    const bool waits_for_list = has_changes && !listed_.Contains(stored->partition);
     QUORATE_TRY(waits_for_list ? AwaitListed(stored->partition, deadline) : Ok());
     if (!waited && !waits_for_list) {
       break;
@@ -398,18 +398,13 @@ Status Archiver::CatchUp(const std::string& name) {
   return Ok();
 }
 
-bool Archiver::IsListed(PartitionId partition) const {
-  const MutexLock lock(mutex_);
-  return listed_.contains(partition);
-}
-
 // A restore finds only what a manifest names, and the leader of the catalog writes that.
 Status Archiver::AwaitListed(PartitionId partition, std::chrono::nanoseconds deadline) {
   env::Retry retry({.pause = kPoll,
                     .pause_max = 20 * kPoll,
                     .timeout = deadline - deps_.clock.Monotonic(),
                     .cancelled = env::OnStop(cancelled_.get_token())});
-  while (!IsListed(partition)) {
+  while (!listed_.Contains(partition)) {
     wants_listed_ = true;
     RunRounds();
     if (!retry.Pause()) {

@@ -42,6 +42,7 @@
 #include "env/random.h"
 #include "env/strand.h"
 #include "archive/write/listed_partitions.h"
+#include "cluster/meta/key_watch.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -208,6 +209,7 @@ class Archiver {
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
+  std::shared_ptr<cluster::KeyWatch> renewal_watch_;
   Renewals renewals_;
 
   // Of the control task.

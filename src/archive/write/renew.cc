@@ -32,6 +32,10 @@ Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::micr
 
 }  // namespace
 
+bool IsRenewalKey(std::string_view key) {
+ return key.starts_with(kRenewalKeys);
+}
+
 Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {
   Renewals renewals;
   QUORATE_TRY(

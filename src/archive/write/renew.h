@@ -4,6 +4,7 @@
 #include <chrono>
 #include <map>
 #include <stop_token>
+#include <string_view>
 #include <string>
 
 #include "archive/format/archive_files.h"
@@ -25,6 +26,7 @@ Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_tok
 
 // By partition, a text that changes with each Renew(). The meta partition has it as archive/renewed/PARTITION.
 using Renewals = std::map<PartitionId, std::string>;
+bool IsRenewalKey(std::string_view key);
 Result<Renewals> ReadRenewals(const txn::Snapshot& meta);
 
 }  // namespace quorate::archive

@@ -21,6 +21,7 @@ quorate_module(archive COLD
     format/server_records.h
     format/state_digest.h
     format/timelines.h
+    format/trial_index.h
     format/trial_records.h
     format/words.h
     restore/check_files.h
@@ -71,6 +72,7 @@ quorate_module(archive COLD
     format/server_records.cc
     format/state_digest.cc
     format/timelines.cc
+    format/trial_index.cc
     format/trial_records.cc
     format/words.cc
     restore/check_files.cc

@@ -20,6 +20,10 @@
 #include "base/result.h"
 #include "service/layer.h"
 
+namespace quorate::archive {
+class TrialIndex;
+}
+
 namespace quorate::http {
 
 struct HttpOptions {
@@ -72,6 +76,7 @@ struct HttpDeps {
   std::function<void()> on_scrape{};  // Before the metrics are rendered. May block.
   // For metrics and Runs::kWithoutMajority. Null: the git pool, whose threads a hung disk can hold.
   env::StrandPool* status = nullptr;
+  archive::TrialIndex* trials = nullptr;  // Required if any node writes an archive.
 };
 
 class HttpServer {

@@ -13,6 +13,7 @@
 #include "archive/format/roster.h"
 #include "archive/format/timelines.h"
 #include "cluster/meta/catalog.h"
+#include "archive/format/partition_keys.h"
 #include "git/object/lfs_pointer.h"
 
 namespace quorate::archive {
@@ -257,7 +258,9 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
                                           .identity = record.identity});
 }
 
-Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
+namespace {
+
+Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unlisted unlisted, const RecordFilter& keeps) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const std::vector<ManifestFileName> names = QUORATE_TRY(
       until.is_own_archive
@@ -267,7 +270,7 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   // A reader whose clock has not reached the moment is no witness.
   const std::int64_t now =
       until.unix_micros - kClockSlack > until.now_unix_micros ? kLatest : until.now_unix_micros;
-  Contents contents{.server = QUORATE_TRY(LoadServerState(files, known, until.unix_micros, now)),
+  Contents contents{.server = QUORATE_TRY(LoadServerState(files, known, until.unix_micros, now, keeps)),
                     .repositories = {}};
   contents.newest_unix_micros = names.back().unix_micros;
   ServerState& server = contents.server;
@@ -276,7 +279,10 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
                                !QUORATE_TRY(IsWhole(files, known, server)))) {
     Until with_all = until;
     with_all.is_own_archive = false;
-    return ReadContents(files, with_all, unlisted);
+    return ReadFiltered(files, with_all, unlisted, keeps);
+  }
+  if (keeps && !server.damage.empty()) {
+    return contents;  // The roster would search the folders of all others.
   }
   std::ranges::copy_if(names, std::back_inserter(contents.later), [&server](const auto& name) {
     return name.timeline == server.last.timeline && name.lsn > server.last.lsn;
@@ -318,6 +324,20 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
     AddPurgedLfsFiles(newest, *dating, archived);
   }
   return contents;
+}
+
+}  // namespace
+
+Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unlisted unlisted) {
+  return ReadFiltered(files, until, unlisted, {});
+}
+
+Result<Contents> ReadNewestOf(const ArchiveFiles& files, const std::set<PartitionId>& partitions, std::int64_t now_unix_micros) {
+  const auto keeps = [&partitions](std::string_view key, std::string_view value) {
+    const std::optional<PartitionId> partition = PartitionOfKey(key, value);
+    return !partition || partitions.contains(*partition);
+  };
+  return ReadFiltered(files, {.now_unix_micros = now_unix_micros, .is_own_archive = true}, Unlisted::kSkip, keeps);
 }
 
 Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,

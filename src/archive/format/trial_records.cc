@@ -11,7 +11,6 @@
 namespace quorate::archive {
 namespace {
 
-constexpr const char* kNotExpiredKey = "archive/not-expired";
 // In the order of Rehearsal::State.
 constexpr std::array<std::string_view, 4> kRehearsalStates = {"pending", "passed", "failed",
                                                               "no-room"};
@@ -76,34 +75,6 @@ Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
   return QUORATE_TRY(snapshot.FindKey(kNotExpiredKey)) == reason
              ? Ok()
              : CommitKeys(meta, {{kNotExpiredKey, reason}}, cancelled);
-}
-
-Result<TrialSummary> SummarizeTrials(cluster::Node& node, std::chrono::microseconds now_unix) {
-  using std::chrono::seconds;
-  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
-  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
-  const std::string interval = QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)).value_or("");
-  TrialSummary summary;
-  summary.interval =
-      seconds(ParseNumber<std::int64_t>(interval).value_or(kDefaultRehearsalInterval.count()));
-  summary.not_expired = QUORATE_TRY(meta.FindKey(kNotExpiredKey)).value_or("");
-  if (summary.interval.count() == 0) {
-    return summary;
-  }
-  const std::int64_t now = now_unix / seconds(1);
-  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
-    const Rehearsal record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive))
-                                 .value_or(Rehearsal{.since = now});
-    summary.oldest = std::max(summary.oldest, seconds(now - record.since));
-    if (record.state == Rehearsal::State::kPending) {
-      ++summary.pending;
-    } else if (record.state == Rehearsal::State::kFailed) {
-      summary.failing.emplace_back(repository.name, record.reason);
-    } else if (record.state == Rehearsal::State::kNoSpace) {
-      summary.without_space.emplace_back(repository.name, record.reason);
-    }
-  }
-  return summary;
 }
 
 }  // namespace quorate::archive

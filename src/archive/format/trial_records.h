@@ -24,6 +24,7 @@ namespace quorate::archive {
 
 inline constexpr std::string_view kRehearsalKeys = "archive/rehearsed/";
 inline constexpr const char* kRehearsalIntervalKey = "archive/rehearse-every";
+inline constexpr const char* kNotExpiredKey = "archive/not-expired";
 inline constexpr std::chrono::seconds kDefaultRehearsalInterval = std::chrono::days(30);
 
 // Of one repository. Times are seconds since 1970.
@@ -65,7 +66,5 @@ struct TrialSummary {
   Reasons without_space{};
   std::string not_expired{};
 };
-// Of the whole cluster, as far as this node knows.
-Result<TrialSummary> SummarizeTrials(cluster::Node& node, std::chrono::microseconds now_unix);
 
 }  // namespace quorate::archive

@@ -27,6 +27,8 @@ constexpr std::chrono::seconds kRehearsalPauseMin = std::chrono::minutes(10);
 constexpr std::chrono::seconds kRehearsalPauseMax = std::chrono::days(1);
 constexpr int kPausePerRehearsal = 100;
 constexpr std::size_t kRehearsalRecordsAtOnce = 5000;
+// Enough for kManifestServesFor, although the nodes of four other replicas claim some.
+constexpr std::size_t kUpcomingMax = 20'000;
 
 bool HasReplicaOf(const cluster::Node& node, PartitionId partition) {
   const Result<cluster::StoredRepository> stored = node.ReadStored(partition);
@@ -39,6 +41,11 @@ bool HasReplicaOf(const cluster::Node& node, PartitionId partition) {
 
 std::uint32_t TimelineOfPosition(const std::optional<ArchivedPosition>& position) {
   return position ? position->segment.timeline : 0;
+}
+
+bool FitsPosition(const ArchivedRepository& listed, const std::optional<ArchivedPosition>& position) {
+  return TimelineOfPosition(listed.position) == TimelineOfPosition(position) &&
+         (!listed.awaited || (position && position->lsn() >= listed.awaited->lsn));
 }
 
 }  // namespace
@@ -86,7 +93,6 @@ Status Rehearser::KeepRecords() {
 
 Status Rehearser::UpdateRecords() {
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   KeyValues values;
   const std::optional<std::string> interval =
       options_.interval == kDefaultRehearsalInterval
@@ -95,21 +101,15 @@ Status Rehearser::UpdateRecords() {
   if (QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)) != interval) {
     values[kRehearsalIntervalKey] = interval;
   }
-  QUORATE_TRY(meta.ForEachKey(kRehearsalKeys, [&](std::string_view key, std::string_view) {
-    const auto partition = ParseNumber<std::uint64_t>(key.substr(kRehearsalKeys.size()));
-    if (!deps_.node.FindName(PartitionId{partition.value_or(0)})) {
-      values.emplace(key, std::nullopt);
-    }
-    return values.size() < kRehearsalRecordsAtOnce;
-  }));
-  if (!archive.empty() && options_.interval.count() > 0) {
+  const TrialIndex::Mismatches found = QUORATE_TRY(deps_.index->FindMismatches(kRehearsalRecordsAtOnce));
+  for (const PartitionId partition : found.deleted) {
+    values[RehearsalKeyOf(partition)] = std::nullopt;
+  }
+  if (!found.archive.empty() && options_.interval.count() > 0) {
     const Rehearsal first{
-        .archive = archive, .since = Now(), .not_before = Now() + Scaled(kFirstRehearsalAfter)};
-    for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
-      if (values.size() < kRehearsalRecordsAtOnce &&
-          !QUORATE_TRY(FindRehearsal(meta, repository.partition, archive))) {
-        values[RehearsalKeyOf(repository.partition)] = first.Encode();
-      }
+        .archive = found.archive, .since = Now(), .not_before = Now() + Scaled(kFirstRehearsalAfter)};
+    for (const PartitionId partition : found.unrecorded) {
+      values[RehearsalKeyOf(partition)] = first.Encode();
     }
   }
   return values.empty() ? Ok() : CommitKeys(deps_.node.meta(), values, deps_.cancelled);
@@ -117,7 +117,7 @@ Status Rehearser::UpdateRecords() {
 
 Status Rehearser::SetMetrics() {
   const TrialSummary summary =
-      QUORATE_TRY(SummarizeTrials(deps_.node, deps_.node.wall_clock().Now()));
+      QUORATE_TRY(deps_.index->Summarize(deps_.node.wall_clock().Now()));
   const auto set = [this](const char* name, const char* help, auto value) {
     deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
   };
@@ -139,20 +139,18 @@ Status Rehearser::SetMetrics() {
 
 // Of the repositories with a replica here. Attempts without a verdict do not count as done.
 Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   const std::int64_t now = Now();
+  const std::int64_t interval = options_.interval.count();
   std::int64_t overdue = 0;
-  for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
-    const auto record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive));
-    if (!record || options_.interval.count() == 0) {
-      continue;
-    }
+  if (interval == 0) {
+    return overdue;
+  }
+  for (const auto& [partition, record] : QUORATE_TRY(deps_.index->ListUnlessPassed(now - interval, now))) {
     const std::int64_t due =
-        record->state == Rehearsal::State::kPassed    ? record->since + options_.interval.count()
-        : record->state == Rehearsal::State::kPending ? record->since + Scaled(kFirstRehearsalAfter)
-                                                      : record->not_before;
-    if (now - due > overdue && HasReplicaOf(deps_.node, repository.partition)) {
+        record.state == Rehearsal::State::kPassed    ? record.since + interval
+        : record.state == Rehearsal::State::kPending ? record.since + Scaled(kFirstRehearsalAfter)
+                                                      : record.not_before;
+    if (now - due > overdue && HasReplicaOf(deps_.node, partition)) {
       overdue = now - due;
     }
   }
@@ -162,7 +160,7 @@ Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
 Status Rehearser::RehearseNext() {
   if (std::abs(Now() - searched_at_) >= Scaled(kRecordsReadEvery)) {
     searched_at_ = Now();
-    QUORATE_TRY(FindDue());
+    due_ = QUORATE_TRY(ListDue(/*within=*/0));
   }
   while (!due_.empty()) {
     const PartitionId partition = due_.back();
@@ -180,31 +178,25 @@ Status Rehearser::RehearseNext() {
       return Record(partition, *claimed, outcome, begun);
     }
   }
-  manifest_.clear();
   return Ok();
 }
 
-Status Rehearser::FindDue() {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  const std::string archive = QUORATE_TRY(FindArchiveId(meta));
-  // By the last attempt, so that repositories which keep failing starve no others.
-  std::vector<std::pair<std::int64_t, PartitionId>> due;
-  for (const auto& repository : QUORATE_TRY(deps_.node.ListRepositories())) {
-    const auto record = QUORATE_TRY(FindRehearsal(meta, repository.partition, archive));
-    if (record && IsDue(*record)) {
-      due.emplace_back(record->not_before, repository.partition);
-    }
-  }
-  std::ranges::sort(due, std::greater());
-  due_.clear();
-  for (const auto& [time, partition] : due) {
-    due_.push_back(partition);
-  }
-  return Ok();
-}
-
-bool Rehearser::IsDue(const Rehearsal& record) const {
+// Those that are due within so many seconds, the most urgent one last.
+Result<std::vector<PartitionId>> Rehearser::ListDue(std::int64_t within) const {
   const std::int64_t now = Now();
+  TrialIndex::Waiting waiting = QUORATE_TRY(deps_.index->ListUnlessPassed(now + within - options_.interval.count(), now));
+  std::erase_if(waiting, [&](const auto& one) { return !IsDue(one.second, now) && !IsDue(one.second, now + within); });
+  // By the last attempt, so that repositories which keep failing starve no others.
+  std::ranges::sort(waiting, std::greater(), [](const auto& one) { return std::pair(one.second.not_before, one.first); });
+  std::vector<PartitionId> due;
+  due.reserve(waiting.size());
+  for (const auto& [partition, record] : waiting) {
+    due.push_back(partition);
+  }
+  return due;
+}
+
+bool Rehearser::IsDue(const TrialIndex::Times& record, std::int64_t now) const {
   if (env::WallClock::IsFarAhead(std::chrono::seconds(record.since), std::chrono::seconds(now))) {
     return true;  // Claim() corrects the record.
   }
@@ -224,7 +216,7 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
   const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
   std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
   // A node with a wrong clock would take the others' records for wrong ones.
-  if (!record || !IsDue(*record) || !HasReplicaOf(deps_.node, partition) ||
+  if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) || !HasReplicaOf(deps_.node, partition) ||
       (record->since > Now() && deps_.node.wall_clock().Doubt())) {
     return std::optional<Rehearsal>();
   }
@@ -301,32 +293,44 @@ Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
 // A real restore has only the manifest, so the rehearsal takes nothing from the catalog.
 Result<ArchivedRepository> Rehearser::FindInManifest(
     PartitionId partition, const std::optional<ArchivedPosition>& position) {
-  const auto find = [&] {
-    return std::ranges::find_if(manifest_, [&](const ArchivedRepository& one) {
-      return one.partition == partition &&
-             TimelineOfPosition(one.position) == TimelineOfPosition(position) &&
-             (!one.awaited || (position && position->lsn() >= one.awaited->lsn));
-    });
+  const auto is_known = [&] {
+    const auto found = manifest_.find(partition);
+    return found != manifest_.end() && FitsPosition(found->second, position);
   };
-  if (find() == manifest_.end() ||
-      std::abs(Now() - manifest_read_at_) >= Scaled(kManifestServesFor)) {
-    manifest_ = QUORATE_TRY(ReadManifest(position.has_value()));
-    manifest_read_at_ = Now();
+  if (!is_known() || std::abs(Now() - manifest_read_at_) >= Scaled(kManifestServesFor)) {
+    QUORATE_TRY(ReadManifest(partition, position.has_value()));
   }
-  if (const auto found = find(); found != manifest_.end()) {
-    return *found;
+  if (is_known()) {
+    return std::move(manifest_.extract(partition).mapped());  // Another attempt reads it again.
   }
   // The manifest follows the position. If it never does, the archiver and the age of the rehearsal report that.
   return Error(Code::kUnavailable, "the manifest lacks the repository or its present timeline");
 }
 
+// The repositories that this node may rehearse before it reads the manifest again.
+Result<std::set<PartitionId>> Rehearser::ListUpcoming() const {
+  std::vector<PartitionId> due = QUORATE_TRY(ListDue(Scaled(kManifestServesFor)));
+  std::set<PartitionId> upcoming;
+  for (; !due.empty() && upcoming.size() < kUpcomingMax; due.pop_back()) {
+    if (HasReplicaOf(deps_.node, due.back())) {
+      upcoming.insert(due.back());
+    }
+  }
+  return upcoming;
+}
+
 // Damage fails this rehearsal. The next one finds a new manifest.
-Result<std::vector<ArchivedRepository>> Rehearser::ReadManifest(bool must_exist) {
-  Result<Contents> contents = ReadContents(
-      files_, {.now_unix_micros = deps_.node.wall_clock().Now().count(), .is_own_archive = true},
-      Unlisted::kSkip);
+Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
+  std::set<PartitionId> wanted = QUORATE_TRY(ListUpcoming());
+  wanted.insert(partition);
+  Result<Contents> contents = ReadNewestOf(files_, wanted, deps_.node.wall_clock().Now().count());
   if (contents && contents->server.damage.empty()) {
-    return std::move(contents->repositories);
+    manifest_.clear();
+    for (const ArchivedRepository& listed : contents->repositories) {
+      manifest_.emplace(listed.partition, listed);
+    }
+    manifest_read_at_ = Now();
+    return Ok();
   }
   if (!contents && (contents.error().code() != Code::kNotFound || !must_exist)) {
     return contents.error();

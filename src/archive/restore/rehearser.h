@@ -10,6 +10,9 @@
 #include <cstdint>
 #include <optional>
 #include <stop_token>
+#include <memory>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -18,6 +21,7 @@
 #include "archive/restore/trial.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/node.h"
+#include "archive/format/trial_index.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -36,6 +40,7 @@ class Rehearser {
     Trial trial;
     cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
     std::stop_token cancelled;
+    std::shared_ptr<TrialIndex> index = std::make_shared<TrialIndex>(node);  // The status may share it.
   };
   Rehearser(ArchiveFiles files, Options options, Deps deps);
 
@@ -53,8 +58,8 @@ class Rehearser {
   Status UpdateRecords();
   Status SetMetrics();
   Result<std::int64_t> FindOverdueSeconds() const;
-  Status FindDue();
-  bool IsDue(const Rehearsal& record) const;
+  Result<std::vector<PartitionId>> ListDue(std::int64_t within) const;
+  bool IsDue(const TrialIndex::Times& record, std::int64_t now) const;
   Result<std::optional<Rehearsal>> Claim(PartitionId partition);
   Status CheckTarget(const std::string& archive) const;
   Status Rehearse(PartitionId partition, const std::string& archive);
@@ -62,7 +67,8 @@ class Rehearser {
                                 const std::optional<ArchivedPosition>& position) const;
   Result<ArchivedRepository> FindInManifest(PartitionId partition,
                                             const std::optional<ArchivedPosition>& position);
-  Result<std::vector<ArchivedRepository>> ReadManifest(bool must_exist);
+  Result<std::set<PartitionId>> ListUpcoming() const;
+  Status ReadManifest(PartitionId partition, bool must_exist);
   Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
 
   std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
@@ -78,7 +84,8 @@ class Rehearser {
   // Of RehearseNext().
   std::vector<PartitionId> due_;  // The most urgent one last.
   std::int64_t searched_at_ = 0;
-  std::vector<ArchivedRepository> manifest_;  // Reading it may take a thousand requests.
+  // For the next rehearsals. Reading it may take thousands of requests.
+  std::map<PartitionId, ArchivedRepository> manifest_;
   std::int64_t manifest_read_at_ = 0;
 };
 

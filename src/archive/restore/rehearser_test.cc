@@ -56,7 +56,7 @@ class RehearserTest : public OneRepositoryFixture {
       EXPECT_TRUE(rehearser.RehearseNext());
     }
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
-    return SummarizeTrials(*world_.node, world_.clock.WallUnix()).value();
+    return TrialIndex(*world_.node).Summarize(world_.clock.WallUnix()).value();
   }
   void FailTrials(Code code) {
     trial_ = [code](const TrialRequest&) { return Error(code, "as told"); };

@@ -6,6 +6,7 @@
 #include "archive/format/inventory.h"
 #include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
+#include "archive/format/trial_index.h"
 #include "archive/write/renew.h"
 
 namespace quorate::archive {
@@ -471,7 +472,7 @@ TEST_F(ExpiryJobTest, APassContinuesAcrossRestarts) {
 
   EXPECT_THAT(tried_, ElementsAre("refused", "endless", "endless", "last"));
   EXPECT_EQ(FilesOf(last, ".pack").size(), 1U);
-  EXPECT_THAT(SummarizeTrials(*world_.node, {})->not_expired, HasSubstr("refused: as told"));
+  EXPECT_THAT(TrialIndex(*world_.node).Summarize({})->not_expired, HasSubstr("refused: as told"));
   EXPECT_FALSE(IsOverdue());
 }
 

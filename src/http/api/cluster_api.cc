@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/format/trial_records.h"
+#include "archive/format/trial_index.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
@@ -161,8 +161,7 @@ Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
 
 // The status must also answer while this node cannot read the meta partition.
 void AddTrials(const Frontend& frontend, Json& json) {
-  const auto trials = archive::SummarizeTrials(frontend.services.deps.node,
-                                               frontend.services.deps.clock.WallUnix());
+  const auto trials = frontend.deps.trials->Summarize(frontend.services.deps.clock.WallUnix());
   if (!trials) {
     json["unknown"] = trials.error().message();
     return;

@@ -331,7 +331,8 @@ Status Server::StartHttp() {
                             executor_.UpdateMetrics();
                             scrape_metrics_.Update(*node_, CheckReady().has_value());
                           },
-                      .status = &executor_[Tasks::kStatus]}));
+                      .status = &executor_[Tasks::kStatus],
+.trials = trials_.get()}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
       http_->Stop(milliseconds(config_.drain_ms));
@@ -471,6 +472,7 @@ archive::Trial Server::NewTrial(std::string_view purpose) {
 
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
+  trials_ = std::make_shared<archive::TrialIndex>(*node_);  // Other nodes may write an archive.
   static constexpr std::chrono::seconds kLastRound(10);
   static env::PosixFileSystem files;  // A call that hangs may outlive the server.
   if (service_options_.archive.target.empty()) {
@@ -502,7 +504,8 @@ Status Server::StartArchiver() {
       archive::Rehearser::Deps{.node = *node_,
                                .trial = NewTrial("rehearsal"),
                                .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
-                               .cancelled = archive_cancelled_.get_token()});
+                               .cancelled = archive_cancelled_.get_token(),
+.index = trials_});
   rehearser_->Start();
   OnStop("archive", [this] {
     // Without a URL the start has failed, and there was no push. A removed node has no replica.

@@ -149,6 +149,7 @@ class Server {
   service::ServiceOptions service_options_;
   http::HttpOptions http_options_;
   std::stop_source archive_cancelled_;
+  std::shared_ptr<archive::TrialIndex> trials_;
   std::optional<archive::Archiver> archiver_;
   std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;

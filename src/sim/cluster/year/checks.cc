@@ -13,7 +13,7 @@
 #include "archive/format/contents.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/server_records.h"
-#include "archive/format/trial_records.h"
+#include "archive/format/trial_index.h"
 #include "archive/restore/server_restore.h"
 #include "archive/storage/folder.h"
 #include "cluster/cluster_admin.h"
@@ -293,7 +293,7 @@ Status YearChecks::AddUnrehearsed(UnixTime due, Overdue& overdue) const {
     }
   }
   const std::string refusal =
-      QUORATE_TRY(archive::SummarizeTrials(life->node(), TrueNow())).not_expired;
+      QUORATE_TRY(archive::TrialIndex(life->node()).Summarize(TrueNow())).not_expired;
   return refusal.empty() ? Ok() : Error(Code::kCorruption, "old files do not expire: " + refusal);
 }
 

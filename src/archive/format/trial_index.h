@@ -1,0 +1,82 @@
+// TrialIndex has the records of rehearsals (trial_records.h) in memory, ordered by their age.
+//
+// The first call reads all records. Each later one reads those that have changed, so its answer has all that this node has
+// applied. Safe from any thread. Calls block on the store, and fail like it.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <string_view>
+#include <vector>
+
+#include "archive/format/trial_records.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/meta/key_watch.h"
+#include "cluster/node.h"
+
+namespace quorate::archive {
+
+class TrialIndex {
+ public:
+  // `node` outlives all calls.
+  explicit TrialIndex(cluster::Node& node) : node_(node) {}
+
+  // Of the whole cluster, as far as this node knows.
+  Result<TrialSummary> Summarize(std::chrono::microseconds now_unix);
+
+  struct Mismatches {
+    std::string archive{};                  // Its id.
+    std::vector<PartitionId> unrecorded{};  // Repositories without a record for it.
+    std::vector<PartitionId> deleted{};     // Records without a repository.
+  };
+  // At most `count` of each kind.
+  Result<Mismatches> FindMismatches(std::size_t count);
+
+  // As in Rehearsal.
+  struct Times {
+    Rehearsal::State state = Rehearsal::State::kPending;
+    std::int64_t since = 0;
+    std::int64_t not_before = 0;
+
+    static Times Of(const Rehearsal& record) {
+      return {.state = record.state, .since = record.since, .not_before = record.not_before};
+    }
+  };
+  using Waiting = std::vector<std::pair<PartitionId, Times>>;
+  // All records, except those whose last attempt passed after `after` and not later than `until`.
+  Result<Waiting> ListUnlessPassed(std::int64_t after, std::int64_t until);
+
+ private:
+  using ByAge = std::set<std::pair<std::int64_t, PartitionId>>;
+  struct Records {
+    std::string archive{};
+    std::map<PartitionId, Times> times{};
+    ByAge passed{};  // With no attempt since.
+    ByAge others{};
+    std::size_t pending = 0;
+    std::map<PartitionId, std::string> reasons{};  // Of kFailed and kNoSpace.
+    std::set<PartitionId> unrecorded{};
+    std::set<PartitionId> deleted{};
+
+    void Add(PartitionId partition, const Rehearsal& record);
+    void Remove(PartitionId partition);
+  };
+
+  Result<txn::Snapshot> CatchUp() QUORATE_REQUIRES(mutex_);
+  Status ReadAll(const txn::Snapshot& meta, Records& records) const;
+  void Set(Records& records, PartitionId partition, std::string_view text) const;
+
+  cluster::Node& node_;
+  Mutex mutex_;
+  std::shared_ptr<cluster::KeyWatch> watch_ QUORATE_GUARDED_BY(mutex_);
+  Records records_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::archive

@@ -183,7 +183,7 @@ void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
       if (stopping_) {
         return FollowProgress{};
       }
-      return led ? Follow(work) : must_open ? OpenAndFollow(work) : FollowClosed(work);
+      return led ? Follow(work) : must_open ? FollowAfterStart(work) : FollowClosed(work);
     });
     {
       const MutexLock lock(mutex_);
@@ -234,6 +234,17 @@ Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
     }
     if (const std::int64_t next = due ? due->value_or(0) : 0; next > Now()) {
       return FollowProgress{.next_unix = next, .paused_at = stored->snapshot.lsn()};
+    }
+  }
+  return OpenAndFollow(work);
+}
+
+// A replica may lack later changes. Then the node of a replica that has them finds them.
+Result<FollowProgress> FollowLoop::FollowAfterStart(const Work& work) {
+  if (const auto stored = deps_.node.ReadStored(work.first);
+      stored && !stored->has_unapplied && follower_.StoresProgressInRepository()) {
+    if (const auto due = follower_.FindDue(*stored, work.second); due && !due->has_value()) {
+      return kFinished;
     }
   }
   return OpenAndFollow(work);

@@ -56,6 +56,8 @@ class Follower {
   // When Follow() has work in a closed repository, in seconds since 1970. Nothing: it has none. Called like Follow().
   virtual Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
                                                       const std::string& name) = 0;
+  // Whether FindDue() only reads the repository, so that any replica may ask. Otherwise each start opens the repository.
+  virtual bool StoresProgressInRepository() const { return false; }
 };
 
 class FollowLoop {
@@ -109,6 +111,7 @@ class FollowLoop {
       QUORATE_REQUIRES(mutex_);
   Result<FollowProgress> Follow(const Work& work);
   Result<FollowProgress> FollowClosed(const Work& work);
+  Result<FollowProgress> FollowAfterStart(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
   std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
 

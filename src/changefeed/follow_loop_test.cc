@@ -31,10 +31,11 @@ class FollowLoopTest : public ::testing::Test, public Follower {
     ++(repository == "good" ? good_calls_ : bad_calls_);
     return repository == "good" ? FollowProgress{} : follow_bad_();
   }
-  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& /*repository*/,
+  Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
                                               const std::string& /*name*/) override {
-    return std::optional<std::int64_t>(0);
+    return repository.name == finished_ ? std::nullopt : std::optional<std::int64_t>(0);
   }
+  bool StoresProgressInRepository() const override { return true; }
 
   // Runs the loop until `condition` holds. The clock runs fast, so pauses end at once.
   bool RunUntil(const std::function<bool()>& condition) {
@@ -55,6 +56,7 @@ class FollowLoopTest : public ::testing::Test, public Follower {
   env::ThreadPool pool_{{.name = "follow", .threads = 3}};
   std::function<bool()> prepare_ = [] { return true; };
   std::function<Result<FollowProgress>()> follow_bad_ = [] { return FollowProgress{}; };
+  std::string finished_;
   std::atomic<int> bad_calls_ = 0;
   std::atomic<int> good_calls_ = 0;
 };
@@ -65,6 +67,14 @@ TEST_F(FollowLoopTest, AnExceptionIsLoggedOnceAndSparesOtherRepositories) {
   EXPECT_EQ(world_.logger.Count("repository=bad follower=test reason=unexpected exception: odd"),
             1);
   EXPECT_EQ(world_.logger.Count("cannot follow"), 1);
+}
+
+TEST_F(FollowLoopTest, AStartOpensOnlyRepositoriesInWhichChangesWait) {
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
+  finished_ = "bad";
+  ASSERT_TRUE(RunUntil([this] { return good_calls_ >= 2; }));
+  EXPECT_EQ(bad_calls_, 0);
 }
 
 TEST_F(FollowLoopTest, AnErrorIsLogged) {

@@ -67,6 +67,7 @@ class Outbox final : private changefeed::Follower {
   };
 
   bool Prepare() override;
+  bool StoresProgressInRepository() const override { return true; }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& name,
                                             const std::string& follower) override;

@@ -81,6 +81,7 @@ class Webhooks final : public changefeed::Follower {
   };
 
   bool Prepare() override;
+  bool StoresProgressInRepository() const override { return true; }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
   std::string ReceiverOf(const std::string& name) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,

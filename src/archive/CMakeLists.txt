@@ -43,6 +43,7 @@ quorate_module(archive COLD
     write/expiry.h
     write/expiry_job.h
     write/expiry_proof.h
+    write/fork_sharing.h
     write/identity.h
     write/lfs_expiry.h
     write/lfs_writer.h
@@ -94,6 +95,7 @@ quorate_module(archive COLD
     write/expiry.cc
     write/expiry_job.cc
     write/expiry_proof.cc
+    write/fork_sharing.cc
     write/identity.cc
     write/lfs_expiry.cc
     write/lfs_writer.cc

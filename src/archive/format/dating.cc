@@ -28,20 +28,6 @@ std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segmen
 }
 
 // A key and its value.
-std::optional<ClockFault> ParseFault(std::string_view key, std::string_view value) {
-  const std::vector<std::string_view> words = WordsOf(value);
-  const auto from = ParseNumber<std::int64_t>(key.substr(kClockFaultKeys.size()));
-  const auto to = words.size() >= 2 ? ParseNumber<std::int64_t>(words[0]) : std::nullopt;
-  const auto shown = to ? ParseNumber<std::int64_t>(words[1]) : std::nullopt;
-  if (!from || !to || !shown || *to < *from) {
-    return std::nullopt;
-  }
-  const TimeSpan lasted{.earliest = ClampTime(*from), .latest = ClampTime(*to)};
-  return ClockFault{.lasted = lasted,
-                    .shown = {.earliest = ClampTime(*shown),
-                              .latest = ClampTime(*shown) + lasted.latest - lasted.earliest}};
-}
-
 }  // namespace
 
 std::pair<std::string, std::string> RecordOf(const ClockFault& fault) {
@@ -57,6 +43,20 @@ std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change) {
     return std::nullopt;
   }
   return static_cast<std::int64_t>(high >> 16) * 1000;
+}
+
+std::optional<ClockFault> ParseFault(std::string_view key, std::string_view value) {
+  const std::vector<std::string_view> words = WordsOf(value);
+  const auto from = ParseNumber<std::int64_t>(key.substr(kClockFaultKeys.size()));
+  const auto to = words.size() >= 2 ? ParseNumber<std::int64_t>(words[0]) : std::nullopt;
+  const auto shown = to ? ParseNumber<std::int64_t>(words[1]) : std::nullopt;
+  if (!from || !to || !shown || *to < *from) {
+    return std::nullopt;
+  }
+  const TimeSpan lasted{.earliest = ClampTime(*from), .latest = ClampTime(*to)};
+  return ClockFault{.lasted = lasted,
+                    .shown = {.earliest = ClampTime(*shown),
+                              .latest = ClampTime(*shown) + lasted.latest - lasted.earliest}};
 }
 
 Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,

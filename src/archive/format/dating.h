@@ -26,6 +26,7 @@ namespace quorate::archive {
 // Keys of the meta partition, in the order of their times. A node records each fault of its own clock that it has noticed.
 inline constexpr std::string_view kClockFaultKeys = "clock-fault/";
 std::pair<std::string, std::string> RecordOf(const ClockFault& fault);
+std::optional<ClockFault> ParseFault(std::string_view key, std::string_view value);
 
 // When the node that received a change made its id. Nothing: a client has chosen an id without a time.
 std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change);

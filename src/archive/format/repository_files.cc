@@ -31,6 +31,12 @@ Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition
   return TimelinesOf(QUORATE_TRY(files.List(FolderOf(partition), sizes)));
 }
 
+Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
+                               Storage::Sizes sizes) {
+  const Timelines timelines = QUORATE_TRY(ListTimelines(files, partition, sizes));
+  return timelines.empty() ? SegmentChain() : SegmentChain(timelines.rbegin()->second);
+}
+
 Timelines TimelinesOf(const std::vector<ListedFile>& folder) {
   const auto key = [](const SegmentName& name) {
     return std::tuple(name.timeline, name.range.after, name.range.last);

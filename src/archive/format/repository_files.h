@@ -10,6 +10,7 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
+#include "archive/format/segment_chain.h"
 #include "base/ids.h"
 #include "base/result.h"
 
@@ -24,6 +25,10 @@ Result<std::vector<PartitionId>> ListPartitions(const ArchiveFiles& files);
 using Timelines = std::map<std::uint32_t, std::vector<SegmentName>>;
 Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition,
                                 Storage::Sizes sizes = Storage::Sizes::kOmitted);
+
+// Of the newest timeline.
+Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
+                               Storage::Sizes sizes = Storage::Sizes::kOmitted);
 
 Timelines TimelinesOf(const std::vector<ListedFile>& folder);
 

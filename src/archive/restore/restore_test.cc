@@ -517,9 +517,9 @@ TEST_F(RestoreTest, ACopyThatWasArchivedBeforeItsPurgeComesBackWithoutTheObject)
 TEST_F(RestoreTest, AForkSharesOnlyABaseThatIsNewerThanThePurgesOfItsOrigin) {
   const git::ObjectId secret = Push(*repository_, "password");
   const git::ObjectId clean = Push(*repository_, "clean");
+  ArchiveAll();
   ASSERT_TRUE(RecordPurge(world_.node->meta(), repository_->partition(), {secret},
                           world_.clock.WallUnix(), {}));
-  ArchiveAll();
   world_.clock.ahead = std::chrono::seconds(2);
   const PartitionId early = Fork("a", "early", clean)->partition();
   ArchiveAll();

@@ -30,19 +30,19 @@
 #include "archive/write/archived_state.h"
 #include "archive/write/expiry_job.h"
 #include "archive/write/identity.h"
+#include "archive/write/listed_partitions.h"
 #include "archive/write/positions.h"
 #include "archive/write/renew.h"
 #include "archive/write/server_writer.h"
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
+#include "cluster/meta/key_watch.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "env/random.h"
 #include "env/strand.h"
-#include "archive/write/listed_partitions.h"
-#include "cluster/meta/key_watch.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -105,6 +105,8 @@ class Archiver {
     std::int64_t wakes_at = 0;         // Until then the former leader's node may archive it.
     std::int64_t recheck_at = 0;       // It becomes due again; 0: it does not.
     std::int64_t housekeeping_at = 0;  // Not before.
+    std::int64_t origin_until =
+        0;  // Its base waits so long for that of its origin; 0: it does not.
     std::shared_ptr<ArchivedState> archived_state{};  // The worker that runs owns it.
     std::uint32_t timeline = 0;                       // Of `archived_state`; 0: there is none.
     std::uint32_t timeline_noticed = 0;
@@ -150,6 +152,7 @@ class Archiver {
   Status NoteArchived(const cluster::StoredRepository& stored, Entry& work);
   Result<bool> NeedsBase(const cluster::StoredRepository& stored,
                          const ArchivedState& archived_state);
+  bool WaitsForBaseOfOrigin(const cluster::StoredRepository& stored, Entry& work);
   Status BeginHousekeeping(const std::shared_ptr<cluster::Repository>& repository,
                            const cluster::StoredRepository& stored, std::int64_t now_unix_micros,
                            Entry& work);

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "archive/write/archiver.h"
+#include "archive/write/expiry.h"
+#include "archive/write/fork_sharing.h"
 #include "archive/write/repository_writer.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/no_local_replica.h"
@@ -112,6 +114,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
   entry.not_before = next ? work.not_before : Now() + kRetrySeconds;
   entry.recheck_at = std::max(entry.recheck_at, work.recheck_at);
   entry.housekeeping_at = work.housekeeping_at;
+  entry.origin_until = work.origin_until;
   if (next && *next == Next::kNothing) {
     entry.unchecked = entry.unchecked && entry.compares;  // A round has asked again meanwhile.
     entry.due_since = Now();
@@ -329,6 +332,20 @@ Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
   return has_aged;
 }
 
+// The wait is short, because the purged object expires only after the fork's base.
+bool Archiver::WaitsForBaseOfOrigin(const cluster::StoredRepository& stored, Entry& work) {
+  if (const Result<bool> is_due = IsBaseOfOriginDue(files_, deps_.node, stored, keep_);
+      !is_due || !*is_due) {
+    return false;
+  }
+  if (work.origin_until == 0) {
+    work.origin_until = Now() + std::min(kOriginFirstSeconds, SweepInterval(keep_).count());
+    MeasureOne(stored.identity.forked_from,
+               [](Entry& entry) { entry.due = entry.compares = true; });
+  }
+  return Now() < work.origin_until;
+}
+
 // Beside the workers, because it may take long. The snapshot ends where the last segment does.
 Status Archiver::BeginHousekeeping(const Handle& repository,
                                    const cluster::StoredRepository& stored,
@@ -339,10 +356,12 @@ Status Archiver::BeginHousekeeping(const Handle& repository,
       !QUORATE_TRY(work.archived_state->Fits(stored))) {
     return Ok();
   }
-  if (Now() < work.housekeeping_at || keeps_up_.exchange(true)) {
+  if (Now() < work.housekeeping_at || (bases && WaitsForBaseOfOrigin(stored, work)) ||
+      keeps_up_.exchange(true)) {
     work.recheck_at = std::max(work.housekeeping_at, Now() + kPauseSeconds);
     return Ok();
   }
+  work.origin_until = 0;
   work.housekeeping_at =
       Now() + std::min(kHousekeepingPauseSeconds,
                        keep_.count() > 0 ? keep_.count() : kHousekeepingPauseSeconds);

@@ -3,10 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "archive/format/dating.h"
 #include "archive/format/inventory.h"
+#include "archive/format/trial_index.h"
 #include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/format/trial_index.h"
 #include "archive/write/renew.h"
 
 namespace quorate::archive {
@@ -389,6 +390,138 @@ TEST_F(ExpiryTest, ABaseFollowsTheEndOfADoubt) {
 
   world_.wall.Start(std::nullopt, false);
   EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") == 1; }));
+}
+
+// The origin "a" has one archived commit.
+class PurgedForkTest : public ExpiryTest {
+ protected:
+  void SetUp() override {
+    ExpiryTest::SetUp();
+    common_ = Push(*Find("a"), "common");
+    ArchiveAll();
+  }
+  Handle Find(const std::string& name) {
+    return (world_.node->KnowsRepository(name) ? world_.Find(name) : world_.Create(name)).value();
+  }
+  // Archives all, and returns the pack that has the newest commit of a repository.
+  std::string ArchiveLastPack(const std::string& name) {
+    ArchiveAll();
+    return FilesOf(Find(name)->partition(), ".pack").back();
+  }
+  // Returns the commit that replaces `secret`.
+  git::ObjectId RewriteAndPurge(const std::string& name, const git::ObjectId& secret) {
+    const Handle repository = Find(name);
+    const git::ObjectId clean = Push(*repository, "clean " + name, {common_});
+    EXPECT_TRUE(world_.node->Purge(*repository, {secret}, {}, [](std::string_view) {}));
+    EXPECT_FALSE(repository->objects().Contains(secret).value());
+    EXPECT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
+                            world_.clock.WallUnix(), {}));
+    return clean;
+  }
+  Segment StartOf(const std::string& name) {
+    const PartitionId partition = Find(name)->partition();
+    return ReadSegment(files_, partition, ListChain(files_, partition)->segments().front())
+        .value()
+        .segment;
+  }
+  bool Needs(const std::string& name, const std::string& pack) {
+    return std::ranges::count(StartOf(name).needs, pack, &SharedPack::path) > 0;
+  }
+  void ExpectRestored(const std::string& name, const git::ObjectId& main, const Ids& absent) {
+    EXPECT_TRUE(Restore()[name].end);
+    EXPECT_EQ(RestoredMain(name), main);
+    for (const git::ObjectId& id : absent) {
+      EXPECT_FALSE(RestoredHas(name, id));
+    }
+  }
+
+  git::ObjectId common_;
+};
+
+TEST_F(PurgedForkTest, ForksShareTheNewBaseOfTheirOriginAndThePurgedObjectExpires) {
+  const git::ObjectId secret = Push(*Find("a"), "password", {common_});
+  Fork("a", "b", secret);
+  Fork("b", "c", secret);
+  const std::string pack = ArchiveLastPack("a");
+  const git::ObjectId of_a = RewriteAndPurge("a", secret);
+  const git::ObjectId of_b = RewriteAndPurge("b", secret);
+  const git::ObjectId of_c = RewriteAndPurge("c", secret);
+  ArchiveOn(1, 3);
+  const std::string based = PackOf(Find("a")->partition(), StartOf("a")).path;
+  EXPECT_TRUE(Needs("b", based) && Needs("c", based));
+  const git::ObjectId last = Push(*Find("c"), "later", {of_c});
+  ArchiveOn(1, 3);
+  ArchiveOn(33, 4);
+  EXPECT_THAT(StartOf("c").shared, ElementsAre(common_));
+  Expire();
+
+  EXPECT_FALSE(files_.Read(pack));
+  ExpectRestored("c", last, {secret, of_a, of_b});
+  ASSERT_TRUE(world_.Delete("a") && world_.Delete("b"));
+  ArchiveAll();
+  ExpectRestored("c", last, {secret, of_a, of_b});
+}
+
+TEST_F(PurgedForkTest, APurgeOfItsOwnObjectLeavesAForkShared) {
+  const git::ObjectId secret = Push(*Fork("a", "b", common_), "password", {common_});
+  const std::string pack = ArchiveLastPack("b");
+  const git::ObjectId clean = RewriteAndPurge("b", secret);
+  ArchiveOn(1, 1);
+  ArchiveOn(32, 1);
+  Expire();
+
+  EXPECT_THAT(StartOf("b").shared, ElementsAre(common_));
+  EXPECT_FALSE(files_.Read(pack));
+  ExpectRestored("b", clean, {secret});
+}
+
+TEST_F(PurgedForkTest, AForkKeepsNoPackWithAnObjectThatItsOriginHasOnlyPruned) {
+  const git::ObjectId secret = Push(*Find("a"), "password", {common_});
+  Fork("a", "b", secret);
+  const std::string pack = ArchiveLastPack("a");
+  ASSERT_TRUE(Needs("b", pack));
+  Push(*Find("a"), "clean", {common_});
+  ASSERT_GT(world_.node->Prune(*Find("a"), {.without_archive = true}).value().objects, 0U);
+  const git::ObjectId clean = RewriteAndPurge("b", secret);
+  ArchiveOn(1, 1);
+
+  EXPECT_FALSE(Needs("b", pack));
+  EXPECT_THAT(StartOf("b").shared, ElementsAre(common_));
+  ExpectRestored("b", clean, {secret});
+}
+
+TEST_F(PurgedForkTest, ANewForkSharesNoPackThatOnlyAWrongClockDatesAfterThePurge) {
+  const git::ObjectId secret = Push(*Find("a"), "password", {common_});
+  const std::int64_t begun = Now();
+  world_.clock.ahead = days(1);
+  const std::int64_t shown = Now();
+  const std::string pack = ArchiveLastPack("a");
+  const auto [key, value] =
+      RecordOf({.lasted = {.earliest = begun, .latest = begun + Now() - shown},
+                .shown = {.earliest = shown, .latest = Now()}});
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{key, value}}, {}));
+  world_.PassTo({});
+  const git::ObjectId clean = RewriteAndPurge("a", secret);
+  world_.PassTo(days(2));
+  Fork("a", "b", clean);
+  ArchiveAll();
+
+  EXPECT_FALSE(Needs("b", pack));
+  EXPECT_THAT(StartOf("b").shared, ElementsAre(common_));
+}
+
+TEST_F(PurgedForkTest, AForkDoesNotMoveToADamagedBase) {
+  const git::ObjectId secret = Push(*Find("a"), "password", {common_});
+  Fork("a", "b", secret);
+  ArchiveAll();
+  RewriteAndPurge("a", secret);
+  world_.PassTo(days(1));
+  ASSERT_TRUE(Renew(files_, *world_.node, *Find("a"), world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(world_.files.WriteFile(
+      target_ + "/" + PackOf(Find("a")->partition(), StartOf("a")).path, "rotten"));
+  ArchiveOn(1, 1);
+
+  EXPECT_THAT(StartOf("b").needs, IsEmpty());
 }
 
 class ExpiryJobTest : public ExpiryTest {

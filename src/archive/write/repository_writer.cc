@@ -11,9 +11,9 @@
 #include "archive/format/removals.h"
 #include "archive/format/segment_chain.h"
 #include "archive/format/timelines.h"
+#include "archive/write/fork_sharing.h"
 #include "archive/write/lfs_writer.h"
 #include "archive/write/pack_plan.h"
-#include "archive/write/positions.h"
 #include "base/digest.h"
 #include "cluster/common/versions.h"
 #include "txn/changes.h"
@@ -36,38 +36,7 @@ bool EndsLacking(const Segment& segment) {
   return std::ranges::any_of(has, [](const auto& one) { return !one.second; });
 }
 
-Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
-                               Storage::Sizes sizes = Storage::Sizes::kOmitted) {
-  const Timelines timelines = QUORATE_TRY(ListTimelines(files, partition, sizes));
-  return timelines.empty() ? SegmentChain() : SegmentChain(timelines.rbegin()->second);
-}
-
-// A time in the future proves nothing.
-bool BeginsAfter(const SegmentChain& chain, std::int64_t unix_seconds,
-                 std::int64_t now_unix_micros) {
-  const std::int64_t written = chain.size() == 0 ? 0 : chain.segments().front().written;
-  return written > unix_seconds && written <= now_unix_micros / 1'000'000;
-}
-
 }  // namespace
-
-Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
-                                         const cluster::StoredRepository& stored,
-                                         const std::vector<SharedPack>& needs) {
-  std::set<PartitionId> partitions = {stored.partition, stored.identity.forked_from};
-  for (const SharedPack& pack : needs) {
-    const std::vector<std::string_view> parts = WordsOf(pack.path, '/');
-    partitions.insert(
-        PartitionId{parts.size() > 1 ? ParseNumber<std::uint64_t>(parts[1]).value_or(0) : 0});
-  }
-  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
-  std::int64_t last = 0;
-  for (const PartitionId partition : partitions) {
-    const std::int64_t purged = QUORATE_TRY(FindLastPurge(meta, partition));
-    last = std::max(last, purged);
-  }
-  return last;
-}
 
 RepositoryWriter::RepositoryWriter(Deps deps)
     : deps_(std::move(deps)),
@@ -106,7 +75,7 @@ Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
   if (before == nullptr && has_manifests_) {
     segment.since =
         QUORATE_TRY(FindSince(deps_.files, deps_.stored, archived_state, deps_.now_unix_micros));
-    QUORATE_TRY(ShareWithOrigin(segment));
+    QUORATE_TRY(ShareWithOrigin(segment, SegmentName::Kind::kChanges));
   }
   Draft draft = QUORATE_TRY(ReadDraft(segment, deps_.segment_changes_max));
   // In the former format, a later segment could not know what this one has left out.
@@ -120,53 +89,17 @@ Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
   return all;
 }
 
-// Ids of objects mean the same in every history, so this needs no comparison of the two. A fork must not keep a purged
-// object from expiring, and damage of the origin is a reason for a copy.
-Status RepositoryWriter::ShareWithOrigin(Segment& segment) const {
-  const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (!deps_.node.FindName(fork.forked_from)) {
-    return Ok();
-  }
-  const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, fork.forked_from));
-  std::vector<SharedPack> needs;
-  bool has_needs = false;
-  std::map<std::string, git::ObjectId> refs;
-  for (const SegmentName& name : chain.segments()) {
-    if (name.range.after >= fork.forked_at) {
-      break;
-    }
-    const Result<StoredSegment> read = ReadSegment(deps_.files, fork.forked_from, name);
-    if (!read || read->segment.format != segment.format) {
-      return read || read.error().code() == Code::kCorruption ? Ok() : Status(read.error());
-    }
-    const Segment& origin = read->segment;
-    has_needs = has_needs || !origin.needs.empty();
-    needs.insert(needs.end(), origin.needs.begin(), origin.needs.end());
-    if (!origin.pack_file.empty()) {
-      needs.push_back(PackOf(fork.forked_from, origin));
-    }
-    for (const txn::CommittedChange& change : origin.changes) {
-      for (const txn::CommittedChange::Move& move : change.moves) {
-        if ((change.lsn <= fork.forked_at || name.is_base()) && move.after &&
-            move.after->symref.empty() && origin.Has(move.after)) {
-          refs.insert_or_assign(move.name, move.after->id);
-        }
-      }
-    }
-  }
-  if (const std::int64_t purged = QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, needs));
-      purged != 0) {
-    // A later base of the origin has no object of that purge, unless it builds on other packs.
-    const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-    if (has_needs || !BeginsAfter(chain, purged, deps_.now_unix_micros) ||
-        !chain.segments().front().is_base() || QUORATE_TRY(FindLastPurge(meta, partition_)) != 0) {
-      return Ok();
-    }
-  }
-  segment.needs = std::move(needs);
-  for (const auto& [name, id] : refs) {
-    segment.shared.push_back(id);
-  }
+Status RepositoryWriter::ShareWithOrigin(Segment& segment, SegmentName::Kind kind) const {
+  ForkSharing sharing({.files = deps_.files,
+                       .node = deps_.node,
+                       .repository = deps_.repository,
+                       .stored = deps_.stored,
+                       .now_unix_micros = deps_.now_unix_micros,
+                       .cancelled = deps_.cancelled});
+  ForkSharing::Shares shares =
+      QUORATE_TRY(kind == SegmentName::Kind::kBase ? sharing.ForBase() : sharing.ForFirstSegment());
+  segment.needs = std::move(shares.needs);
+  segment.shared = std::move(shares.shared);
   return Ok();
 }
 
@@ -280,19 +213,7 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
   if (!QUORATE_TRY(FindRemoved(deps_.repository, segment.changes)).empty()) {
     return Error(Code::kUnavailable, "objects are being removed");
   }
-  // A fork continues sharing what it has shared so far, so its base is small, too.
-  if (deps_.shares && deps_.stored.identity.forked_from != PartitionId{}) {
-    const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, partition_));
-    if (chain.size() > 0) {
-      if (Result<StoredSegment> start =
-              ReadSegment(deps_.files, partition_, chain.segments().front());
-          start &&
-          QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, start->segment.needs)) == 0) {
-        segment.needs = std::move(start->segment.needs);
-        segment.shared = std::move(start->segment.shared);
-      }
-    }
-  }
+  QUORATE_TRY(deps_.shares ? ShareWithOrigin(segment, SegmentName::Kind::kBase) : Ok());
   QUORATE_TRY(
       Write({.segment = std::move(segment), .all = true}, SegmentName::Kind::kBase, nullptr));
   return Ok();

@@ -20,11 +20,6 @@
 
 namespace quorate::archive {
 
-// When an object was last purged from the repository or from its origin, in seconds since 1970; 0: never.
-Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
-                                         const cluster::StoredRepository& stored,
-                                         const std::vector<SharedPack>& needs);
-
 class RepositoryWriter {
  public:
   // All references outlive it.
@@ -62,7 +57,7 @@ class RepositoryWriter {
   Segment NewSegment(std::uint32_t timeline, const Tip* before) const;
   Result<Draft> ReadDraft(Segment segment, std::size_t changes_max) const;
   Status MarkRemoved(Draft& draft) const;
-  Status ShareWithOrigin(Segment& segment) const;
+  Status ShareWithOrigin(Segment& segment, SegmentName::Kind kind) const;
   Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
   Result<std::optional<git::ObjectId>> FindArchivedValue(const std::string& name,
                                                          const Draft& draft,

@@ -128,10 +128,11 @@ quorate_module(archive COLD
     write/archiver_test.cc
     write/clock_steps_test.cc
     write/expiry_test.cc
+    write/manifest_keys_prop_test.cc
     write/repository_writer_test.cc
     write/server_writer_test.cc
     write/tenure_test.cc
-  TEST_DEPS env_testing git_testing
+  TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client git objects txn access cluster
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 

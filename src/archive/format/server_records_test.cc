@@ -38,6 +38,37 @@ class ServerRecordsTest : public ::testing::Test {
   ArchiveFiles archive_{std::make_unique<Folder>(place_.path(), files_, "1")};
 };
 
+TEST_F(ServerRecordsTest, PackedKeysGiveTheSameFileAsAMap) {
+  ServerRecords records = {{"rules/a", "-"}, {"user/", ""}};
+  for (std::size_t i = 0; i < 1000; ++i) {  // Readers get it in several pieces.
+    records[std::to_string(i)] = std::string(2 * i, static_cast<char>(i));
+  }
+  const auto packed = std::make_shared<PackedRecords>();
+  for (const auto& [key, value] : records) {
+    packed->Add(key, value);
+  }
+  const auto write = [this](const ManifestFile& file) {
+    return WriteManifestFile(archive_, {.all = true}, file).value();
+  };
+  const ManifestFileName name = write({.packed = packed, .is_manifest = true});
+  const std::string bytes = archive_.Read(name.path()).value();
+
+  EXPECT_TRUE(Unseal(bytes) && bytes.starts_with("quorate server 3\n"));
+  EXPECT_EQ(name.digest, DigestOfFile(bytes));
+  EXPECT_TRUE(Load(kLatest) == records && packed->Unpack() == records);
+  EXPECT_EQ(write({.changes = Difference({}, records), .is_manifest = true}).digest, name.digest);
+}
+
+TEST_F(ServerRecordsTest, AFilterKeepsNoFormerValue) {
+  const ServerRecords first = {{"a", "wanted"}, {"b", "wanted"}, {"c", "other"}};
+  Write(5, 100, nullptr, first);
+  Write(6, 200, &first, {{"a", "wanted"}, {"b", "other"}, {"c", "other"}});
+  const auto keeps = [](std::string_view, std::string_view value) { return value == "wanted"; };
+  EXPECT_EQ(LoadServerState(archive_, ListManifestFiles(archive_).value(), kLatest, kLatest, keeps)
+                ->records,
+            (ServerRecords{{"a", "wanted"}}));
+}
+
 TEST_F(ServerRecordsTest, EachMomentHasWhatWasThereThen) {
   const ServerRecords first = {{"user/ann", "1"}, {"user/bob", ""}};
   const ServerRecords second = {{"user/ann", "2"}, {"user/c d%", std::string("\0\n", 2)}};

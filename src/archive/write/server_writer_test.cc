@@ -11,6 +11,7 @@
 
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/identity.h"
+#include "archive/write/listed_partitions.h"
 #include "archive/write/tenure.h"
 #include "txn/blocking.h"
 #include "txn/testing/await_commit.h"
@@ -111,6 +112,47 @@ TEST_F(ServerWriterTest, AnAcknowledgedChangeCountsBeforeItIsApplied) {
   EXPECT_EQ(LagInTenMinutes(), 1);
   released.set_value();
   WriteAll();
+}
+
+TEST_F(ServerWriterTest, ADeletionReadsNoManifestTwice) {
+  const PartitionId first = world_.Create("first").value()->partition();
+  WriteAll();
+  ListedPartitions listed;
+  ASSERT_TRUE(listed.Update(files_, Now()));
+  const std::vector<ManifestFileName> read = ListManifestFiles(files_).value();
+  for (const ManifestFileName& name : read) {
+    ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + name.path(), ""));
+  }
+  const PartitionId second = world_.Create("second").value()->partition();
+  ASSERT_TRUE(listed.Update(files_, Now()));
+  EXPECT_FALSE(listed.Contains(second));
+  WriteAll();
+  ASSERT_TRUE(listed.Update(files_, Now()));
+  EXPECT_TRUE(listed.Contains(first) && listed.Contains(second));
+}
+
+TEST_F(ServerWriterTest, ThePositionOfADeletedRepositoryIsRemoved) {
+  const std::string key = PositionKeyOf(world_.Create("a").value()->partition());
+  ASSERT_TRUE(CommitKeys(meta(), {{key, ArchivedPosition().Encode()}}, {}));
+  WriteAll();
+  EXPECT_EQ(writer().TakeKeys(), KeyValues());
+  ASSERT_TRUE(world_.Delete("a"));
+  WriteAll();
+  EXPECT_EQ(writer().TakeKeys(), (KeyValues{{key, std::nullopt}}));
+}
+
+TEST_F(ServerWriterTest, MoreChangesThanMemoryKeepsBringAFileWithAllKeys) {
+  WriteAll();
+  CommitChange();
+  constexpr std::size_t kValueBytes = 60'000;
+  for (std::size_t i = 0; 2 * i * kValueBytes < cluster::KeyWatch::kBytesMax + 2 * kValueBytes;
+       ++i) {
+    ASSERT_TRUE(
+        CommitKeys(meta(), {{"test/large", std::string(kValueBytes, i % 2 == 0 ? 'a' : 'b')}}, {}));
+  }
+  WriteAll();
+  const ServerState state = ReadContents(files_, {}).value().server;
+  EXPECT_TRUE(state.last.all && state.records.contains("test/key"));
 }
 
 TEST_F(ServerWriterTest, ALeaderKnowsNothingBeforeItsFirstFile) {

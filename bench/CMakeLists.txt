@@ -20,3 +20,8 @@ target_link_libraries(quorate-transactions PRIVATE
 add_executable(quorate-planner-bench EXCLUDE_FROM_ALL scale/planner_bench.cc)
 target_link_libraries(quorate-planner-bench PRIVATE
   quorate_options quorate::cluster CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json quorate_allocator)
+
+# The archive's manifest without servers.
+add_executable(quorate-manifest-bench EXCLUDE_FROM_ALL scale/manifest_bench.cc)
+target_link_libraries(quorate-manifest-bench PRIVATE
+  quorate_options quorate::archive CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json quorate_allocator)

@@ -20,12 +20,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <map>
 #include <vector>
 
 #include "access/access_changes.h"

@@ -255,7 +255,7 @@ Status Node::Impl::StartMeta() {
              // First, because the table understands the former name of a repository, but not its future one.
              access_.OnKeys(lsn, updates);
              catalog_->OnKeys(lsn, updates);
-key_watches_->OnKeys(lsn, updates);
+             key_watches_->OnKeys(lsn, updates);
              for (const txn::KeyUpdate& update : updates) {
                version_.OnKey(update.key, update.value);
                if (others_ != nullptr) {

@@ -12,7 +12,7 @@ namespace quorate::txn {
 
 struct KeyUpdate {
   std::string key;
-  std::optional<std::string> value{};  // Nothing: the key was removed.
+  std::optional<std::string> value{};   // Nothing: the key was removed.
   std::optional<std::string> before{};  // Only a KeyObserver gets it.
 };
 

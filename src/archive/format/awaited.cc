@@ -18,22 +18,23 @@ constexpr std::int64_t kOverdueMicros = 3'000'000;
 constexpr std::size_t kAwaitedAtOnce = 5000;
 
 Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId partition,
-                                   std::int64_t now_unix_micros) {
-    const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
-    const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
-    const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
-    const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
-    const std::int64_t age = stamp ? now_unix_micros - stamp->time_unix_micros : 0;
-    if (!stamp || !info || (age < kOverdueMicros && age >= -kClockSlack)) {
-      return FirstChanges{.may_exist = stamp && info};
-    }
-    const Lsn lfs_version = QUORATE_TRY(stored.snapshot.LfsVersion());
-    const Lsn last = std::max(info->ref_version, lfs_version);
-    const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
-    return FirstChanges{.may_exist = true, .overdue =
-        Awaited{.cluster = HexEncode(node.cluster_id()),
-                .lsn = is_change ? last : stamp->lsn,
-                .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)}};
+                                      std::int64_t now_unix_micros) {
+  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
+  const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
+  const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
+  const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
+  const std::int64_t age = stamp ? now_unix_micros - stamp->time_unix_micros : 0;
+  if (!stamp || !info || (age < kOverdueMicros && age >= -kClockSlack)) {
+    return FirstChanges{.may_exist = stamp && info};
+  }
+  const Lsn lfs_version = QUORATE_TRY(stored.snapshot.LfsVersion());
+  const Lsn last = std::max(info->ref_version, lfs_version);
+  const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
+  return FirstChanges{
+      .may_exist = true,
+      .overdue = Awaited{.cluster = HexEncode(node.cluster_id()),
+                         .lsn = is_change ? last : stamp->lsn,
+                         .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)}};
 }
 
 Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snapshot& meta,
@@ -81,7 +82,8 @@ std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId par
 }
 
 // A replica that cannot be read is fenced, and must not hold up the manifest.
-FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition, std::int64_t now_unix_micros) {
+FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
+                              std::int64_t now_unix_micros) {
   const Result<FirstChanges> read = ReadFirstChanges(node, partition, now_unix_micros);
   return read ? *read : FirstChanges{.may_exist = true};
 }

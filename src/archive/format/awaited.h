@@ -42,7 +42,8 @@ struct FirstChanges {
   std::optional<Awaited> overdue{};
 };
 // Of this node's replica of a repository without a position.
-FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition, std::int64_t now_unix_micros);
+FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
+                              std::int64_t now_unix_micros);
 
 // Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
 Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "access/records.h"
+#include "archive/format/partition_keys.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/roster.h"
 #include "archive/format/timelines.h"
 #include "cluster/meta/catalog.h"
-#include "archive/format/partition_keys.h"
 #include "git/object/lfs_pointer.h"
 
 namespace quorate::archive {
@@ -260,7 +260,8 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
 
 namespace {
 
-Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unlisted unlisted, const RecordFilter& keeps) {
+Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unlisted unlisted,
+                              const RecordFilter& keeps) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const std::vector<ManifestFileName> names = QUORATE_TRY(
       until.is_own_archive
@@ -270,8 +271,9 @@ Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unl
   // A reader whose clock has not reached the moment is no witness.
   const std::int64_t now =
       until.unix_micros - kClockSlack > until.now_unix_micros ? kLatest : until.now_unix_micros;
-  Contents contents{.server = QUORATE_TRY(LoadServerState(files, known, until.unix_micros, now, keeps)),
-                    .repositories = {}};
+  Contents contents{
+      .server = QUORATE_TRY(LoadServerState(files, known, until.unix_micros, now, keeps)),
+      .repositories = {}};
   contents.newest_unix_micros = names.back().unix_micros;
   ServerState& server = contents.server;
   // The leap that explains a step back may precede the recent files.
@@ -332,12 +334,14 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until, Unl
   return ReadFiltered(files, until, unlisted, {});
 }
 
-Result<Contents> ReadNewestOf(const ArchiveFiles& files, const std::set<PartitionId>& partitions, std::int64_t now_unix_micros) {
+Result<Contents> ReadNewestOf(const ArchiveFiles& files, const std::set<PartitionId>& partitions,
+                              std::int64_t now_unix_micros) {
   const auto keeps = [&partitions](std::string_view key, std::string_view value) {
     const std::optional<PartitionId> partition = PartitionOfKey(key, value);
     return !partition || partitions.contains(*partition);
   };
-  return ReadFiltered(files, {.now_unix_micros = now_unix_micros, .is_own_archive = true}, Unlisted::kSkip, keeps);
+  return ReadFiltered(files, {.now_unix_micros = now_unix_micros, .is_own_archive = true},
+                      Unlisted::kSkip, keeps);
 }
 
 Result<const ArchivedRepository*> FindByName(const ArchiveFiles& files, const Contents& contents,

@@ -7,9 +7,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
-#include <set>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -92,7 +92,8 @@ Result<Contents> ReadContents(const ArchiveFiles& files, const Until& until,
 
 // The newest state of some repositories in the reader's own archive. It needs memory only for those. With damage below
 // server/, the result has no repositories.
-Result<Contents> ReadNewestOf(const ArchiveFiles& files, const std::set<PartitionId>& partitions, std::int64_t now_unix_micros);
+Result<Contents> ReadNewestOf(const ArchiveFiles& files, const std::set<PartitionId>& partitions,
+                              std::int64_t now_unix_micros);
 
 // Finds a repository by the name that it had at that moment, by a former name, or else by a name that it got later.
 // Null: there is none.

@@ -27,7 +27,6 @@ std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segmen
                                                                                       : time;
 }
 
-// A key and its value.
 }  // namespace
 
 std::pair<std::string, std::string> RecordOf(const ClockFault& fault) {

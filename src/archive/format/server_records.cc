@@ -48,7 +48,8 @@ std::string_view FirstLineOf(const ManifestFile& file) {
     return kFormerServerLine;
   }
   const auto is_of_rules = [](const auto& change) { return IsKeyOfRules(change.first); };
-  const bool has_rules = (file.packed && file.packed->has_rules()) || std::ranges::any_of(file.changes, is_of_rules);
+  const bool has_rules =
+      (file.packed && file.packed->has_rules()) || std::ranges::any_of(file.changes, is_of_rules);
   return has_rules ? kServerLineWithRules : kServerLine;
 }
 
@@ -255,7 +256,8 @@ ServerRecords PackedRecords::Unpack() const {
 
 bool IsManifestKey(std::string_view key) {
   return !key.starts_with("node/") && key != "next-partition" && !key.starts_with("archive/") &&
-         !key.starts_with("cluster/") && !key.starts_with("members/") && !key.starts_with("secret/");
+         !key.starts_with("cluster/") && !key.starts_with("members/") &&
+         !key.starts_with("secret/");
 }
 
 RecordChanges Difference(const ServerRecords& before, const ServerRecords& after) {
@@ -361,7 +363,8 @@ Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name) {
   return files.Write("server/" + SetBackNameOf(name), "");
 }
 
-Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name, const RecordFilter& keeps) {
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name,
+                                      const RecordFilter& keeps) {
   ManifestParser parser(name, keeps);
   QUORATE_TRY(files.Read(name.path(), [&parser](std::string_view piece) {
     parser.Add(piece);
@@ -400,7 +403,8 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
 }
 
 Result<ServerState> LoadServerState(const ArchiveFiles& files, const Names& names,
-                                    std::int64_t until_unix_micros, std::int64_t now_unix_micros, const RecordFilter& keeps) {
+                                    std::int64_t until_unix_micros, std::int64_t now_unix_micros,
+                                    const RecordFilter& keeps) {
   if (names.empty()) {
     return Error(Code::kNotFound, fmt::format("{} has no archive yet", files.address()));
   }

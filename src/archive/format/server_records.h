@@ -8,14 +8,14 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <functional>
-#include <memory>
 #include <vector>
 
 #include "archive/format/archive_files.h"
@@ -105,7 +105,8 @@ Result<std::vector<ManifestFileName>> ListRecentManifestFiles(const ArchiveFiles
 Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name);
 std::string SetBackNameOf(const ManifestFileName& name);
 // kInvalidArgument: a newer release has written it. `keeps` may also see the keys of a file that turns out to be damaged.
-Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name, const RecordFilter& keeps = {});
+Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name,
+                                      const RecordFilter& keeps = {});
 // Returns the name with its digest.
 Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
                                            const ManifestFile& file);
@@ -139,6 +140,7 @@ struct ServerState {
 Result<ServerState> LoadServerState(const ArchiveFiles& files,
                                     const std::vector<ManifestFileName>& names,
                                     std::int64_t until_unix_micros,
-                                    std::int64_t now_unix_micros = kLatest, const RecordFilter& keeps = {});
+                                    std::int64_t now_unix_micros = kLatest,
+                                    const RecordFilter& keeps = {});
 
 }  // namespace quorate::archive

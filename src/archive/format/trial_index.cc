@@ -24,7 +24,8 @@ std::vector<PartitionId> FirstPartitions(const std::set<PartitionId>& all, std::
 void TrialIndex::Records::Add(PartitionId partition, const Rehearsal& record) {
   times.emplace(partition, Times::Of(record));
   const bool has_passed = record.state == Rehearsal::State::kPassed;
-  (has_passed && record.not_before == record.since ? passed : others).emplace(record.since, partition);
+  (has_passed && record.not_before == record.since ? passed : others)
+      .emplace(record.since, partition);
   if (record.state == Rehearsal::State::kPending) {
     ++pending;
   } else if (!has_passed) {
@@ -107,7 +108,8 @@ Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
   summary.pending = records_.pending + records_.unrecorded.size();
   for (const ByAge* const ages : {&records_.passed, &records_.others}) {
     if (!ages->empty()) {
-      summary.oldest = std::max(summary.oldest, seconds(now_unix / seconds(1) - ages->begin()->first));
+      summary.oldest =
+          std::max(summary.oldest, seconds(now_unix / seconds(1) - ages->begin()->first));
     }
   }
   for (const auto& [partition, reason] : records_.reasons) {

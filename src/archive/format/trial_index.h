@@ -11,8 +11,8 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <utility>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "archive/format/trial_records.h"

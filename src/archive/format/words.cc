@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <utility>
 #include <algorithm>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/percent.h"
@@ -74,9 +74,8 @@ Result<std::string_view> Unseal(std::string_view bytes) {
     return Changed();
   }
   const std::string_view text = bytes.substr(0, bytes.size() - Sealer::kLineBytes);
-  return bytes.substr(text.size()) == SealLineOf(Sha256(text))
-             ? Result<std::string_view>(text)
-             : Changed();
+  return bytes.substr(text.size()) == SealLineOf(Sha256(text)) ? Result<std::string_view>(text)
+                                                               : Changed();
 }
 
 std::string_view TakeLine(std::string_view& text) {

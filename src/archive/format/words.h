@@ -2,10 +2,10 @@
 #pragma once
 
 #include <charconv>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <cstddef>
 #include <vector>
 
 #include "base/digest.h"

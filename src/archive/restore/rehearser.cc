@@ -43,7 +43,8 @@ std::uint32_t TimelineOfPosition(const std::optional<ArchivedPosition>& position
   return position ? position->segment.timeline : 0;
 }
 
-bool FitsPosition(const ArchivedRepository& listed, const std::optional<ArchivedPosition>& position) {
+bool FitsPosition(const ArchivedRepository& listed,
+                  const std::optional<ArchivedPosition>& position) {
   return TimelineOfPosition(listed.position) == TimelineOfPosition(position) &&
          (!listed.awaited || (position && position->lsn() >= listed.awaited->lsn));
 }
@@ -101,13 +102,15 @@ Status Rehearser::UpdateRecords() {
   if (QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)) != interval) {
     values[kRehearsalIntervalKey] = interval;
   }
-  const TrialIndex::Mismatches found = QUORATE_TRY(deps_.index->FindMismatches(kRehearsalRecordsAtOnce));
+  const TrialIndex::Mismatches found =
+      QUORATE_TRY(deps_.index->FindMismatches(kRehearsalRecordsAtOnce));
   for (const PartitionId partition : found.deleted) {
     values[RehearsalKeyOf(partition)] = std::nullopt;
   }
   if (!found.archive.empty() && options_.interval.count() > 0) {
-    const Rehearsal first{
-        .archive = found.archive, .since = Now(), .not_before = Now() + Scaled(kFirstRehearsalAfter)};
+    const Rehearsal first{.archive = found.archive,
+                          .since = Now(),
+                          .not_before = Now() + Scaled(kFirstRehearsalAfter)};
     for (const PartitionId partition : found.unrecorded) {
       values[RehearsalKeyOf(partition)] = first.Encode();
     }
@@ -116,8 +119,7 @@ Status Rehearser::UpdateRecords() {
 }
 
 Status Rehearser::SetMetrics() {
-  const TrialSummary summary =
-      QUORATE_TRY(deps_.index->Summarize(deps_.node.wall_clock().Now()));
+  const TrialSummary summary = QUORATE_TRY(deps_.index->Summarize(deps_.node.wall_clock().Now()));
   const auto set = [this](const char* name, const char* help, auto value) {
     deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
   };
@@ -145,11 +147,12 @@ Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
   if (interval == 0) {
     return overdue;
   }
-  for (const auto& [partition, record] : QUORATE_TRY(deps_.index->ListUnlessPassed(now - interval, now))) {
-    const std::int64_t due =
-        record.state == Rehearsal::State::kPassed    ? record.since + interval
-        : record.state == Rehearsal::State::kPending ? record.since + Scaled(kFirstRehearsalAfter)
-                                                      : record.not_before;
+  for (const auto& [partition, record] :
+       QUORATE_TRY(deps_.index->ListUnlessPassed(now - interval, now))) {
+    const std::int64_t due = record.state == Rehearsal::State::kPassed ? record.since + interval
+                             : record.state == Rehearsal::State::kPending
+                                 ? record.since + Scaled(kFirstRehearsalAfter)
+                                 : record.not_before;
     if (now - due > overdue && HasReplicaOf(deps_.node, partition)) {
       overdue = now - due;
     }
@@ -184,10 +187,14 @@ Status Rehearser::RehearseNext() {
 // Those that are due within so many seconds, the most urgent one last.
 Result<std::vector<PartitionId>> Rehearser::ListDue(std::int64_t within) const {
   const std::int64_t now = Now();
-  TrialIndex::Waiting waiting = QUORATE_TRY(deps_.index->ListUnlessPassed(now + within - options_.interval.count(), now));
-  std::erase_if(waiting, [&](const auto& one) { return !IsDue(one.second, now) && !IsDue(one.second, now + within); });
+  TrialIndex::Waiting waiting =
+      QUORATE_TRY(deps_.index->ListUnlessPassed(now + within - options_.interval.count(), now));
+  std::erase_if(waiting, [&](const auto& one) {
+    return !IsDue(one.second, now) && !IsDue(one.second, now + within);
+  });
   // By the last attempt, so that repositories which keep failing starve no others.
-  std::ranges::sort(waiting, std::greater(), [](const auto& one) { return std::pair(one.second.not_before, one.first); });
+  std::ranges::sort(waiting, std::greater(),
+                    [](const auto& one) { return std::pair(one.second.not_before, one.first); });
   std::vector<PartitionId> due;
   due.reserve(waiting.size());
   for (const auto& [partition, record] : waiting) {
@@ -216,7 +223,8 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
   const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
   std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
   // A node with a wrong clock would take the others' records for wrong ones.
-  if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) || !HasReplicaOf(deps_.node, partition) ||
+  if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) ||
+      !HasReplicaOf(deps_.node, partition) ||
       (record->since > Now() && deps_.node.wall_clock().Doubt())) {
     return std::optional<Rehearsal>();
   }

@@ -8,20 +8,20 @@
 
 #include <chrono>
 #include <cstdint>
-#include <optional>
-#include <stop_token>
-#include <memory>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
+#include <stop_token>
 #include <vector>
 
 #include "archive/format/archive_files.h"
 #include "archive/format/contents.h"
+#include "archive/format/trial_index.h"
 #include "archive/format/trial_records.h"
 #include "archive/restore/trial.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/node.h"
-#include "archive/format/trial_index.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -40,7 +40,8 @@ class Rehearser {
     Trial trial;
     cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
     std::stop_token cancelled;
-    std::shared_ptr<TrialIndex> index = std::make_shared<TrialIndex>(node);  // The status may share it.
+    std::shared_ptr<TrialIndex> index =
+        std::make_shared<TrialIndex>(node);  // The status may share it.
   };
   Rehearser(ArchiveFiles files, Options options, Deps deps);
 

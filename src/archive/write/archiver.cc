@@ -237,7 +237,9 @@ Status Archiver::NoticeTimelines() {
 // The comparison finds the new base, and whether a segment begins where it ends.
 Status Archiver::NoticeRenewals() {
   // An error ends the watch, so the next round reads the keys again.
-  const std::shared_ptr<cluster::KeyWatch> watch = renewal_watch_ ? std::exchange(renewal_watch_, nullptr) : deps_.node.key_watches().Watch(IsRenewalKey);
+  const std::shared_ptr<cluster::KeyWatch> watch =
+      renewal_watch_ ? std::exchange(renewal_watch_, nullptr)
+                     : deps_.node.key_watches().Watch(IsRenewalKey);
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   if (const auto news = watch->AdvanceTo(meta.lsn()); news && news->empty()) {
     renewal_watch_ = watch;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <utility>
 #include <iterator>
+#include <utility>
 #include <vector>
 
 #include "archive/format/awaited.h"

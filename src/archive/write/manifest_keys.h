@@ -13,8 +13,8 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <string>
+#include <string_view>
 
 #include "archive/format/server_records.h"
 #include "archive/write/positions.h"

@@ -33,7 +33,7 @@ Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::micr
 }  // namespace
 
 bool IsRenewalKey(std::string_view key) {
- return key.starts_with(kRenewalKeys);
+  return key.starts_with(kRenewalKeys);
 }
 
 Result<Renewals> ReadRenewals(const txn::Snapshot& meta) {

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <map>
 #include <stop_token>
-#include <string_view>
 #include <string>
+#include <string_view>
 
 #include "archive/format/archive_files.h"
 #include "base/ids.h"

@@ -76,8 +76,8 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   ReadClock();
   const auto status = deps_.node.meta().status();
   if (!status.leading) {
- keys_.reset();
-}
+    keys_.reset();
+  }
   leads_ = leads_ && status.leading;
   stepped_ = stepped_ && leads_;
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
@@ -121,12 +121,14 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
 }
 
 // Queues a file if one `is_due`, or the changes cannot wait. After an error nothing is noted.
-Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due, bool last) {
+Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due,
+                              bool last) {
   const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
   // In another term, another leader may have written what these changes would build on.
   const bool begins_term =
       snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
-  const bool needs_all = begins_term || rewrite != noted_rewrite_ || stepped_ || !keys_->knows_differences();
+  const bool needs_all =
+      begins_term || rewrite != noted_rewrite_ || stepped_ || !keys_->knows_differences();
   if (!needs_all && !is_due && !IsUrgent()) {
     return Ok();
   }
@@ -165,8 +167,10 @@ bool ServerWriter::IsUrgent() const {
 }
 
 bool ServerWriter::IsAllDue() const {
-  return files_since_all_ + 1 >= std::max(kFilesBetweenAll, keys_in_all_ / kKeysPerFileBetweenAll) ||
-         keys_since_all_ + keys_->differences().size() >= std::max(2 * keys_in_all_, kFilesBetweenAll) ||
+  return files_since_all_ + 1 >=
+             std::max(kFilesBetweenAll, keys_in_all_ / kKeysPerFileBetweenAll) ||
+         keys_since_all_ + keys_->differences().size() >=
+             std::max(2 * keys_in_all_, kFilesBetweenAll) ||
          deps_.clock.Monotonic() - all_at_ >= kAllEvery;
 }
 

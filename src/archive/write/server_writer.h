@@ -14,18 +14,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "archive/format/server_records.h"
 #include "archive/write/clock_steps.h"
+#include "archive/write/manifest_keys.h"
 #include "archive/write/positions.h"
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/node.h"
-#include "archive/write/manifest_keys.h"
 #include "env/clock.h"
 
 namespace quorate::archive {

@@ -198,7 +198,8 @@ Status Tenure::Watch(bool at_once) {
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
   // Only the leader of the term can need its keys.
-  if (const auto meta = deps_.node.meta().LocalSnapshot(); meta && meta->position().term > held_.term) {
+  if (const auto meta = deps_.node.meta().LocalSnapshot();
+      meta && meta->position().term > held_.term) {
     held_.state = {};
   }
   if ((begun < next_poll_ && !at_once) || !Leads()) {
@@ -360,8 +361,8 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
                                 .all = true,
                                 .timeline = timeline};
     ServerRecords records;
- held_.state.ApplyTo(records);
- last = QUORATE_TRY(Write(name, WithRecords(held_.state, records), &last));
+    held_.state.ApplyTo(records);
+    last = QUORATE_TRY(Write(name, WithRecords(held_.state, records), &last));
   }
   held_.written = last;
   held_.chain = {last};

@@ -37,6 +37,7 @@
 #include "cluster/liveness/stale_reads.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
+#include "cluster/meta/key_watch.h"
 #include "cluster/meta/upgrade_finalizer.h"
 #include "cluster/node.h"
 #include "cluster/other_nodes.h"
@@ -49,7 +50,6 @@
 #include "cluster/replication/replica_checks.h"
 #include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
-#include "cluster/meta/key_watch.h"
 #include "cluster/repositories/unfinished_names.h"
 
 namespace quorate::cluster {

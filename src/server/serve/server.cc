@@ -332,7 +332,7 @@ Status Server::StartHttp() {
                             scrape_metrics_.Update(*node_, CheckReady().has_value());
                           },
                       .status = &executor_[Tasks::kStatus],
-.trials = trials_.get()}));
+                      .trials = trials_.get()}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
       http_->Stop(milliseconds(config_.drain_ms));
@@ -505,7 +505,7 @@ Status Server::StartArchiver() {
                                .trial = NewTrial("rehearsal"),
                                .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
                                .cancelled = archive_cancelled_.get_token(),
-.index = trials_});
+                               .index = trials_});
   rehearser_->Start();
   OnStop("archive", [this] {
     // Without a URL the start has failed, and there was no push. A removed node has no replica.

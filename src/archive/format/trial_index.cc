@@ -135,7 +135,8 @@ Result<TrialIndex::Waiting> TrialIndex::ListUnlessPassed(std::int64_t after, std
   const MutexLock lock(mutex_);
   QUORATE_TRY(CatchUp());
   Waiting waiting;
-  const auto add = [&waiting, &times = records_.times](auto begin, auto end) {
+  const std::map<PartitionId, Times>& times = records_.times;
+  const auto add = [&waiting, &times](auto begin, auto end) {
     for (; begin != end; ++begin) {
       waiting.emplace_back(begin->second, times.at(begin->second));
     }

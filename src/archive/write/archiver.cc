@@ -42,6 +42,11 @@ Result<std::deque<PartitionId>> ListPartitionsOf(cluster::Node& node) {
   return partitions;
 }
 
+bool LacksReplica(const cluster::Node& node, PartitionId partition) {
+  const Result<cluster::StoredRepository> stored = node.ReadStored(partition);
+  return stored && stored->snapshot.lsn() == Lsn{} && !stored->has_unapplied;
+}
+
 }  // namespace
 
 Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps)
@@ -341,6 +346,7 @@ Status Archiver::ContinueSweep() {
                                manifests != swept_with_manifests_))) {
     to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
     to_measure_ = swept_at_ ? to_measure_ : to_compare_;
+    is_first_sweep_ = !swept_at_;
     swept_at_ = Now();
     base_awaits_clock_ = false;
     swept_with_manifests_ = manifests;
@@ -359,8 +365,15 @@ Status Archiver::ContinueSweep() {
                         (!finishing_ || distrusts_);
   lock.Unlock();
   const std::size_t at_once = distrusts_ ? kMeasuredAtOnce : kComparedAtOnce;
-  for (std::size_t i = 0; has_time && i < at_once && !to_compare_.empty();
+  std::size_t compared = 0;
+  for (std::size_t i = 0;
+       has_time && i < kMeasuredAtOnce && compared < at_once && !to_compare_.empty();
        ++i, to_compare_.pop_front()) {
+    // The first sweep also removes the unfinished files of a replica that has moved away since a crash.
+    if (!is_first_sweep_ && !distrusts_ && LacksReplica(deps_.node, to_compare_.front())) {
+      continue;
+    }
+    ++compared;
     MeasureOne(to_compare_.front(), [this](Entry& entry) {
       entry.due = entry.compares = true;
       entry.unchecked = entry.unchecked || distrusts_;

@@ -212,6 +212,7 @@ class Archiver {
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
+  bool is_first_sweep_ = true;
   std::shared_ptr<cluster::KeyWatch> renewal_watch_;
   Renewals renewals_;
 

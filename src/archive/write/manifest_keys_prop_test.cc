@@ -108,9 +108,10 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
         return {Draw("test/ %", 3), std::string(number, '-')};
       case 2:
       case 3:
-        return {PositionKeyOf(partition),
-                ArchivedPosition{.archive = archive, .transaction_id = std::to_string(number)}
-                    .Encode()};
+        return {PositionKeyOf(partition), ArchivedPosition{.archive = archive,
+                                                           .segment = {.range = {Lsn{}, Lsn{1}}},
+                                                           .transaction_id = std::to_string(number)}
+                                              .Encode()};
       default:
         return {RehearsalKeyOf(partition),
                 Rehearsal{.archive = archive,

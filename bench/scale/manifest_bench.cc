@@ -180,6 +180,7 @@ class ManifestBench {
       access::AccessChanges::NewUser user;
       user.name = fmt::format("user{}", i);
       user.administrator = true;
+      user.token = "laptop";
       QUORATE_CHECK(node_.ChangeAccess("bench").CreateUser(user));
       WriteManifest();
     });

@@ -26,6 +26,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/replica_ids.h
     common/repository.h
     common/repository_identity.h
+    common/reserve_turn.h
     common/signed_tickets.h
     common/storage.h
     common/sweep_pace.h
@@ -355,6 +356,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_recovery_test.cc
     cluster_rename_test.cc
     cluster_replicas_test.cc
+    cluster_reserve_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_summary_test.cc

@@ -10,6 +10,7 @@
 
 #include "base/mutex.h"
 #include "cluster/common/periodic_tasks.h"
+#include "cluster/common/reserve_turn.h"
 #include "env/child.h"
 #include "env/clock.h"
 #include "env/file_system.h"
@@ -111,6 +112,7 @@ struct NodeStores {
   std::unique_ptr<log::LogStore> logs;
   std::shared_ptr<TransferWindows> windows;  // May be null without links to other nodes.
   std::shared_ptr<PartitionCount> partition_count = std::make_shared<PartitionCount>();
+  ReserveTurn reserve{};
 };
 
 }  // namespace quorate::cluster

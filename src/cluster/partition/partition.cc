@@ -43,20 +43,23 @@ env::Labels PartitionLabels(PartitionId id) {
 // The node has one reserve, so one erasure at a time may use it.
 Result<objects::RepackReport> RepackWithinSpace(objects::ObjectStore& objects,
                                                 objects::RepackRequest request,
-                                                const PartitionOptions& options) {
-  static std::atomic<bool> reserve_is_taken{false};
+                                                const PartitionOptions& options,
+                                                const ReserveTurn& reserve) {
   request.bytes_max_in_need = request.bytes_max;
   Result<objects::RepackReport> report = objects.Repack(request);
   if (report || report.error().code() != Code::kResourceExhausted || !objects.has_dropped() ||
       !options.spare_bytes_in_need) {
     return report;
   }
+  ReserveTurn::Hold turn;
   if (!env::RetryUntil(
           {.pause = std::chrono::milliseconds(50), .cancelled = env::OnStop(request.cancelled)},
-          [] { return !reserve_is_taken.exchange(true); })) {
+          [&] {
+            turn = reserve.TryTake();
+            return turn != nullptr;
+          })) {
     return Error(Code::kCancelled, "the repack was cancelled");
   }
-  const absl::Cleanup release = [] { reserve_is_taken = false; };
   request.bytes_max = options.spare_bytes();
   request.bytes_max_in_need = options.spare_bytes_in_need();
   return objects.Repack(request);
@@ -390,7 +393,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());
   const objects::RepackReport report =
-      QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_));
+      QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
   if (report.packs_joined > 0) {
     RecordJoined();
   }

@@ -155,6 +155,8 @@ class Node {
                                        Closings which = Closings::kLedHere) const;
   // The repository from which one was forked, if that still exists. Reads memory only.
   std::optional<std::string> FindOrigin(const std::string& fork) const;
+  // Its origins, its forks and their relatives, also deleted origins. Reads memory only.
+  std::vector<PartitionId> ListFamily(PartitionId partition) const;
   // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
   Result<StoredRepository> ReadStored(const std::string& name) const;
   Result<StoredRepository> ReadStored(PartitionId partition) const;

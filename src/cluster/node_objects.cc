@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <string>
 #include <utility>
@@ -300,6 +301,10 @@ Status Node::Fork(const ForkOptions& options) {
   QUORATE_TRY(CheckWritable());
   QUORATE_TRY(CheckMayLead(options.from));
   return impl_->Fork(options);
+}
+
+std::vector<PartitionId> Node::ListFamily(PartitionId partition) const {
+  return impl_->catalog().ListFamily(partition, std::numeric_limits<std::size_t>::max());
 }
 
 Result<std::shared_ptr<Repository>> Node::CreateHidden(CreateRepositoryOptions options) {

@@ -417,6 +417,7 @@ Status Node::Impl::OpenRepositories() {
                      .env = env_,
                      .data = *data_,
                      .store = *stores_->store,
+                     .logs = *stores_->logs,
                      .records = *records_,
                      .catalog = *catalog_,
                      .repositories = *repositories_,

@@ -103,12 +103,20 @@ bool Scrubber::HasData(PartitionId number) const {
 }
 
 std::vector<PartitionId> Scrubber::ListReplicas() const {
+  if (Result<std::vector<PartitionId>> stored = deps_.logs.Partitions()) {
+    return KeepInUse(*std::move(stored));
+  }
+  // One damaged record must not end the checks of all replicas.
   std::vector<PartitionId> numbers;
   for (const auto& [name, record] : deps_.catalog.List()) {
-    if (deps_.repositories.HasReplica(record.partition)) {
-      numbers.push_back(deps_.records.StoredAs(record.partition));
-    }
+    numbers.push_back(deps_.records.StoredAs(record.partition));
   }
+  return KeepInUse(std::move(numbers));
+}
+
+// In ascending order.
+std::vector<PartitionId> Scrubber::KeepInUse(std::vector<PartitionId> numbers) const {
+  std::erase_if(numbers, [this](PartitionId number) { return !FindFormat(number); });
   std::ranges::sort(numbers);
   return numbers;
 }

@@ -48,6 +48,7 @@ class Scrubber {
     const NodeEnv& env;
     const DataDirectory& data;
     const kv::Store& store;
+    const log::LogStore& logs;
     const LocalRecords& records;
     const Catalog& catalog;
     Repositories& repositories;
@@ -98,6 +99,7 @@ class Scrubber {
 
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
   std::vector<PartitionId> ListReplicas() const;
+  std::vector<PartitionId> KeepInUse(std::vector<PartitionId> numbers) const;
   bool HasData(PartitionId number) const;
   bool Change(PartitionId number, const std::function<void(Suspect&, bool is_new)>& change);
   void Divert(PartitionId partition) QUORATE_REQUIRES(mutex_);

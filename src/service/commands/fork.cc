@@ -3,9 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -126,30 +124,13 @@ Status Fork(const Services& services, const RequestContext& context,
 
 // Forks of an origin that was deleted are still related through its partition.
 Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
-  const std::vector<cluster::RepositoryDescription> all = QUORATE_TRY(node.ListRepositories());
-  std::multimap<PartitionId, PartitionId> links;
-  for (const cluster::RepositoryDescription& one : all) {
-    if (one.identity.forked_from != PartitionId{}) {
-      links.emplace(one.partition, one.identity.forked_from);
-      links.emplace(one.identity.forked_from, one.partition);
-    }
-  }
-  std::set<PartitionId> related = {partition};
-  for (std::vector<PartitionId> left = {partition}; !left.empty();) {
-    const auto [begin, end] = links.equal_range(left.back());
-    left.pop_back();
-    for (auto link = begin; link != end; ++link) {
-      if (related.insert(link->second).second) {
-        left.push_back(link->second);
-      }
-    }
-  }
   std::vector<std::string> names;
-  for (const cluster::RepositoryDescription& one : all) {
-    if (one.partition != partition && related.contains(one.partition)) {
-      names.push_back(one.name);
+  for (const PartitionId relative : node.ListFamily(partition)) {
+    if (auto name = node.FindName(relative); name && node.KnowsRepository(*name)) {
+      names.push_back(*std::move(name));
     }
   }
+  std::ranges::sort(names);
   return names;
 }
 

@@ -92,6 +92,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     other_nodes.h
     own_identity.h
     partition/changed_groups.h
+    partition/family_folders.h
     partition/group_link.h
     partition/group_survey.h
     partition/heartbeat_repeater.h
@@ -253,6 +254,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     node_summary.cc
     other_nodes.cc
     own_identity.cc
+    partition/family_folders.cc
     partition/group_link.cc
     partition/group_survey.cc
     partition/heartbeat_repeater.cc
@@ -344,6 +346,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_clock_test.cc
     cluster_damage_test.cc
     cluster_disk_test.cc
+    cluster_family_test.cc
     cluster_holds_test.cc
     cluster_hung_disk_test.cc
     cluster_identity_test.cc

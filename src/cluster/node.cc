@@ -16,6 +16,7 @@
 #include "env/wait.h"
 #include "git/ref_name.h"
 #include "git/repository_name.h"
+#include "objects/lfs_store.h"
 
 namespace quorate::cluster {
 namespace {
@@ -121,7 +122,23 @@ void Node::Impl::StartTasks() {
   confirming_.Start();
   sweeping_.Add("find_prunable", round,
                 [this] { upkeep_sweep_->Continue(version_.in_use() >= kVersionOfRemovals); });
+  sweeping_.Add("share_lfs_files", round, [this] { return ShareLfsFiles(); });
   sweeping_.Start();
+}
+
+// One replica at a time, because two could otherwise exchange their files.
+Status Node::Impl::ShareLfsFiles() {
+  std::vector<std::shared_ptr<Partition>> open = repositories_->OpenPartitions();
+  std::erase_if(open, [](const std::shared_ptr<Partition>& partition) {
+    return !partition->has_objects() || !partition->objects().lfs().needs_sharing();
+  });
+  Status failure = Ok();
+  for (; !open.empty(); open.pop_back()) {
+    if (Status shared = open.back()->ShareLfsFiles(); !shared) {
+      failure = std::move(shared);
+    }
+  }
+  return failure;
 }
 
 Status Node::Impl::WatchClock() {

@@ -167,6 +167,7 @@ quorate_module(objects
     index_copy.cc
     inventory.cc
     lfs_receiver.cc
+    lfs_sharing.cc
     lfs_store.cc
     lfs_sweep.cc
     object_names.cc
@@ -209,7 +210,7 @@ quorate_module(objects
   TEST_DEPS env_testing objects_testing
   DEPS base env git
   EXTERNAL absl::flat_hash_map absl::flat_hash_set
-  PRIVATE_EXTERNAL fmt::fmt)
+  PRIVATE_EXTERNAL absl::cleanup fmt::fmt)
 
 quorate_testing(objects
   HEADERS testing/fake_packs.h testing/fetch_world.h testing/memory_source.h testing/object_store_fixture.h testing/odd_entries.h testing/store_life.h

@@ -55,9 +55,14 @@ Result<std::string> LfsStore::Read(const Sha256Digest& id, std::uint64_t offset,
 
 Status LfsStore::Check(const Sha256Digest& id,
                        const std::function<Status(std::size_t)>& on_bytes) const {
+  return CheckAt(PathOf(id), id, on_bytes);
+}
+
+Status LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
+                         const std::function<Status(std::size_t)>& on_bytes) const {
   Sha256Hasher hasher;
   for (std::uint64_t at = 0;;) {
-    const Result<std::string> piece = Read(id, at, kLfsPieceBytes);
+    const Result<std::string> piece = files_.ReadRange(path, at, kLfsPieceBytes);
     if (env::IsShortage(piece)) {
       return piece.error();
     }
@@ -107,6 +112,7 @@ void LfsStore::KeepFor(const NamedPack& file) {
   watch.entry = std::max(watch.entry, file.entry);
   watch.awaited = file.entry == Lsn{} && !watch.dropped;
   watch.awaited_since.reset();
+  watch.arrived = true;
 }
 
 // A crash, or another thread, may have left the name without a sync.
@@ -153,6 +159,7 @@ Status LfsStore::SyncName(const Sha256Digest& id) {
   }
   const MutexLock lock(mutex_);
   watched_[id].durable = true;
+  watched_[id].arrived = true;
   return Ok();
 }
 

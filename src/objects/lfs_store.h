@@ -16,6 +16,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -126,6 +128,13 @@ class LfsStore {
   // all files, and the later ones look only at those that have come or gone.
   Status Sweep(const LfsSweep& sweep);
 
+  // Whether Sweep() has met recorded files that ShareWith() has not seen. Does not block.
+  bool needs_sharing() const;
+  // Replaces each of those by a hard link, if a store with one of these roots has it intact. It is no part of an upload,
+  // whose duration would reveal the files of other repositories. After a crash or an error, a name has the old file or
+  // the link, and the next opening tries again. One call at a time.
+  Status ShareWith(const std::vector<std::string>& relatives, const std::stop_token& cancelled);
+
  private:
   class Part;
   class Receiver;
@@ -138,6 +147,7 @@ class LfsStore {
     bool awaited = false;  // Another node is about to propose an entry that names it.
     bool dropped = false;
     bool durable = false;
+    bool arrived = false;                                     // It has new bytes, or a new record.
     std::optional<std::chrono::nanoseconds> awaited_since{};  // Set by Sweep().
 
     bool IsInUse(Lsn settled) const { return holders > 0 || entry > settled; }
@@ -150,6 +160,10 @@ class LfsStore {
   std::string MarkOfLoss(const Sha256Digest& id) const { return PathOf(id) + ".lost"; }
   Result<std::unique_ptr<Part>> NewPart(const Sha256Digest& id);
   Status Place(Part& part, const Sha256Digest& id);
+  Status CheckAt(const std::string& path, const Sha256Digest& id,
+                 const std::function<Status(std::size_t)>& on_bytes) const;
+  Result<bool> ReplaceByLink(const Sha256Digest& id, const std::string& other,
+                             const std::stop_token& cancelled);
   Status SyncName(const Sha256Digest& id);
   std::unique_ptr<Part> TakeUnfinished(const Sha256Digest& id);
   void Release(const Sha256Digest& id);
@@ -169,6 +183,7 @@ class LfsStore {
   mutable Mutex mutex_;  // Also held while a file is removed.
   bool listed_ QUORATE_GUARDED_BY(mutex_) = false;
   std::map<Sha256Digest, Watch> watched_ QUORATE_GUARDED_BY(mutex_);
+  std::set<Sha256Digest> unshared_ QUORATE_GUARDED_BY(mutex_);  // At most all recorded files.
   std::multimap<Sha256Digest, std::string> arriving_ QUORATE_GUARDED_BY(mutex_);  // Paths.
   std::map<Sha256Digest, Unfinished> unfinished_ QUORATE_GUARDED_BY(mutex_);
 };

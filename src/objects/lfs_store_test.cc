@@ -11,6 +11,7 @@
 #include <string>
 
 #include "env/posix/file_system.h"
+#include "env/posix/hard_link.h"
 #include "env/testing/full_disk.h"
 #include "env/testing/power_cut_files.h"
 #include "objects/testing/object_store_fixture.h"
@@ -79,6 +80,42 @@ class LfsStoreTest : public ::testing::Test {
   std::set<Sha256Digest> recorded_;
   std::size_t sent_ = 0;
 };
+
+TEST_F(LfsStoreTest, OnlyAnIntactFileOfARelativeIsShared) {
+  const std::string rotten(1000, 'r');
+  Sweep(store_, Lsn{});
+  for (const std::string& bytes : {large_, rotten, std::string("small")}) {
+    ASSERT_TRUE(other_.Install(Lsn{1}, Upload(other_, bytes).value()->record()));
+    Add(bytes, Lsn{1});
+  }
+  ASSERT_TRUE(files_.WriteFile(other_.PathOf(Sha256(rotten)), std::string(1000, 's')));
+  Sweep(store_, Lsn{1});
+
+  ASSERT_TRUE(store_.ShareWith({directory_.path() + "/gone", directory_.path() + "/2"}, {}));
+
+  EXPECT_TRUE(env::HasOtherNames(store_.PathOf(Sha256(large_))));
+  EXPECT_TRUE(env::HasOtherNames(store_.PathOf(Sha256("small"))));
+  EXPECT_TRUE(Has(store_, rotten));
+  EXPECT_EQ(CountFiles("/1"), 3U);
+  Sweep(store_, Lsn{1});
+  EXPECT_FALSE(store_.needs_sharing()) << "the rotten file is not hashed again and again";
+}
+
+TEST_F(LfsStoreTest, TheNextOpeningSharesWhatIsLeftAndBringsNothingBack) {
+  const std::string purged(1000, 'p');
+  for (const std::string& bytes : {large_, purged}) {
+    ASSERT_TRUE(Upload(other_, bytes));
+    Add(bytes, Lsn{1});
+  }
+  LfsStore reopened(directory_.path() + "/1", files_, random_, kInlineMax);
+  Sweep(reopened, Lsn{1});
+  ASSERT_TRUE(files_.RemoveAll(reopened.PathOf(Sha256(purged))));
+
+  ASSERT_TRUE(reopened.ShareWith({directory_.path() + "/2"}, {}));
+
+  EXPECT_TRUE(env::HasOtherNames(reopened.PathOf(Sha256(large_))));
+  EXPECT_EQ(CountFiles("/1"), 1U);
+}
 
 TEST_F(LfsStoreTest, OnlyASmallFileTravelsInItsEntry) {
   const PackRecord small = Upload(store_, "small").value()->record();

@@ -63,7 +63,7 @@ Status LfsStore::Sweep(const LfsSweep& sweep) {
   return Ok();
 }
 
-// Finds the files that an earlier opening has left without a record.
+// Finds the files that an earlier opening has left without a record, or has not shared.
 Status LfsStore::WatchAll(const LfsSweep& sweep) {
   {
     const MutexLock lock(mutex_);
@@ -79,8 +79,15 @@ Status LfsStore::WatchAll(const LfsSweep& sweep) {
       continue;
     }
     for (const std::string& name : QUORATE_TRY(files_.List(top + folder))) {
-      if (const auto id = git::ParseLfsId(name); id && !QUORATE_TRY(sweep.is_recorded(*id))) {
-        const MutexLock lock(mutex_);
+      const auto id = git::ParseLfsId(name);
+      if (!id) {
+        continue;
+      }
+      const bool recorded = QUORATE_TRY(sweep.is_recorded(*id));
+      const MutexLock lock(mutex_);
+      if (recorded) {
+        unshared_.insert(*id);
+      } else {
         watched_.try_emplace(*id, Watch{.dropped = true});
       }
     }
@@ -134,6 +141,9 @@ Status LfsStore::Settle(const Sha256Digest& id, bool recorded, const LfsSweep& s
   if (!recorded) {
     QUORATE_TRY(files_.RemoveAll(MarkOfLoss(id)));
     QUORATE_TRY(files_.RemoveAll(PathOf(id)));
+    unshared_.erase(id);
+  } else if (watched_.at(id).arrived) {
+    unshared_.insert(id);
   }
   watched_.erase(id);
   return Ok();

@@ -161,6 +161,7 @@ class Node::Impl {
   bool MayRemove() const;
   void StartTasks();
   void UpdateAllMetrics();
+  Status ShareLfsFiles();
   Status WatchClock();
   void ConfirmAccess();
   Status OpenStaleReads();

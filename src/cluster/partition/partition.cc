@@ -449,6 +449,7 @@ void Partition::Stop(Callback<> done) {
       storage_->Post([this, done = std::move(done)]() mutable {
         { const MutexLock repack(repack_mutex_); }  // It ends soon.
         { const MutexLock sweep(sweep_mutex_); }
+        { const MutexLock share(share_mutex_); }
         {
           const MutexLock fetching(fetching_mutex_);
           while (!fetching_.empty()) {

@@ -85,7 +85,11 @@ struct PartitionOptions {
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any
   // thread; must not block.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
-  OnFinding on_finding{};                 // May be null.
+  OnFinding on_finding{};  // May be null.
+  // FindFamilyFolders(). Not called after Stop() has ended.
+  std::function<std::vector<std::string>()> list_relatives = [] {
+    return std::vector<std::string>();
+  };
   PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
   txn::KeyObserver on_keys{};             // txn::TransactionManagerDeps::on_keys
   // Once requested, callers that wait for the partition to open, lead or apply get kUnavailable,
@@ -245,6 +249,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Status SpreadLfsFile(const Sha256Digest& id);
   // Now and then. Removes the bytes of LFS files that have no record. Blocks.
   Status SweepLfsFiles();
+  // Now and then. objects::LfsStore::ShareWith() the relatives on this node. Blocks, for minutes with large files.
+  Status ShareLfsFiles();
 
   // Any thread.
   void UpdateMetrics();
@@ -372,6 +378,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   bool correction_failed_ QUORATE_GUARDED_BY(repack_mutex_) = false;
   std::atomic<bool> repacking_{false};  // From its first step on.
   Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
+  Mutex share_mutex_;                   // Held during ShareLfsFiles().
 
   std::atomic<int> upkeep_requests_{0};
   std::atomic<int> upkeep_requests_seen_{0};

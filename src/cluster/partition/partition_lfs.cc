@@ -155,4 +155,12 @@ Status Partition::SweepLfsFiles() {
        }});
 }
 
+Status Partition::ShareLfsFiles() {
+  const MutexLock lock(share_mutex_);
+  if (objects_ == nullptr || end_repack_.stop_requested()) {
+    return Ok();
+  }
+  return objects_->lfs().ShareWith(options_.list_relatives(), stopping());
+}
+
 }  // namespace quorate::cluster

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "cluster/common/may_have_replica.h"
+#include "cluster/partition/family_folders.h"
 #include "cluster/repositories/open_repository.h"
 #include "env/wait.h"
 
@@ -365,6 +366,10 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .durable = options_.durable,
                    .on_behind = options_.on_behind,
                    .on_finding = options_.on_finding,
+                   .list_relatives =
+                       [this, id = record.partition] {
+                         return FindFamilyFolders(id, catalog_, records_, data_, env_.files);
+                       },
                    .registry = options_.registry,
                    .give_up = give_up_.get_token()},
                   env_, stores_, std::move(done));

@@ -1,0 +1,76 @@
+// Files that an origin and its forks share on each node.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "cluster/testing/cluster_fixture.h"
+#include "cluster/testing/rot.h"
+#include "objects/lfs_store.h"
+#include "txn/commit_lfs_files.h"
+
+namespace quorate::cluster {
+namespace {
+
+class ClusterFamilyTest : public ClusterTest {
+ protected:
+  // "a" has one pack, and the forks "b" and "c".
+  void MakeFamily() {
+    configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+    Replicate("a");
+    ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
+    ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+    ASSERT_EQ(Read(*nodes_[2], "a", "k"), "1");
+    const auto stage = [](const auto&, const auto&, txn::Transaction& transaction) {
+      return transaction.StageKey("k", std::nullopt, "1");
+    };
+    for (const char* name : {"b", "c"}) {
+      ASSERT_TRUE(
+          nodes_[0]->node->Fork({.from = "a", .to = name, .actor = "ann", .stage_refs = stage}));
+      ASSERT_EQ(Read(*nodes_[2], name, "k"), "1");
+    }
+  }
+  void Upload(const std::string& name) {
+    const std::shared_ptr<Repository> repository = Open(*nodes_[0], name);
+    const auto receiver = repository->objects().lfs().NewReceiver(Sha256(file_), file_.size());
+    ASSERT_TRUE(receiver->Write(file_));
+    std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
+    files.push_back(receiver->Finish().value());
+    ASSERT_TRUE(txn::CommitLfsFiles(repository->transactions(), repository->id(), std::move(files),
+                                    "ann", nodes_[0]->clock.WallUnix().count()));
+  }
+  std::string PathOfFile(std::size_t node, const std::string& name) {
+    return Open(*nodes_[node], name)->objects().lfs().PathOf(Sha256(file_));
+  }
+  static std::uintmax_t CountNames(const std::filesystem::path& path) {
+    std::error_code gone;
+    return std::filesystem::hard_link_count(path, gone);
+  }
+
+  const std::string file_ = std::string(1000, 'x');
+};
+
+TEST_F(ClusterFamilyTest, EachNodeStoresAnLfsFileOnceForAFamily) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  ASSERT_TRUE(nodes_[0]->Create("stranger"));
+
+  for (const char* name : {"stranger", "b", "c"}) {
+    Upload(name);
+  }
+
+  for (std::size_t node = 0; node < 3; ++node) {
+    EXPECT_TRUE(Eventually([&] { return CountNames(PathOfFile(node, "c")) == 2; }));
+    EXPECT_TRUE(Eventually([&] { return CountNames(PathOfFile(node, "stranger")) == 1; }));
+    EXPECT_FALSE(std::filesystem::exists(PathOfFile(node, "a")));
+  }
+}
+
+}  // namespace
+}  // namespace quorate::cluster

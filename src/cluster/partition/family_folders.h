@@ -1,0 +1,20 @@
+// Finds the replicas of this node with which a replica can share files.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
+#include "env/file_system.h"
+
+namespace quorate::cluster {
+
+// Returns the folders of its closest origins and forks, the closest first. They may be damaged, or go at any time. Blocks.
+std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
+                                           const LocalRecords& records, const DataDirectory& data,
+                                           env::FileSystem& files);
+
+}  // namespace quorate::cluster

@@ -1,6 +1,7 @@
 // Files that an origin and its forks share on each node.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -49,6 +50,13 @@ class ClusterFamilyTest : public ClusterTest {
   std::string PathOfFile(std::size_t node, const std::string& name) {
     return Open(*nodes_[node], name)->objects().lfs().PathOf(Sha256(file_));
   }
+  bool AllSleep() {
+    return Eventually([&] {
+      return std::ranges::all_of(nodes_, [](const auto& node) {
+        return node->node->LedRepositories().empty() && node->node->ListElecting().empty();
+      });
+    });
+  }
   static std::uintmax_t CountNames(const std::filesystem::path& path) {
     std::error_code gone;
     return std::filesystem::hard_link_count(path, gone);
@@ -70,6 +78,41 @@ TEST_F(ClusterFamilyTest, EachNodeStoresAnLfsFileOnceForAFamily) {
     EXPECT_TRUE(Eventually([&] { return CountNames(PathOfFile(node, "stranger")) == 1; }));
     EXPECT_FALSE(std::filesystem::exists(PathOfFile(node, "a")));
   }
+}
+
+TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
+  idle_close_after_ = std::chrono::seconds(1);
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  ASSERT_TRUE(AllSleep());
+  const std::string data = nodes_[2]->options.data_directory;
+  ASSERT_EQ(CountNames(ListPacks(data).at(0)), 3U);
+  Rot(ListPacks(data).at(0));
+
+  {
+    const std::shared_ptr<Repository> finder = Open(*nodes_[2], "c");
+    ASSERT_TRUE(nodes_[2]->node->Check(*finder, {}).value().replace_here);
+    nodes_[2]->node->ReplaceReplica(*finder);
+  }
+
+  ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
+  EXPECT_EQ(CountNames(ListPacks(data).at(0)), 3U);
+}
+
+TEST_F(ClusterFamilyTest, DamageInASharedLfsFileIsRepairedForSleepingRelatives) {
+  idle_close_after_ = std::chrono::seconds(1);
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  for (const char* name : {"a", "b", "c"}) {
+    Upload(name);
+  }
+  const std::string path = PathOfFile(2, "a");
+  ASSERT_TRUE(Eventually([&] { return CountNames(path) == 3; }));
+  ASSERT_TRUE(AllSleep());
+  Rot(path);
+
+  ASSERT_TRUE(nodes_[2]->node->Check(*Open(*nodes_[2], "c"), {}));
+
+  EXPECT_TRUE(Eventually(
+      [&] { return nodes_[2]->files.ReadFile(path).value() == file_ && CountNames(path) == 3; }));
 }
 
 }  // namespace

@@ -111,6 +111,8 @@ void Node::Impl::StartTasks() {
       std::min<std::chrono::microseconds>(std::chrono::minutes(1), options_.scrub_interval);
   scanning_.Add("scrub", {.period = std::chrono::seconds(1), .first = first_scan},
                 [this] { return scrubber_->Scan(); });
+  scanning_.Add("scrub_families", {std::chrono::seconds(1)},
+                [this] { return scrubber_->ScanFamilies(); });
   scanning_.Add("compare_lfs_files", {std::chrono::seconds(1)},
                 [this] { lfs_inventory_.Continue(repositories_->OpenPartitions()); });
   scanning_.Add("count_groups", {std::chrono::seconds(1)}, [this] { census_->Poll(); });

@@ -14,6 +14,7 @@ enum class Finding : std::uint8_t {
   kUnreadable,        // It did not open, for a reason that may pass.
   kDamage,            // Objects are missing or damaged.
   kLostLfsFile,       // An LFS file is missing or damaged, and no other replica has delivered it.
+  kRepairedLfsFile,   // Another replica has delivered it.
   kIndexesDiscarded,  // objects::StoreOwner::on_indexes_discarded
   kDispute,           // The second witness has refused a removal.
   kPruned,            // Pruning has ended without a dispute.

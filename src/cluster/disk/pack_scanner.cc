@@ -3,11 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <sstream>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "env/device_error.h"
+#include "env/posix/hard_link.h"
 #include "objects/derived_indexes.h"
 #include "objects/lfs_store.h"
 #include "objects/store_folders.h"
@@ -32,6 +35,9 @@ bool IsPartOfPack(std::string_view name) {
 
 // Without a readable file a pass begins, which does no harm.
 PackScanner::PackScanner(Deps deps) : deps_(std::move(deps)) {
+  if (deps_.is_wanted) {
+    return;
+  }
   const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.scrub());
   std::int64_t last_pass = 0;
   std::int64_t this_pass = 0;
@@ -55,6 +61,9 @@ microseconds PackScanner::counted_since() const {
 }
 
 bool PackScanner::IsDue() const {
+  if (deps_.is_wanted) {
+    return listed_ || deps_.is_wanted();
+  }
   return this_pass_.load().count() != 0 || !checked_since() ||
          deps_.env.wall.HasPassed(last_pass_, deps_.interval);
 }
@@ -86,6 +95,7 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
       this_pass_ = microseconds(0);
       number_ = {};
       listed_ = false;
+      shared_.clear();
       return Save();
     }
   }
@@ -141,6 +151,10 @@ Status PackScanner::ListNextReplica() {
 // Returns the bytes that it has read. After a shortage the next call reads the same piece.
 Result<std::uint64_t> PackScanner::ReadPiece() {
   if (!check_) {
+    if (const std::optional<bool> intact = RecallIntact(files_.front())) {
+      EndFile(*intact);
+      return std::uint64_t{0};
+    }
     check_.emplace(format_);
     offset_ = 0;
   }
@@ -157,18 +171,46 @@ Result<std::uint64_t> PackScanner::ReadPiece() {
     return size;
   }
   const bool intact = piece && check_->Finish();
-  if (!intact && !IsPartOfPack(files_.front())) {
+  if (piece) {
+    Remember(files_.front(), intact);
+  }
+  EndFile(piece ? Result<bool>(intact) : piece.error());
+  return size;
+}
+
+void PackScanner::EndFile(const Result<bool>& intact) {
+  if (!(intact && *intact) && !IsPartOfPack(files_.front())) {
     deps_.on_damaged_index(number_);
-  } else if (piece && !intact) {
+  } else if (intact && !*intact) {
     deps_.on_damage(number_,
                     Error(Code::kCorruption, files_.front() + " does not match its checksum"));
-  } else if (!piece &&
-             piece.error().code() != Code::kNotFound) {  // Otherwise its inventory decides.
-    deps_.on_damage(number_, piece.error());
+  } else if (!intact && intact.error().code() != Code::kNotFound) {  // Else its inventory decides.
+    deps_.on_damage(number_, intact.error());
   }
   check_.reset();
   files_.pop_front();
-  return size;
+}
+
+PackScanner::NameAndSize PackScanner::KeyOf(const std::string& path) const {
+  const Result<std::uint64_t> size = deps_.env.files.FileSize(path);
+  return {path.substr(path.rfind('/') + 1), size ? *size : 0};
+}
+
+// Nothing: this pass has not read the file under another name.
+std::optional<bool> PackScanner::RecallIntact(const std::string& path) const {
+  const auto found = shared_.empty() ? shared_.end() : shared_.find(KeyOf(path));
+  std::error_code gone;
+  if (found == shared_.end() || !std::filesystem::equivalent(path, found->second.path, gone)) {
+    return std::nullopt;
+  }
+  return found->second.intact;
+}
+
+void PackScanner::Remember(const std::string& path, bool intact) {
+  constexpr std::size_t kRememberedMax = 50'000;  // Further files are read under each name.
+  if (shared_.size() < kRememberedMax && env::HasOtherNames(path)) {
+    shared_.insert_or_assign(KeyOf(path), SharedFile{.path = path, .intact = intact});
+  }
 }
 
 // From the records, so that a lost file is noticed.
@@ -184,12 +226,16 @@ Status PackScanner::ListNextLfsFiles() {
 }
 
 Result<std::uint64_t> PackScanner::ReadLfsPiece() {
+  const Sha256Digest id = lfs_files_.front();
+  const std::string path = deps_.data.partition(number_) + "/" + objects::NameOfLfsFile(id);
   if (!lfs_hasher_) {
+    if (const std::optional<bool> intact = RecallIntact(path)) {
+      EndLfsFile(path, *intact);
+      return std::uint64_t{0};
+    }
     lfs_hasher_.emplace();
     offset_ = 0;
   }
-  const Sha256Digest id = lfs_files_.front();
-  const std::string path = deps_.data.partition(number_) + "/" + objects::NameOfLfsFile(id);
   const Result<std::string> piece = deps_.env.files.ReadRange(path, offset_, kPieceBytes);
   if (env::IsShortage(piece)) {
     return piece.error();
@@ -200,22 +246,33 @@ Result<std::uint64_t> PackScanner::ReadLfsPiece() {
   if (size == kPieceBytes) {
     return size;
   }
-  if (!piece || lfs_hasher_->Finish() != id) {
+  const bool intact = piece && lfs_hasher_->Finish() == id;
+  if (piece) {
+    Remember(path, intact);
+  }
+  EndLfsFile(path, piece ? Result<bool>(intact) : piece.error());
+  return size;
+}
+
+void PackScanner::EndLfsFile(const std::string& path, const Result<bool>& intact) {
+  if (!intact || !*intact) {
     // It may have been pruned since it was listed.
     const Result<txn::Snapshot> now = txn::Snapshot::Take(number_, deps_.store);
-    const auto file = now ? txn::FindLfsFile(*now, id) : now.error();
+    const auto file = now ? txn::FindLfsFile(*now, lfs_files_.front()) : now.error();
     if (!file || *file) {
-      deps_.on_damage(number_, piece ? Error(Code::kCorruption, path + " does not match its id")
-                                     : piece.error());
+      deps_.on_damage(number_, intact ? Error(Code::kCorruption, path + " does not match its id")
+                                      : intact.error());
     }
   }
   lfs_hasher_.reset();
   lfs_files_.pop_front();
-  return size;
 }
 
 // Not synced: after a power cut some files are read once more.
 Status PackScanner::Save() {
+  if (deps_.is_wanted) {
+    return Ok();
+  }
   saved_at_ = deps_.env.clock.Monotonic();
   return deps_.env.files.WriteFile(deps_.data.scrub(),
                                    fmt::format("{} {} {}\n", last_pass_.load().count(),

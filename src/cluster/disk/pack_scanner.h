@@ -1,5 +1,6 @@
 // PackScanner reads all packs, indexes and LFS files of this node against their checksums, again and again, at a
 // limited rate. It opens no partition, so it wakes no group. The file DATA/scrub lets a pass continue after a restart.
+// A pass reads a file with several names once, and reports its damage for each replica that has it.
 //
 // Continue() is for one thread at a time, and blocks. checked_since() is safe from any thread.
 #pragma once
@@ -9,8 +10,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/digest.h"
@@ -38,6 +41,8 @@ class PackScanner {
     std::function<void(PartitionId number, const Error& why)> on_damage;
     // Instead, for a derived index (objects/derived_indexes.h).
     std::function<void(PartitionId number)> on_damaged_index;
+    // If set, a pass begins whenever this returns true, and DATA/scrub is not used.
+    std::function<bool()> is_wanted{};
   };
 
   explicit PackScanner(Deps deps);
@@ -54,6 +59,17 @@ class PackScanner {
   std::chrono::microseconds counted_since() const;
 
  private:
+  struct SharedFile {
+    std::string path;
+    bool intact = false;
+  };
+  using NameAndSize = std::pair<std::string, std::uint64_t>;
+
+  NameAndSize KeyOf(const std::string& path) const;
+  std::optional<bool> RecallIntact(const std::string& path) const;
+  void Remember(const std::string& path, bool intact);
+  void EndFile(const Result<bool>& intact);
+  void EndLfsFile(const std::string& path, const Result<bool>& intact);
   bool IsDue() const;
   void BeginPass();
   Status ListNextReplica();
@@ -80,6 +96,7 @@ class PackScanner {
   int lfs_ranges_left_ = 0;
   std::deque<Sha256Digest> lfs_files_;
   std::optional<Sha256Hasher> lfs_hasher_;
+  std::map<NameAndSize, SharedFile> shared_;  // That this pass has read.
   std::chrono::nanoseconds saved_at_{0};
 };
 

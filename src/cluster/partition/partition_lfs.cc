@@ -64,6 +64,7 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
   Status copied = objects_->lfs().Copy(RecordedLfsFile(id, *transactions_), read);
   EndFetch(id);
   if (copied) {
+    Report(Finding::kRepairedLfsFile);
     env_.logger.Warn(
         "LFS file mended",
         {{"partition", options_.id.value}, {"file", id.ToHex()}, {"from", node.value}});

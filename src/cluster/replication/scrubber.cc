@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -22,6 +23,8 @@ constexpr std::chrono::nanoseconds kPauseMax = std::chrono::hours(6);
 constexpr std::chrono::minutes kPauseForOtherCheck(1);
 // Each attempt holds up the pushes of the group for a moment.
 constexpr std::chrono::minutes kPauseAfterHandOver(1);
+// A copy that cannot end must not keep the relatives of its replica from their repair.
+constexpr std::chrono::minutes kRelativesWaitMax(10);
 
 bool Diverts(const DamageVerdict& verdict) {
   return verdict.needs_copy() && !verdict.serves;
@@ -40,14 +43,9 @@ void LogSuspicion(env::Logger& logger, PartitionId number, std::string_view reas
 
 Scrubber::Scrubber(const Deps& deps)
     : deps_(deps),
-      scanner_({.env = deps.env,
-                .data = deps.data,
-                .store = deps.store,
-                .interval = deps.options.scrub_interval,
-                .list_replicas = std::bind_front(&Scrubber::ListReplicas, this),
-                .find_format = [this](PartitionId number) { return FindFormat(number); },
-                .on_damage = std::bind_front(&Scrubber::AddSuspect, this),
-                .on_damaged_index = [this](PartitionId number) { audit_.Enqueue(number); }}),
+      scanner_(DepsOfScanner(std::bind_front(&Scrubber::ListReplicas, this), nullptr)),
+      family_scanner_(DepsOfScanner(std::bind_front(&Scrubber::TakeDoubtedRelatives, this),
+                                    std::bind_front(&Scrubber::DoubtsRelatives, this))),
       audit_({.env = deps.env,
               .data = deps.data,
               .store = deps.store,
@@ -66,7 +64,23 @@ Scrubber::Scrubber(const Deps& deps)
   saved_ = *std::move(loaded);
   for (const auto& [number, verdict] : saved_) {
     suspects_[number].verdict = verdict;
+    if (verdict.damage != KnownDamage::kNone) {
+      newly_damaged_.insert(number);  // The former process may not have finished the family.
+    }
   }
+}
+
+PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<PartitionId>()> list_replicas,
+                                          std::function<bool()> is_wanted) {
+  return {.env = deps_.env,
+          .data = deps_.data,
+          .store = deps_.store,
+          .interval = deps_.options.scrub_interval,
+          .list_replicas = std::move(list_replicas),
+          .find_format = [this](PartitionId number) { return FindFormat(number); },
+          .on_damage = std::bind_front(&Scrubber::AddSuspect, this),
+          .on_damaged_index = [this](PartitionId number) { audit_.Enqueue(number); },
+          .is_wanted = std::move(is_wanted)};
 }
 
 void Scrubber::DivertDamaged() {
@@ -121,6 +135,38 @@ std::vector<PartitionId> Scrubber::KeepInUse(std::vector<PartitionId> numbers) c
   return numbers;
 }
 
+// The numbers that their data has, or would have, on this node.
+std::vector<PartitionId> Scrubber::ListRelatives(PartitionId number) const {
+  std::vector<PartitionId> relatives = deps_.catalog.ListFamily(
+      LocalRecords::PartitionOf(number), std::numeric_limits<std::size_t>::max());
+  for (PartitionId& relative : relatives) {
+    relative = deps_.records.StoredAs(relative);
+  }
+  return relatives;
+}
+
+void Scrubber::DoubtRelatives(PartitionId number) {
+  const MutexLock lock(mutex_);
+  newly_damaged_.insert(number);
+}
+
+bool Scrubber::DoubtsRelatives() const {
+  const MutexLock lock(mutex_);
+  return !newly_damaged_.empty();
+}
+
+std::vector<PartitionId> Scrubber::TakeDoubtedRelatives() {
+  MutexLock lock(mutex_);
+  const std::set<PartitionId> damaged = std::exchange(newly_damaged_, {});
+  lock.Unlock();
+  std::set<PartitionId> doubted;
+  for (const PartitionId number : damaged) {
+    const std::vector<PartitionId> relatives = ListRelatives(number);
+    doubted.insert(relatives.begin(), relatives.end());
+  }
+  return KeepInUse({doubted.begin(), doubted.end()});
+}
+
 Status Scrubber::Scan() {
   if (deps_.options.scrub_interval.count() == 0) {
     return Ok();
@@ -144,7 +190,11 @@ void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason
     case Finding::kLostLfsFile:  // Other nodes would serve its clients no better.
       NoteReported(number, KnownDamage::kLfsFiles, reason);
       break;
+    case Finding::kRepairedLfsFile:
+      DoubtRelatives(number);
+      break;
     case Finding::kIndexesDiscarded:
+      DoubtRelatives(number);
       deps_.env.logger.Warn("damaged indexes removed",
                             {{"partition", partition}, {"reason", reason}});
       deps_.on_indexes_discarded();
@@ -167,6 +217,9 @@ bool Scrubber::Change(PartitionId number,
   const auto [suspect, is_new] = suspects_.try_emplace(number);
   const DamageVerdict before = suspect->second.verdict;
   change(suspect->second, is_new);
+  if (suspect->second.verdict.damage > before.damage) {
+    newly_damaged_.insert(number);
+  }
   if (Diverts(suspect->second.verdict) != Diverts(before)) {
     Divert(LocalRecords::PartitionOf(number));
   }
@@ -251,6 +304,7 @@ void Scrubber::NoteGivenUp(PartitionId partition) {
     if (is_new) {
       suspect.due = deps_.env.clock.Monotonic() + kPauseForOtherCheck;
     }
+    suspect.relatives_wait_until = deps_.env.clock.Monotonic() + kRelativesWaitMax;
     // If its own check has found all objects, another node has compared the references.
     suspect.verdict = {.damage = std::max(suspect.verdict.damage, KnownDamage::kReferences),
                        .fenced = true};
@@ -327,10 +381,20 @@ void Scrubber::HandOver() {
   }
 }
 
+// A mere suspect waits while a relative is replaced, so that its own copy can link the new files.
 std::optional<PartitionId> Scrubber::FindDue() const {
   const MutexLock lock(mutex_);
-  const auto next = std::ranges::find_if(suspects_, [this](const auto& one) {
-    return one.second.due <= deps_.env.clock.Monotonic() && FindFormat(one.first);
+  std::set<PartitionId> waiting;
+  for (const auto& [number, suspect] : suspects_) {
+    if (suspect.relatives_wait_until > deps_.env.clock.Monotonic() && FindFormat(number)) {
+      const std::vector<PartitionId> relatives = ListRelatives(number);
+      waiting.insert(relatives.begin(), relatives.end());
+    }
+  }
+  const auto next = std::ranges::find_if(suspects_, [&](const auto& one) {
+    const bool waits =
+        one.second.verdict.damage == KnownDamage::kNone && waiting.contains(one.first);
+    return !waits && one.second.due <= deps_.env.clock.Monotonic() && FindFormat(one.first);
   });
   return next == suspects_.end() ? std::nullopt : std::optional(next->first);
 }

@@ -8,10 +8,13 @@
 // compare its files. After such a report, or a check that finds damage, other nodes serve its clients and lead its group.
 // If no other replica is better, the damaged one continues serving what it can.
 //
+// The damaged file may have other names in origins and forks, which may sleep. So each new damage starts a second
+// PackScanner over the replicas of its family. Those that have a damaged file become suspects.
+//
 // Suspects and verdicts are durable (disk/suspects_file.h). A verdict lasts until a check finds the replica whole, or
 // its data is deleted. After a start, Confirm() checks each suspect again.
 //
-// Scan(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
+// Scan(), ScanFamilies(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
 // AddSuspect() and the functions Note...() wait for the disk if they change a verdict.
 #pragma once
 
@@ -69,6 +72,7 @@ class Scrubber {
 
   // Once a second.
   Status Scan();
+  Status ScanFamilies() { return family_scanner_.Continue(deps_.options.scrub_bytes_per_second); }
   // Now and then. Checks the next suspect on all nodes. May take hours.
   Status Confirm();
   // Has Confirm() check the data under `number`.
@@ -93,6 +97,7 @@ class Scrubber {
     bool logged = false;           // That Confirm() could not replace it.
     std::vector<NodeId> better{};  // Their replicas had all objects at the last check.
     std::chrono::nanoseconds hand_over_due{0};
+    std::chrono::nanoseconds relatives_wait_until{0};  // For its copy.
     std::chrono::nanoseconds due{0};
     std::chrono::nanoseconds pause{0};
   };
@@ -100,6 +105,12 @@ class Scrubber {
   std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
   std::vector<PartitionId> ListReplicas() const;
   std::vector<PartitionId> KeepInUse(std::vector<PartitionId> numbers) const;
+  PackScanner::Deps DepsOfScanner(std::function<std::vector<PartitionId>()> list_replicas,
+                                  std::function<bool()> is_wanted);
+  std::vector<PartitionId> ListRelatives(PartitionId number) const;
+  void DoubtRelatives(PartitionId number);
+  bool DoubtsRelatives() const;
+  std::vector<PartitionId> TakeDoubtedRelatives();
   bool HasData(PartitionId number) const;
   bool Change(PartitionId number, const std::function<void(Suspect&, bool is_new)>& change);
   void Divert(PartitionId partition) QUORATE_REQUIRES(mutex_);
@@ -114,6 +125,7 @@ class Scrubber {
 
   const Deps deps_;
   PackScanner scanner_;
+  PackScanner family_scanner_;
   InventoryAudit audit_;
   std::stop_source cancel_;
 
@@ -126,6 +138,8 @@ class Scrubber {
   std::map<PartitionId, Suspect> suspects_
       QUORATE_GUARDED_BY(mutex_);                              // By the number of their data.
   std::set<PartitionId> disputed_ QUORATE_GUARDED_BY(mutex_);  // The same.
+  // The same. Their relatives wait for family_scanner_.
+  std::set<PartitionId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

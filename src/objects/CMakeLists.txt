@@ -72,6 +72,7 @@ quorate_module(objects
     internal/receive/small_check.h
     internal/receive/unsynced_packs.h
     internal/receive/warning_lines.h
+    internal/repack/family_indexes.h
     internal/repack/graph_writer.h
     internal/repack/merge_plan.h
     internal/repack/pack_layout.h
@@ -157,6 +158,7 @@ quorate_module(objects
     internal/receive/side_packs.cc
     internal/receive/small_check.cc
     internal/receive/unsynced_packs.cc
+    internal/repack/family_indexes.cc
     internal/repack/graph_writer.cc
     internal/repack/merge_plan.cc
     internal/repack/pack_layout.cc
@@ -192,6 +194,7 @@ quorate_module(objects
     internal/read/object_reader_test.cc
     internal/read/packed_objects_test.cc
     internal/receive/index_in_process_test.cc
+    internal/repack/family_indexes_test.cc
     internal/repack/graph_writer_test.cc
     internal/repack/merge_plan_test.cc
     internal/store_context_test.cc

@@ -35,6 +35,8 @@ struct RepackRequest {
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   // The same for erasing removed objects, which frees space afterwards. No new pack grows beyond it. 0: `bytes_max`.
   std::uint64_t bytes_max_in_need = 0;
+  // The roots of related stores on this node, the closest first. Their derived indexes are linked if they fit.
+  std::vector<std::string> relatives{};
   // Ends the work early: Repack() fails with kCancelled, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step, without its end.

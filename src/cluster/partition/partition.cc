@@ -389,6 +389,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .unshares = options.unshares,
       .everything = options.everything,
       .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
+      .relatives = options.unshares ? std::vector<std::string>() : options_.list_relatives(),
       .cancelled = cancelled.get_token(),
       .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());

@@ -29,6 +29,7 @@ Status IndexGuard::VerifyOnce() {
 
 Status IndexGuard::Discard(const Error& why) {
   const MutexLock lock(mutex_);
+  distrusts_checksums_ = true;
   return DiscardLocked(why);
 }
 

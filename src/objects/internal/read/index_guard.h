@@ -29,6 +29,8 @@ class IndexGuard {
   // Does nothing if they were verified since the store was opened.
   Status VerifyOnce();
   Status Discard(const Error& why);
+  // Whether Discard() was called. The indexes of relatives may then be wrong too, despite their checksums.
+  bool distrusts_checksums() const { return distrusts_checksums_; }
   // Runs `write` after Verify(), because Git copies from the old files into the new ones.
   Status Renew(const std::function<Status()>& write);
   // Whether a multi-pack index lacks its bitmap or the commit-graph.
@@ -43,6 +45,7 @@ class IndexGuard {
   Mutex first_mutex_;  // Held during VerifyOnce(), and locked first.
   Mutex mutex_;        // Held while the files are verified, written or removed.
   std::atomic<bool> verified_{false};
+  std::atomic<bool> distrusts_checksums_{false};
 };
 
 }  // namespace quorate::objects::internal

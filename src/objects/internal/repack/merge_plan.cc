@@ -92,4 +92,16 @@ std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const Multi
   return ChooseMerge(std::move(packs));
 }
 
+std::vector<PackFile> ChooseSharedToIndex(const std::vector<PackFile>& packs) {
+  std::vector<PackFile> shared;
+  MultiPackIndex index;
+  for (const PackFile& pack : packs) {
+    if (pack.is_shared && pack.bytes >= kSharedBytesMin) {
+      shared.push_back(pack);
+      index.packs.push_back(pack.name);
+    }
+  }
+  return IsIndexDue(packs, index, /*objects_min=*/0) ? std::vector<PackFile>() : shared;
+}
+
 }  // namespace quorate::objects::internal

@@ -29,4 +29,7 @@ std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const Multi
 bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
                 std::uint64_t objects_min);
 
+// The large shared ones among `packs`. None if an index of those alone would lack too many objects.
+std::vector<PackFile> ChooseSharedToIndex(const std::vector<PackFile>& packs);
+
 }  // namespace quorate::objects::internal

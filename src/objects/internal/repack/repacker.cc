@@ -15,6 +15,7 @@
 #include "objects/internal/fetch/pack_assembler.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/pack_names.h"
+#include "objects/internal/repack/family_indexes.h"
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/store_context.h"
@@ -495,11 +496,34 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   Tell(request, "indexing " + std::to_string(TotalObjects(packs)) + " objects");
   // The index is durable below, and so are the names of its packs.
   QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
-  return context_.indexes.Renew([&] { return WriteMultiPackIndex(packs, request); });
+  return context_.indexes.Renew([&] { return RenewIndexes(packs, request); });
 }
 
-Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
-                                     const RepackRequest& request) {
+Status Repacker::RenewIndexes(const std::vector<PackFile>& packs, const RepackRequest& request) {
+  if (!request.relatives.empty() && !request.tips.empty() &&
+      !context_.indexes.distrusts_checksums()) {
+    const std::string scratch = ScratchPath("-family");
+    QUORATE_TRY(LinkCommitGraph(context_, packs, request, scratch));
+    const bool is_linked = QUORATE_TRY(LinkMultiPackIndex(context_, packs, request, scratch));
+    QUORATE_TRY(context_.files.RemoveAll(scratch));
+    if (is_linked) {
+      graph_.MarkDue();
+      return Ok();
+    }
+    // An index of the shared packs alone fits the relatives too, and outlasts the joins of the other packs.
+    const std::vector<PackFile> shared = ChooseSharedToIndex(packs);
+    if (!shared.empty() && shared.size() < packs.size() &&
+        QUORATE_TRY(WriteMultiPackIndex(shared, request))) {
+      return Ok();
+    }
+  }
+  QUORATE_TRY(WriteMultiPackIndex(packs, request));
+  return Ok();
+}
+
+// Returns whether it has a bitmap.
+Result<bool> Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
+                                           const RepackRequest& request) {
   const auto largest = std::ranges::max_element(
       packs, [](const PackFile& a, const PackFile& b) { return a.objects < b.objects; });
   std::vector<std::string> names;
@@ -539,7 +563,8 @@ Status Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
   }
   graph_.MarkDue();
   QUORATE_TRY(context_.files.RemoveAll(snapshot));
-  return context_.files.Sync(context_.packs());
+  QUORATE_TRY(context_.files.Sync(context_.packs()));
+  return has_bitmap;
 }
 
 Result<StoreFigures> Repacker::Measure() {

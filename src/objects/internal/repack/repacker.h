@@ -78,7 +78,9 @@ class Repacker {
   Status ForgetDropped(Lsn newest, const RepackRequest& request);
   Status Publish(const std::string& scratch, const std::string& name);
   Status WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request);
-  Status WriteMultiPackIndex(const std::vector<PackFile>& packs, const RepackRequest& request);
+  Status RenewIndexes(const std::vector<PackFile>& packs, const RepackRequest& request);
+  Result<bool> WriteMultiPackIndex(const std::vector<PackFile>& packs,
+                                   const RepackRequest& request);
   Result<std::vector<PackFile>> List();
   Status Retire(const std::vector<PackFile>& packs);
   Status RemoveRetired();

@@ -121,13 +121,21 @@ std::vector<StoredFile> FilesOfOffer(const std::string& offer) {
   return files;
 }
 
+std::vector<std::string> ListLocalStores(const StoreCopyOptions& options) {
+  std::vector<std::string> stores = options.relatives;
+  if (options.old != nullptr) {
+    stores.insert(stores.begin(), options.old->objects_directory());
+  }
+  return stores;
+}
+
 }  // namespace
 
 StoreCopy::StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random)
     : options_(std::move(options)),
       files_(files),
       random_(random),
-      family_({.relatives = options_.relatives,
+      family_({.relatives = ListLocalStores(options_),
                .to = options_.to,
                .format = options_.format,
                .cancelled = options_.cancelled},
@@ -145,6 +153,13 @@ Status StoreCopy::Run(ObjectSource& source) {
     QUORATE_TRY(LinkContainedPacks(source));
   }
   Result<bool> complete = have_.empty() ? Result<bool>(false) : CopyMissing(source);
+  if (extends_old_ && has_surplus_) {
+    // The source has pruned. Most old packs may have nothing of that, and a full disk has no room to get them again.
+    extends_old_ = false;
+    QUORATE_TRY(RemoveExcept({}));
+    QUORATE_TRY(LinkContainedPacks(source));
+    complete = have_.empty() ? Result<bool>(false) : CopyMissing(source);
+  }
   if (!complete && !IsRefusal(complete.error())) {
     return std::move(complete).error();
   }
@@ -268,7 +283,7 @@ Status StoreCopy::LinkOldPacks() {
 }
 
 // Nothing: all files should be copied.
-Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) const {
+Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) {
   std::vector<std::string> indexes;
   for (const auto& [name, size] : have_) {
     if (IsIndex(name) && have_.contains(OtherPartOf(name))) {
@@ -290,6 +305,7 @@ Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) 
     const std::string lacking = NamesNotIn(options_.format, other.names, own);
     // An object that only this store has would let it accept what the others cannot complete.
     if ((own.size() + lacking.size()) / size != other.objects) {
+      has_surplus_ = true;
       return std::optional<std::string>();
     }
     missing += lacking;

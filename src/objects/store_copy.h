@@ -6,8 +6,8 @@
 //   link the old packs ─► compare names ─► have the others packed ─► copy that pack ─► check its names
 //
 // Objects are compared, not files, because each node joins its packs by itself. All files are copied
-// if there is no older store, if most is missing, or if the older store has an object that the other
-// one lacks. The derived indexes come from the same store as the packs (index_copy.h).
+// if there is no older store, or if most is missing. An older store with an object that the other one lacks
+// counts as a relative. The derived indexes come from the same store as the packs (index_copy.h).
 //
 // A fork or origin on this node provides the packs that the source has under the same name. If the source has packed
 // the same objects differently, the packs of such relatives take the place of the older store (family_files.h).
@@ -66,7 +66,7 @@ class StoreCopy {
   Status LinkFromFamily(const std::vector<FamilyFiles::Pack>& packs);
   Status CopyRecords(ObjectSource& source);
   Status TakeIndexes(ObjectSource& source);
-  Result<std::optional<std::string>> FindMissing(ObjectSource& source) const;
+  Result<std::optional<std::string>> FindMissing(ObjectSource& source);
   Result<bool> CopyMissing(ObjectSource& source);
   Status CheckPack(const std::vector<StoredFile>& pack, std::string_view names) const;
   Status CopyFiles(ObjectSource& source, const std::vector<StoredFile>& files);
@@ -84,6 +84,7 @@ class StoreCopy {
   FamilyFiles family_;
   bool linked_ = false;
   bool extends_old_ = false;
+  bool has_surplus_ = false;  // FindMissing() has met an object that the source lacks.
   std::string old_index_offer_;
   std::map<std::string, std::uint64_t> have_;  // Files that are complete and durable, with sizes.
   std::uint64_t copied_ = 0;

@@ -199,6 +199,23 @@ TEST_P(StoreCopyTest, ADamagedPackOfARelativeIsNotLinked) {
   EXPECT_GT(CopyBesideRelative(), 400'000U);
 }
 
+TEST_P(StoreCopyTest, AnOlderStoreProvidesThePacksThatPruningHasNotTouched) {
+  Install(Large(4, 100'000));
+  const git::SmallPush pruned = Small("pruned");
+  Install(pruned.pack);
+  const std::unique_ptr<ObjectStore> old = CopyToOld();
+  newest_ = newest_.Next();
+  ASSERT_TRUE(store_->Drop(newest_, pruned.commit.raw()));
+  Join(*store_, /*everything=*/true);
+
+  StoreCopy copy = Copy(old.get());
+  ASSERT_TRUE(copy.Run(*Source(*store_)));
+
+  ExpectComplete();
+  EXPECT_FALSE(copy.extends_old());
+  EXPECT_LT(copy.bytes_copied(), 20'000U);
+}
+
 TEST_P(StoreCopyTest, AnOlderStoreKeepsItsIndexes) {
   Install(Large(200, 100));
   PushIndexed("one");

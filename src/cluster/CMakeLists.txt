@@ -159,6 +159,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/replica_gc.h
     replication/replica_provisioner.h
     replication/replica_repair.h
+    replication/replica_shrinker.h
     replication/replica_switch.h
     replication/scrubber.h
     replication/set_aside_replicas.h
@@ -324,6 +325,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/replica_gc.cc
     replication/replica_provisioner.cc
     replication/replica_repair.cc
+    replication/replica_shrinker.cc
     replication/replica_switch.cc
     replication/scrubber.cc
     replication/set_aside_replicas.cc

@@ -1,16 +1,18 @@
 // Jobs that free space, and first write into the disk's reserve.
 #include <gtest/gtest.h>
 
-#include <atomic>
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <stop_token>
 #include <string>
 #include <string_view>
-#include <utility>
 
+#include "base/prng.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "cluster/testing/rot.h"
 
 namespace quorate::cluster {
 namespace {
@@ -26,6 +28,33 @@ class ClusterReserveTest : public ClusterTest {
     EXPECT_EQ(node.node->Prune(*repository, {}).value().objects, 3U);
     EXPECT_TRUE(repository->transactions().SyncObjects());
     return repository;
+  }
+  // The last of three nodes has a large pack that the others have pruned without it.
+  std::filesystem::path PruneWithoutLast(std::uint64_t free) {
+    Replicate("a");
+    EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
+    std::string noise(300 << 10, ' ');
+    std::ranges::generate(noise,
+                          [prng = Prng(1)]() mutable { return static_cast<char>(prng.Next()); });
+    EXPECT_TRUE(Push(*nodes_[0], "a", noise));
+    EXPECT_EQ(Read(*nodes_[2], "a", "k"), "1");
+    std::filesystem::path pack = ListPacks(nodes_[2]->options.data_directory).at(0);
+    const auto full = Open(*nodes_[2], "a");
+    SetFree(*nodes_[2], free);
+    int value = 1;
+    EXPECT_TRUE(Eventually([&] {
+      return Write(*nodes_[0], "a", "k", std::to_string(++value)) && !World::Read(*full, "k");
+    }));
+    const auto leader = Open(*nodes_[0], "a");
+    EXPECT_EQ(nodes_[0]->node->Prune(*leader, {}).value().objects, 3U);
+    return pack;
+  }
+  void EraseOnFirst() {
+    const auto leader = Open(*nodes_[0], "a");
+    EXPECT_TRUE(leader->EraseRemoved(leader->transactions().status().applied));
+  }
+  void ExpectLastRefusesCopy() {
+    EXPECT_TRUE(Eventually([&] { return nodes_[2]->logger.Count("partition not copied") > 0; }));
   }
 };
 
@@ -57,6 +86,29 @@ TEST_F(ClusterReserveTest, ErasuresTakeTurnsOnOneNodeOnly) {
 
   EXPECT_EQ(steps, 1);
   EXPECT_TRUE(gets_turn(*second));
+}
+
+TEST_F(ClusterReserveTest, PruningFreesANodeThatItsGroupDoesWithout) {
+  const std::filesystem::path pack = PruneWithoutLast(NodeOptions().free_bytes_min - 1);
+  EraseOnFirst();
+  EXPECT_TRUE(Eventually([&] { return !std::filesystem::exists(pack); }));
+}
+
+TEST_F(ClusterReserveTest, NoCopyTakesTheLastRoomOfTheLog) {
+  const std::filesystem::path pack = PruneWithoutLast(NodeOptions().free_bytes_min / 2 + 100);
+  ASSERT_TRUE(Push(*nodes_[0], "a", "missed"));
+  EraseOnFirst();
+  ExpectLastRefusesCopy();
+  EXPECT_TRUE(std::filesystem::exists(pack));
+}
+
+TEST_F(ClusterReserveTest, ACopyThatFreesNothingDoesNotStayInTheReserve) {
+  const std::filesystem::path pack = PruneWithoutLast(NodeOptions().free_bytes_min - 1);
+  std::filesystem::create_hard_link(pack, folder_.path() + "/as-in-a-fork");
+  ASSERT_TRUE(Push(*nodes_[0], "a", "missed"));
+  EraseOnFirst();
+  ExpectLastRefusesCopy();
+  EXPECT_TRUE(std::filesystem::exists(pack));
 }
 
 }  // namespace

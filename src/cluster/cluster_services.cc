@@ -253,7 +253,7 @@ void ClusterServices::RegisterCalls() {
   add(network_.joiner, base_.recovery, local_.archive_wait, local_.replica_checks, local_.scrubber,
       checkpoints_, health_, survey_, repair_, set_aside_, release_, departures_, placement_,
       hibernation_, catch_up_, locator_, gc_, notices_, deletion_, comparison_, local_.probe,
-      local_.quotas, chosen_leaders_, removal_waits_);
+      local_.quotas, chosen_leaders_, removal_waits_, shrinker_);
   local_.object_tasks.Register(rpc, [this] { return locator_.CheckDisks(/*creates=*/true, ""); });
   RegisterPartitionCalls(rpc, base_.env, base_.registry);
   local_.register_calls(rpc);
@@ -333,6 +333,7 @@ void ClusterServices::AddTasks() {
       comparison_.Poll();
     }
   });
+  repairing_.Add("shrink_replicas", round, [this] { shrinker_.Poll(); });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
   discarding_.Add("erase_missed_purges", round, [this] { return missed_purges_.Poll(); });
   discarding_.Add("check_recovery", {.period = soon.period, .first = 0ms},

@@ -44,6 +44,7 @@
 #include "cluster/replication/replica_gc.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
+#include "cluster/replication/replica_shrinker.h"
 #include "cluster/replication/scrubber.h"
 #include "cluster/replication/set_aside_replicas.h"
 #include "cluster/repositories/group_deletion.h"
@@ -163,6 +164,8 @@ class ClusterServices {
   std::uint64_t measured_closings_ = 0;  // Used by one task.
   HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   ReplicaRepair repair_;
+  ReplicaShrinker shrinker_{{base_.env.clock, base_.registry, base_.stores->reserve, lagging_,
+                             provisioner_, network_.links}};
   SetAsideReplicas set_aside_;
   RecoveryCheck recovery_check_{
       {base_.env, base_.records, local_.meta, local_.catalog, local_.repositories}};

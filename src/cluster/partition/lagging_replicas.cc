@@ -193,7 +193,7 @@ void LaggingReplicas::NoteTooLarge(PartitionId partition, std::uint64_t bytes) {
 
 std::uint64_t LaggingReplicas::SpaceForCopy(PartitionId partition) const {
   const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
-  if (open != nullptr && IsNeeded(*open)) {
+  if (shrinking_.load() == partition || (open != nullptr && IsNeeded(*open))) {
     return deps_.guard.LastSpareInNeed();
   }
   return deps_.health.FullHere() ? 0 : deps_.guard.LastSpare();
@@ -201,6 +201,14 @@ std::uint64_t LaggingReplicas::SpaceForCopy(PartitionId partition) const {
 
 bool LaggingReplicas::MayCopy(PartitionId partition) const {
   return SpaceForCopy(partition) > Find(partition).too_large;
+}
+
+bool LaggingReplicas::MustShrink(PartitionId partition) const {
+  if (shrinking_.load() != partition || deps_.guard.LastSpare() > 0) {
+    return false;
+  }
+  const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
+  return open == nullptr || !IsNeeded(*open);
 }
 
 bool LaggingReplicas::LacksSpace(PartitionId partition) const {

@@ -52,6 +52,8 @@ class LaggingReplicas {
   explicit LaggingReplicas(const Deps& deps) : deps_(deps) {}
 
   bool Lags(PartitionId partition) const;
+  // Whether the replica rests.
+  bool PausesForSpace(const Partition& partition) const;
   // Whether the open replica must not get this message of the engine.
   bool Drops(Partition& partition, std::string_view message);
 
@@ -65,11 +67,16 @@ class LaggingReplicas {
   std::chrono::nanoseconds NoteLeaving(PartitionId partition);
   // The election that wakes the group again is no sign of trouble.
   void NoteAsleep(PartitionId partition);
-  // A copy of so many bytes did not fit.
+  // A copy of so many bytes did not fit. 0: it may fit now.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
   // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
   std::uint64_t SpaceForCopy(PartitionId partition) const;
   bool MayCopy(PartitionId partition) const;
+  // The copy of this one partition may use half of the reserve too, because it should be smaller than the resting replica
+  // (ReplicaShrinker). 0: none.
+  void SetShrinking(PartitionId partition) { shrinking_ = partition; }
+  // Whether only that allows the finished copy, so that it must free more than it has taken.
+  bool MustShrink(PartitionId partition) const;
 
   // kResourceExhausted: a majority of the group would need a voter whose disk is full.
   Status CheckMajorityHasSpace(const txn::TransactionManager& group) const;
@@ -107,10 +114,10 @@ class LaggingReplicas {
   void NoteElection(PartitionId partition);
   bool LacksSpace(PartitionId partition) const;
   bool IsNeeded(const Partition& partition) const;
-  bool PausesForSpace(const Partition& partition) const;
   std::size_t CountOthersWithSpace(const std::vector<ReplicaId>& voters) const;
 
   const Deps deps_;
+  std::atomic<PartitionId> shrinking_{};
   std::atomic<bool> any_{false};  // lags_ is not empty.
   mutable Mutex mutex_;
   std::map<PartitionId, Lag> lags_ QUORATE_GUARDED_BY(mutex_);

@@ -22,7 +22,8 @@ constexpr int kCheckpointsMax = 5;
 
 // In pieces and unsynced. The caller's next synced write covers them, because the store keeps a prefix
 // of what was written.
-Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& store) {
+Status CopyRecords(CheckpointClient& source, const CopyRequest& request, kv::Store& store) {
+  const PartitionId number = request.number;
   std::string prefix;
   AppendBigEndian64(prefix, number.value);
   kv::WriteBatch empty;
@@ -31,6 +32,7 @@ Status CopyRecords(CheckpointClient& source, PartitionId number, kv::Store& stor
   for (bool last = false; !last;) {
     auto page = QUORATE_TRY(source.ReadRecords());
     last = page.last;
+    QUORATE_TRY(request.on_piece ? request.on_piece(0) : Ok());
     kv::WriteBatch batch;
     for (auto& [key, value] : page.records) {
       batch.Put(kv::Family::kState, prefix + key, std::move(value));
@@ -48,7 +50,7 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
                               kv::Store& store) {
   QUORATE_TRY(objects.Run(source));
   QUORATE_FAULT("cluster.copy_after_files");
-  QUORATE_TRY(CopyRecords(source, request.number, store));
+  QUORATE_TRY(CopyRecords(source, request, store));
   const txn::Snapshot copied = QUORATE_TRY(txn::Snapshot::Take(request.number, store));
   return CopyLfsFiles(request, copied, source, lfs);
 }

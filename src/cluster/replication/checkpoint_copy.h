@@ -33,7 +33,7 @@ struct CopyRequest {
   bool complete = false;  // internal::OpenCheckpointRequest
   std::function<bool()> cancelled{};
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};  // Bytes of objects.
-  // Runs after each piece of a file has arrived. It may block, and an error ends the copy.
+  // Runs after each piece of a file has arrived, and with 0 for each page of records. It may block, and an error ends the copy.
   std::function<Status(std::size_t bytes)> on_piece{};
 };
 

@@ -12,6 +12,7 @@
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
+#include "cluster/replication/replica_shrinker.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/calls.h"
 #include "consensus/conf_state.h"
@@ -436,34 +437,38 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
   if (open != nullptr && (old != Old::kSound || open->transactions().status().fenced)) {
     open = nullptr;
   }
-  Result<CopiedState> copied =
-      CopyState({.partition = partition,
-                 .number = number,
-                 .from = from,
-                 .format = record->format,
-                 .old = std::move(open),
-                 .relatives = ListFoldersOfFamily(partition),
-                 .complete = old == Old::kLost,
-                 .cancelled = [this, partition,
-                               from] { return stopping_ || HasBetterSource(partition, from); },
-                 .on_progress =
-                     [this, partition](std::uint64_t done, std::uint64_t all) {
-                       const MutexLock lock(mutex_);
-                       TransferDescription& transfer = transfers_[partition];
-                       transfer.bytes_done = done;
-                       transfer.bytes = all;
-                     },
-                 .on_piece =
-                     [this, partition](std::size_t bytes) {
-                       KeepPace(bytes);
-                       return CheckSpace(partition);
-                     }},
-                deps_.env, *deps_.stores, deps_.data, deps_.links);
+  Result<CopiedState> copied = CopyState(
+      {.partition = partition,
+       .number = number,
+       .from = from,
+       .format = record->format,
+       .old = std::move(open),
+       .relatives = ListFoldersOfFamily(partition),
+       .complete = old == Old::kLost,
+       .cancelled = [this, partition,
+                     from] { return stopping_ || HasBetterSource(partition, from); },
+       .on_progress =
+           [this, partition](std::uint64_t done, std::uint64_t all) {
+             const MutexLock lock(mutex_);
+             TransferDescription& transfer = transfers_[partition];
+             transfer.bytes_done = done;
+             transfer.bytes = all;
+           },
+       .on_piece = [this, partition](std::size_t bytes) -> Status {
+         KeepPace(bytes);
+         QUORATE_TRY(CheckSpace(partition));
+         return deps_.guard.CheckInNeed(bytes);  // Indexes and records have no known size.
+       }},
+      deps_.env, *deps_.stores, deps_.data, deps_.links);
   if (!copied && copied.error().code() == Code::kCorruption) {
     deps_.env.logger.Warn("damaged pack refused", {{"partition", partition.value},
                                                    {"from", from.value},
                                                    {"reason", copied.error().message()}});
     ReportDamage(deps_.links, from, partition);
+  }
+  if (copied && deps_.lagging.MustShrink(partition)) {
+    const std::string replica = deps_.data.partition(deps_.records.StoredAs(partition));
+    QUORATE_TRY(CheckCopyFreesSpace(deps_.env.files, replica, deps_.data.partition(number)));
   }
   return copied;
 }

@@ -87,6 +87,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"list-groups/1", kListGroups},
       {"list-groups/2", kSurveyGroups},
       {"list-sizes/1", kListSizes},
+      {"measure-leader/1", kMeasureLeader},
       {"mend-lfs-files/1", kRepairLfsFiles},
       {"move-leader/1", kMoveLeader},
       {"move-replica/1", kMoveReplica},

@@ -33,6 +33,10 @@ inline constexpr std::string_view kBootstrapGroup = "found/2";
 // To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
 inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 
+// From a full node to the voters of a group: a PartitionRequest. Only the leader answers, with a ReplicaMeasure. Releases
+// up to 0.3.0 do not know it.
+inline constexpr std::string_view kMeasureLeader = "measure-leader/1";
+
 // From a leader to a member of its group: a ConfirmRemovalRequest. Answer: ConfirmRemovalResponse.
 inline constexpr std::string_view kConfirmRemoval = "confirm-removal/1";
 

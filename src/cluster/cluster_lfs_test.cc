@@ -16,7 +16,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/prng.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "cluster/testing/rot.h"
 #include "env/testing/file_system_wrapper.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
@@ -85,6 +87,29 @@ TEST_F(ClusterLfsTest, AFileFromAnyNodeReachesAllAndLeavesTheRefVersionAlone) {
   ASSERT_EQ(changes.size(), files.size());
   EXPECT_EQ(changes.front().actor, "ann");
   EXPECT_EQ(changes.front().lfs.at(0).key, txn::LfsFileKey(Sha256(files.front())));
+}
+
+TEST_F(ClusterLfsTest, ACopyWaitsForRoomIfPacksAndFilesDoNotFitTogether) {
+  ASSERT_TRUE(Start(0).Create("art"));
+  std::string noise(300 << 10, ' ');
+  std::ranges::generate(noise,
+                        [prng = Prng(1)]() mutable { return static_cast<char>(prng.Next()); });
+  ASSERT_TRUE(Push(*nodes_[0], "art", noise));
+  ASSERT_TRUE(Upload(0, Content(0)));
+  World& second = Prepare(1);
+  second.mounts.free_bytes = [&second] {
+    const bool has_pack = std::ranges::any_of(
+        ListPacks(second.options.data_directory), [&](const std::filesystem::path& pack) {
+          const Result<std::uint64_t> size = second.files.FileSize(pack);
+          return size && *size > 0;
+        });
+    return second.options.free_bytes_min + (has_pack ? 100U << 10 : 400U << 10);
+  };
+  Start(second);
+
+  ASSERT_TRUE(Eventually([&] { return second.logger.Count("partition not copied") > 0; }));
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // The leader offers the copy many times.
+  EXPECT_EQ(second.logger.Count("partition not copied"), 1);
 }
 
 TEST_F(ClusterLfsTest, ThreeUploadsOfOneFileAllSucceed) {

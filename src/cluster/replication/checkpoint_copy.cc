@@ -52,7 +52,15 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
   QUORATE_FAULT("cluster.copy_after_files");
   QUORATE_TRY(CopyRecords(source, request, store));
   const txn::Snapshot copied = QUORATE_TRY(txn::Snapshot::Take(request.number, store));
-  return CopyLfsFiles(request, copied, source, lfs);
+  // The total decides when a copy that did not fit is tried again, so it must include the packs.
+  CopyRequest rest = request;
+  if (request.on_progress) {
+    rest.on_progress = [&request, packs = objects.bytes_copied()](std::uint64_t done,
+                                                                  std::uint64_t all) {
+      request.on_progress(packs + done, packs + all);
+    };
+  }
+  return CopyLfsFiles(rest, copied, source, lfs);
 }
 
 // The source may have lost objects without knowing it. Afterwards the copy has a verified inventory.

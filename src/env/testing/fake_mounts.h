@@ -24,7 +24,8 @@ class FakeMounts final : public Mounts {
     int questions = 0;  // Calls of GetFreeSpace().
   };
 
-  std::function<void()> on_sync = [] {};  // Set before the first use.
+  std::function<void()> on_sync = [] {};      // Set before the first use.
+  std::function<std::uint64_t()> free_bytes;  // The same. If set, it replaces SetSpace().
 
   // From now on, `folder` and everything below it is on a disk of that name.
   void Mount(const std::string& folder) { SetSpace(folder, Disk().space); }
@@ -60,6 +61,9 @@ class FakeMounts final : public Mounts {
       return disk.fails_syncs ? Status(Error(Code::kInternal, "Input/output error")) : Ok();
     }
     Result<FreeSpace> GetFreeSpace() override {
+      if (mounts_.free_bytes) {
+        return FreeSpace{.bytes = mounts_.free_bytes()};
+      }
       const std::lock_guard lock(mounts_.mutex_);
       ++mounts_.disks_[name_].questions;
       return mounts_.disks_[name_].space;

@@ -22,6 +22,12 @@ class ClusterReserveTest : public ClusterTest {
   static void SetFree(World& node, std::uint64_t bytes) {
     node.mounts.SetSpace("", env::FreeSpace{.bytes = bytes, .files = 1 << 30});
   }
+  static std::string MakeNoise() {
+    std::string noise(300 << 10, ' ');
+    std::ranges::generate(noise,
+                          [prng = Prng(1)]() mutable { return static_cast<char>(prng.Next()); });
+    return noise;
+  }
   static std::shared_ptr<Repository> CreatePruned(World& node, const std::string& name) {
     std::shared_ptr<Repository> repository = node.Create(name).value();
     EXPECT_TRUE(Push(node, name, "unreachable"));
@@ -33,10 +39,7 @@ class ClusterReserveTest : public ClusterTest {
   std::filesystem::path PruneWithoutLast(std::uint64_t free) {
     Replicate("a");
     EXPECT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
-    std::string noise(300 << 10, ' ');
-    std::ranges::generate(noise,
-                          [prng = Prng(1)]() mutable { return static_cast<char>(prng.Next()); });
-    EXPECT_TRUE(Push(*nodes_[0], "a", noise));
+    EXPECT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
     EXPECT_EQ(Read(*nodes_[2], "a", "k"), "1");
     std::filesystem::path pack = ListPacks(nodes_[2]->options.data_directory).at(0);
     const auto full = Open(*nodes_[2], "a");
@@ -109,6 +112,26 @@ TEST_F(ClusterReserveTest, ACopyThatFreesNothingDoesNotStayInTheReserve) {
   EraseOnFirst();
   ExpectLastRefusesCopy();
   EXPECT_TRUE(std::filesystem::exists(pack));
+}
+
+TEST_F(ClusterReserveTest, APackThatDoesNotFitIsNotFetchedAgainAndAgain) {
+  Replicate("a");
+  Stop(2);
+  World& last = Prepare(2);
+  last.mounts.free_bytes = [&last] {
+    const auto is_arriving = [](const std::filesystem::path& path) {
+      return path.filename().string().starts_with("copy-");
+    };
+    const bool is_full =
+        std::ranges::any_of(env::PathsBelow(last.options.data_directory), is_arriving);
+    return last.options.free_bytes_min + (is_full ? 0U : 100U << 10);
+  };
+  ASSERT_EQ(Read(Start(last), "a", "k"), "1");
+
+  ASSERT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
+
+  ExpectLastRefusesCopy();
+  EXPECT_TRUE(Eventually([&] { return !last.Find("a"); })) << "its clients go to other nodes";
 }
 
 }  // namespace

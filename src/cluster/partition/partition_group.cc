@@ -138,6 +138,10 @@ void Partition::FetchForLog(ReplicaId leader, const std::vector<objects::NamedPa
   if (code == Code::kCorruption) {
     fetches_again_at_ = env_.clock.Monotonic() + kPauseAfterDamage;
   }
+  if (code == Code::kResourceExhausted && options_.spare_bytes) {
+    options_
+        .spare_bytes();  // The last sample still counts the removed part, and would allow no copy.
+  }
   fetches_for_log_ = false;
   if (taken) {
     PostToGroup(std::move(step));

@@ -117,6 +117,11 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
     seen.repacks_left = kErasureAttempts;
     seen.done = false;
   }
+  if (requests.drop >
+      seen.drop) {  // Joins have failed on a full disk, which this erasure may free.
+    seen.failures = 0;
+    seen.not_before = now;
+  }
   seen.drop = requests.drop;
   // Another leader may prune meanwhile, so a replica that is due is looked at again.
   if (requests.is_new || ((seen.prune_due || now >= seen.prune_poll) && ++looks <= kPollsMax)) {

@@ -108,18 +108,18 @@ void Tell(const RepackRequest& request, const std::string& line) {
 Result<RepackNeed> Repacker::Need() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   const std::vector<PackFile> to_join = ChooseJoin(context_, packs, packs);
-  bool has_dropped = false;
-  {
-    const MutexLock lock(mutex_);
-    has_dropped = context_.dropped.any() && context_.dropped.newest() > swept_;
-  }
-  if (to_join.size() >= kManyPacks || has_dropped || QUORATE_TRY(HasLooseObjects())) {
+  if (to_join.size() >= kManyPacks || AwaitsErasure() || QUORATE_TRY(HasLooseObjects())) {
     return RepackNeed::kSoon;
   }
   const bool gains =
       to_join.size() > 1 || IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
                                        context_.options.indexed_objects_min);
   return gains || graph_.IsIncomplete() ? RepackNeed::kWhenIdle : RepackNeed::kNone;
+}
+
+bool Repacker::AwaitsErasure() {
+  const MutexLock lock(mutex_);
+  return context_.dropped.any() && context_.dropped.newest() > swept_;
 }
 
 Result<bool> Repacker::HasLooseObjects() {
@@ -199,6 +199,10 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
     packs = without_dropped ? with_dropped : ChooseJoin(context_, all, packs);
+    // The erasure waits for the log. A join that failed for space would put off the next run.
+    if (!without_dropped && CountBytes(packs) > request.bytes_max && AwaitsErasure()) {
+      packs.clear();
+    }
   } else if (!request.unshares) {
     packs = UnionOfPacks(WithoutShared(std::move(packs)), with_dropped);
   }

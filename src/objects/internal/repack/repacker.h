@@ -57,6 +57,7 @@ class Repacker {
 
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
+  bool AwaitsErasure();
   Result<bool> HasLooseObjects();
   std::string ScratchPath(std::string_view suffix) const;
   Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);

@@ -75,7 +75,9 @@ set_tests_properties(sim.seeds PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIM
 # Whole clusters, on real files. runtime/synced_files.cc and quorate_scheduler replace functions of the whole program.
 set(year cluster/year/checks.cc cluster/year/incidents.cc cluster/year/ledger.cc cluster/year/team.cc cluster/year/year.cc)
 set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
-add_executable(cluster_seeds ${year} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
+set(capacity cluster/capacity.cc cluster/disk_space.cc)
+set_source_files_properties(${capacity} PROPERTIES UNITY_GROUP capacity)
+add_executable(cluster_seeds ${year} ${capacity} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc cluster/rules.cc runtime/synced_files.cc)
@@ -100,6 +102,10 @@ if(NOT QUORATE_SANITIZE)  # There, time is real.
   set_tests_properties(cluster_sim.year PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIMEOUT 1800)
   add_test(NAME cluster_sim.years COMMAND cluster_seeds --year --seeds 4..100 --jobs 2)
   set_tests_properties(cluster_sim.years PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  add_test(NAME cluster_sim.capacity COMMAND cluster_seeds --capacity --seeds 1..17 --jobs 2)
+  set_tests_properties(cluster_sim.capacity PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIMEOUT 1800)
+  add_test(NAME cluster_sim.capacity_seeds COMMAND cluster_seeds --capacity --seeds 18..300 --jobs 2)
+  set_tests_properties(cluster_sim.capacity_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
   add_test(NAME cluster_sim.twice COMMAND cluster_seeds --seeds 16..25 --twice)
   set_tests_properties(cluster_sim.twice PROPERTIES LABELS slow TIMEOUT 1200)
 endif()

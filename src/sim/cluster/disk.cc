@@ -96,6 +96,7 @@ Status SimulatedDisk::CreateDirectories(const std::string& path) {
 }
 
 Status SimulatedDisk::RemoveAll(const std::string& path) {
+  before_removal_();
   VolumeOf(path).Write();
   const std::shared_lock changes(changing_);
   const std::lock_guard lock(mutex_);

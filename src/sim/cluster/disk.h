@@ -3,12 +3,14 @@
 // What `git` writes, and second names of files, count as synced.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <set>
 #include <shared_mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/prng.h"
@@ -23,6 +25,9 @@ class SimulatedDisk final : public env::FileSystemWrapper {
 
   SimulatedVolume& log_volume() { return log_volume_; }
   SimulatedVolume& object_volume() { return object_volume_; }
+
+  // Before the first use. A disk is fullest just before a removal.
+  void BeforeRemoval(std::function<void()> measure) { before_removal_ = std::move(measure); }
 
   // Calls that change something wait until the result is destroyed.
   std::unique_lock<std::shared_mutex> Hold() { return std::unique_lock(changing_); }
@@ -49,6 +54,7 @@ class SimulatedDisk final : public env::FileSystemWrapper {
 
   const SimulatedVolume& VolumeOf(const std::string& path) const;
 
+  std::function<void()> before_removal_ = [] {};
   SimulatedVolume log_volume_;
   SimulatedVolume object_volume_;
   std::shared_mutex changing_;

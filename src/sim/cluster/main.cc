@@ -27,10 +27,12 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--grey] [--read-replicas] [--year] [--log] [--twice] [--kernel-threads]\n"
+    "                   [--grey] [--read-replicas] [--year] [--capacity]\n"
+    "                   [--log] [--twice] [--kernel-threads]\n"
     "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --year: a year passes with a server's periods, and every job must run by itself\n"
+    "       --capacity: pushes fill the disks, and must return after one way out\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
     "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
@@ -50,6 +52,7 @@ struct Arguments {
   bool grey = false;
   bool read_replicas = false;
   bool year = false;
+  bool capacity = false;
   bool log = false;
   bool twice = false;
   bool kernel_threads = false;
@@ -84,6 +87,7 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
                                    {"--grey", &arguments.grey},
                                    {"--read-replicas", &arguments.read_replicas},
                                    {"--year", &arguments.year},
+                                   {"--capacity", &arguments.capacity},
                                    {"--bugs", &arguments.all_bugs},
                                    {"--twice", &arguments.twice},
                                    {"--kernel-threads", &arguments.kernel_threads}},
@@ -93,7 +97,9 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
   const auto events = SimulationRun::EventsOf(arguments.grey, arguments.read_replicas);
   const bool known = arguments.often.empty() ||
                      std::ranges::count(events, arguments.often, &SimulationRun::Event::name) > 0;
-  const bool fits = !arguments.year || (!arguments.grey && arguments.often.empty());
+  const bool fits =
+      (!arguments.year && !arguments.capacity) ||
+      (arguments.year != arguments.capacity && !arguments.grey && arguments.often.empty());
   return good && known && fits ? std::optional(arguments) : std::nullopt;
 }
 
@@ -119,6 +125,7 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                                               .often = arguments.often,
                                               .grey = arguments.grey,
                                               .year = arguments.year,
+                                              .capacity = arguments.capacity,
                                               .read_replicas = arguments.read_replicas};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {

@@ -131,6 +131,11 @@ std::shared_ptr<NodeLife> SimulatedNode::TakeLife() {
 Status SimulatedNode::Start(const std::vector<std::string>& join) {
   auto life = std::make_shared<NodeLife>(data(), name_, log_);
   life->children().SetTimes(git_times_);
+  if (space_.size() > 0) {
+    const auto measure = [this, folder = data()] { return space_.MeasureFree(folder); };
+    life->world().mounts.free_bytes = measure;
+    life->disk().BeforeRemoval(measure);
+  }
   if (clock_ahead_.count() != 0) {
     life->world().PassTo(clock_ahead_);  // The process has seen no jump.
   }

@@ -19,6 +19,7 @@
 #include "service/layer.h"
 #include "sim/cluster/children.h"
 #include "sim/cluster/disk.h"
+#include "sim/cluster/disk_space.h"
 #include "sim/cluster/log.h"
 
 namespace quorate::sim {
@@ -109,6 +110,8 @@ class SimulatedNode {
   bool WantsRestart() const { return wants_restart_; }
   void EndForRestart(Prng& prng);
 
+  // It gets its first size before the node starts.
+  DiskSpace& space() { return space_; }
   std::string data() const { return folder_ + "/" + std::to_string(generation_); }
   // Whether the partition's log would reach so far after a power cut. Always true with RocksDB. Any thread.
   bool HasSynced(PartitionId partition, Lsn lsn) const;
@@ -132,6 +135,7 @@ class SimulatedNode {
   std::atomic<bool> wants_restart_{false};
   std::atomic<bool> restored_{false};  // From an old copy, which it has not noticed yet.
   int generation_ = 0;                 // Of its data.
+  DiskSpace space_;
   std::vector<std::jthread> ending_;
   std::shared_ptr<kv::MemoryStore> copied_store_;
 

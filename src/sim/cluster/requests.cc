@@ -194,9 +194,10 @@ Status ServeUpload(const ServedRequest& request, const std::string& lfs_bytes) {
 }
 
 Result<Lsn> ServePush(const ServedRequest& request, const git::ObjectId& from,
-                      const git::SmallPush& push, std::optional<std::chrono::milliseconds> pause) {
+                      const git::SmallPush& push, std::optional<std::chrono::milliseconds> pause,
+                      const char* branch) {
   git::PushRequest commands;
-  commands.commands.push_back({.old_id = from, .new_id = push.commit, .ref = kBranch});
+  commands.commands.push_back({.old_id = from, .new_id = push.commit, .ref = branch});
   PausingGate gate(pause.value_or(std::chrono::milliseconds(0)));
   service::MemoryChannel client(push.pack, push.pack.size());
   const service::PushOutcome outcome = service::CoroutineRunner().Run(service::RunPush(

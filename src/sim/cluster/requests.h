@@ -44,11 +44,12 @@ Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request);
 
 Status ServeUpload(const ServedRequest& request, const std::string& lfs_bytes);
 
-// Moves kBranch, and returns the position of the entry. With a `pause` the push has a gate, like one of GitLab, and waits
+// Moves `branch`, and returns the position of the entry. With a `pause` the push has a gate, like one of GitLab, and waits
 // so long between its checks and its commit.
 //   kInvalidArgument  the pack is refused
 //   kConflict         the command is refused
 Result<Lsn> ServePush(const ServedRequest& request, const git::ObjectId& from,
-                      const git::SmallPush& push, std::optional<std::chrono::milliseconds> pause);
+                      const git::SmallPush& push, std::optional<std::chrono::milliseconds> pause,
+                      const char* branch = kBranch);
 
 }  // namespace quorate::sim

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "cluster/testing/rot.h"
 #include "env/testing/scheduler/scheduler.h"
+#include "sim/cluster/capacity.h"
 #include "sim/cluster/checks.h"
 #include "sim/cluster/simulation_run.h"
 #include "sim/cluster/year/year.h"
@@ -58,6 +59,8 @@ ClusterRunResult SimulationRun::Play() {
   });
   if (options_.year) {
     SimulatedYear(*this).Play();
+  } else if (options_.capacity) {
+    CapacityRun(*this).Play();
   } else {
     PlayEvents();
   }
@@ -130,6 +133,10 @@ void SimulationRun::Work(milliseconds time) {
 
 void SimulationRun::Configure(cluster::NodeOptions& node, bool long_log) const {
   if (options_.year) {
+    return;
+  }
+  if (options_.capacity) {
+    CapacityRun::Configure(options_.seed, node);
     return;
   }
   if (options_.grey) {  // The promised times hold for a server's settings. Some groups sleep.

@@ -22,6 +22,7 @@ struct ClusterRunOptions {
   std::string often{};  // The name of an event that is every other one.
   bool grey = false;  // There is only one event, a grey fault (grey_check.h). Needs simulated time.
   bool year = false;  // Instead of events, a year passes (year/year.h). Needs simulated time.
+  bool capacity = false;       // Instead of events, pushes fill the disks (capacity.h).
   bool lossy = false;          // Messages are lost from the beginning.
   bool busy = false;           // Whatever the seed: RocksDB, and clients that hardly rest.
   bool archives = false;       // Whatever the seed: an archive and a webhook.

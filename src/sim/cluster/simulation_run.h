@@ -53,6 +53,7 @@ class SimulationRun {
   static std::span<const Event> EventsOf(bool grey, bool read_replicas);
 
  private:
+  friend class CapacityRun;
   friend class SimulatedYear;
 
   using milliseconds = std::chrono::milliseconds;

@@ -37,6 +37,11 @@ void GroupCensus::Poll() {
   Advance();
 }
 
+std::map<NodeId, std::size_t> GroupCensus::CountVoters() {
+  const MutexLock lock(mutex_);
+  return voters_;
+}
+
 bool GroupCensus::Advance() {
   ReadJournals();
   for (std::size_t i = 0; i < kGroupsExaminedAtOnce && !due_.empty(); ++i) {
@@ -58,6 +63,7 @@ void GroupCensus::ReadJournals() {
   // This is the first call, or a journal has overflowed.
   regular_.clear();
   by_members_.clear();
+  voters_.clear();
   irregular_.clear();
   const auto all = deps_.catalog.ListPartitionsAfter({}, std::numeric_limits<std::size_t>::max());
   due_.insert(all.begin(), all.end());
@@ -66,6 +72,9 @@ void GroupCensus::ReadJournals() {
 void GroupCensus::Examine(PartitionId partition) {
   irregular_.erase(partition);
   if (const auto before = regular_.extract(partition)) {
+    for (const NodeId node : before.mapped()->first.voters) {
+      --voters_.at(node);
+    }
     before.mapped()->second.erase(partition);
     if (before.mapped()->second.empty()) {
       by_members_.erase(before.mapped());
@@ -79,6 +88,9 @@ void GroupCensus::Examine(PartitionId partition) {
     const auto alike = by_members_.try_emplace(expected).first;
     alike->second.insert(partition);
     regular_.emplace(partition, alike);
+    for (const NodeId node : expected.voters) {
+      ++voters_[node];
+    }
   } else {
     irregular_.insert(partition);
   }

@@ -68,6 +68,8 @@ class GroupCensus {
 
   // Every second. Also reads a few unchanged replicas again, because a disk may damage a record.
   void Poll();
+  // How many of the regular groups have a voter on each node, as of the last call of any other function.
+  std::map<NodeId, std::size_t> CountVoters();
 
   Division Divide(Query query);
   // For another node, whose catalog is at `position`: the irregular groups, and those of which it may expect other
@@ -92,6 +94,7 @@ class GroupCensus {
   Mutex mutex_;  // Guards what follows. Locked before those of the dependencies.
   ByMembers by_members_ QUORATE_GUARDED_BY(mutex_);  // The regular groups.
   std::map<PartitionId, ByMembers::iterator> regular_ QUORATE_GUARDED_BY(mutex_);
+  std::map<NodeId, std::size_t> voters_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> irregular_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> due_ QUORATE_GUARDED_BY(mutex_);  // To be examined.
   Lsn catalog_seen_ QUORATE_GUARDED_BY(mutex_);

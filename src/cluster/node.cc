@@ -115,7 +115,12 @@ void Node::Impl::StartTasks() {
                 [this] { return scrubber_->ScanFamilies(); });
   scanning_.Add("compare_lfs_files", {std::chrono::seconds(1)},
                 [this] { lfs_inventory_.Continue(repositories_->OpenPartitions()); });
-  scanning_.Add("count_groups", {std::chrono::seconds(1)}, [this] { census_->Poll(); });
+  scanning_.Add("count_groups", {std::chrono::seconds(1)}, [this] {
+    census_->Poll();
+    if (others_ != nullptr) {
+      others_->services().creators().SetCounts(census_->CountVoters());
+    }
+  });
   scanning_.Start();
   confirming_.Add("confirm_damage", {std::chrono::seconds(1)},
                   [this] { return scrubber_->Confirm(); });

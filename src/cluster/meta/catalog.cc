@@ -352,16 +352,6 @@ PartitionId Catalog::FindFirstOrigin(PartitionId partition) const {
   return partition;
 }
 
-std::vector<PartitionId> Catalog::ListIdsAfter(PartitionId partition, std::size_t count) const {
-  std::vector<PartitionId> ids;
-  const MutexLock lock(mutex_);
-  for (auto next = names_.upper_bound(partition); next != names_.end() && ids.size() < count;
-       ++next) {
-    ids.push_back(next->first);
-  }
-  return ids;
-}
-
 std::optional<CatalogRecord> Catalog::Find(const std::string& name) const {
   const MutexLock lock(mutex_);
   const auto found = records_.find(name);

@@ -117,8 +117,6 @@ class Catalog {
   std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
   // The first origin of its family, which may have been deleted. Itself if it is no fork.
   PartitionId FindFirstOrigin(PartitionId partition) const;
-  // The next `count` ids, ascending.
-  std::vector<PartitionId> ListIdsAfter(PartitionId partition, std::size_t count) const;
   // Those that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   // Takes no lock unless some record is unfinished.

@@ -123,7 +123,7 @@ Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeI
 
 std::vector<PartitionId> GroupSurvey::ListAll() const {
   std::vector<PartitionId> all =
-      deps_.catalog.ListIdsAfter(kMetaPartition, std::numeric_limits<std::size_t>::max());
+      deps_.catalog.ListPartitionsAfter(kMetaPartition, std::numeric_limits<std::size_t>::max());
   all.insert(all.begin(), kMetaPartition);
   return all;
 }
@@ -226,7 +226,8 @@ std::vector<SurveyedGroup> GroupSurvey::AskEarlierRelease(
 ChangedGroups GroupSurvey::ListChangedHere(const ChangeCursor& cursor) const {
   ChangedGroups changed = changes_.Read(cursor);
   if (changed.partitions) {
-    std::ranges::transform(deps_.registry.List(), std::back_inserter(*changed.partitions),
+    std::ranges::transform(deps_.registry.List(),
+                           std::inserter(*changed.partitions, changed.partitions->end()),
                            &Partition::id);
   }
   return changed;

@@ -61,24 +61,24 @@ TEST(GroupSurveyTest, ANewReplicaWithoutDataDoesNotHideTheSize) {
 }
 
 TEST(GroupChangeLogTest, AReaderGetsEachChangeOrLearnsOfTheGap) {
-  const std::vector first = {PartitionId{2}};
-  const std::vector second = {PartitionId{3}};
+  const PartitionId first{2};
+  const PartitionId second{3};
   GroupChangeLog log(/*run=*/1);
-  log.Add(first);
+  log.Add({first});
   const ChangeCursor cursor = log.Read({}).cursor;
-  log.Add(second);
-  EXPECT_EQ(log.Read(cursor).partitions, second);
-  EXPECT_EQ(log.Read(cursor).partitions, second) << "the answer may have been lost";
+  log.Add({second});
+  EXPECT_EQ(log.Read(cursor).partitions, std::set{second});
+  EXPECT_EQ(log.Read(cursor).partitions, std::set{second}) << "the answer may have been lost";
 
   GroupChangeLog restarted(/*run=*/2);
-  restarted.Add(first);
-  EXPECT_EQ(restarted.Read(cursor).partitions, first);
+  restarted.Add({first});
+  EXPECT_EQ(restarted.Read(cursor).partitions, std::set{first});
 
-  log.Add(std::vector(GroupChangeLog::kKeptMax, PartitionId{4}));
+  log.Add(std::vector(ChangeJournal::kKept, PartitionId{4}));
   const ChangedGroups gap = log.Read(cursor);
   EXPECT_EQ(gap.partitions, std::nullopt);
-  log.Add(second);
-  EXPECT_EQ(log.Read(gap.cursor).partitions, second);
+  log.Add({second});
+  EXPECT_EQ(log.Read(gap.cursor).partitions, std::set{second});
 }
 
 }  // namespace

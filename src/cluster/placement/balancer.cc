@@ -70,7 +70,7 @@ std::set<PartitionId> Balancer::ListMoving() const {
 // also asks about the next few of all groups that the catalog or the planner has.
 void Balancer::AddNextToVerify(std::set<PartitionId>& partitions) {
   const std::vector<PartitionId> next =
-      deps_.catalog.ListIdsAfter(state_.verified, kVerifiedInOneRound);
+      deps_.catalog.ListPartitionsAfter(state_.verified, kVerifiedInOneRound);
   partitions.insert(next.begin(), next.end());
   const bool is_last = next.size() < kVerifiedInOneRound;
   const Groups& known = state_.planner.groups();

@@ -65,6 +65,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                .registry = base_.registry,
                .catalog = local_.catalog,
                .descriptors = network_.descriptors,
+               .lagging = lagging_,
                .links = network_.links}),
       capacity_({.guard = base_.guard, .records = base_.records, .links = network_.links}),
       sizes_({.env = base_.env,

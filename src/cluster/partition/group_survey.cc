@@ -22,26 +22,8 @@ namespace {
 constexpr std::chrono::seconds kGroupSurveyTimeout(10);
 constexpr std::ptrdiff_t kSurveyedInOneCall = 5000;
 
-// The answer to kSurveyGroups: each report with its bytes, and those that it shares.
-using SizedReports = std::vector<std::pair<SurveyedGroup, std::pair<std::uint64_t, std::uint64_t>>>;
-
-std::string EncodeSizedReports(const std::vector<SurveyedGroup>& reports) {
-  SizedReports sized;
-  sized.reserve(reports.size());
-  for (const SurveyedGroup& report : reports) {
-    sized.emplace_back(report, std::pair(report.bytes, report.shared));
-  }
-  return EncodeFields(sized);
-}
-
-std::vector<SurveyedGroup> DecodeSizedReports(std::string_view answer) {
-  std::vector<SurveyedGroup> reports;
-  for (auto& [report, sizes] : DecodeFields<SizedReports>(answer).value_or(SizedReports())) {
-    report.bytes = sizes.first;
-    report.shared = sizes.second;
-    reports.push_back(std::move(report));
-  }
-  return reports;
+void MergeSizedReports(const std::vector<SizedGroup>& reports, Groups& groups) {
+  MergeReports({reports.begin(), reports.end()}, groups);
 }
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
@@ -99,12 +81,14 @@ void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups) {
     const NodeId leader = report.leader.value != 0 ? report.leader : known.leader;
     const std::uint64_t bytes = std::max(known.bytes, report.bytes);
     const std::uint64_t shared = std::max(known.shared, std::min(report.shared, report.bytes));
+    const NodeId too_large_for = std::max(known.too_large_for, report.too_large_for);
     if (known.voters.empty() || report.known_at > known.known_at) {
       known = std::move(report);
     }
     known.leader = leader;
     known.bytes = bytes;
     known.shared = shared;
+    known.too_large_for = too_large_for;
   }
 }
 
@@ -162,9 +146,22 @@ std::vector<SurveyedGroup> GroupSurvey::ListHere(const std::vector<PartitionId>&
   std::vector<SurveyedGroup> reports;
   for (const PartitionId id : partitions) {
     if (std::optional<SurveyedGroup> report = ReportHere(id)) {
+      reports.push_back(*std::move(report));
+    }
+  }
+  return reports;
+}
+
+std::vector<SizedGroup> GroupSurvey::ListSizedHere(
+    const std::vector<PartitionId>& partitions) const {
+  std::vector<SizedGroup> reports;
+  for (const PartitionId id : partitions) {
+    if (std::optional<SurveyedGroup> report = ReportHere(id)) {
       report->bytes = deps_.records.SizeOf(id);
       report->shared = deps_.records.SharedSizeOf(id);
-      reports.push_back(*std::move(report));
+      reports.push_back({*std::move(report)});
+    } else if (deps_.lagging.IsTooLarge(id)) {
+      reports.push_back({SurveyedGroup{.partition = id, .too_large_for = self()}});
     }
   }
   return reports;
@@ -186,11 +183,13 @@ Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const
     next += std::ssize(piece);
     internal::Answers answers = internal::CallAll(deps_.links, others, internal::kSurveyGroups,
                                                   EncodeFields(piece), kGroupSurveyTimeout);
-    MergeReports(ListHere(piece), groups);
+    MergeSizedReports(ListSizedHere(piece), groups);
     for (auto& [node, future] : answers) {
       const Result<std::string> answer = future.get();
       if (answer) {
-        MergeReports(DecodeSizedReports(*answer), groups);
+        MergeSizedReports(
+            DecodeFields<std::vector<SizedGroup>>(*answer).value_or(std::vector<SizedGroup>()),
+            groups);
         continue;
       }
       std::erase(others, node);  // It must not cost a timeout for each piece.
@@ -199,6 +198,9 @@ Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const
       }
     }
   }
+  std::erase_if(groups, [](const auto& one) {
+    return one.second.voters.empty() && one.second.too_large_for != NodeId{};
+  });
   for (auto& [partition, group] : groups) {
     group.family = group.shared > 0 ? deps_.catalog.FindFirstOrigin(partition) : PartitionId{};
   }
@@ -287,7 +289,7 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
 void GroupSurvey::Register(RpcServer& rpc) {
   rpc.HandleFields<std::vector<PartitionId>>(
       internal::kSurveyGroups, Pool::kRemote,
-      [this](const auto& partitions, NodeId) { return EncodeSizedReports(ListHere(partitions)); });
+      [this](const auto& partitions, NodeId) { return EncodeFields(ListSizedHere(partitions)); });
   rpc.HandleFields<ChangeCursor>(
       internal::kListChangedGroups, Pool::kRemote,
       [this](const auto& cursor, NodeId) { return EncodeFields(ListChangedHere(cursor)); });

@@ -20,6 +20,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/partition/changed_groups.h"
+#include "cluster/partition/lagging_replicas.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/rpc/rpc_server.h"
 #include "consensus/conf_state.h"
@@ -37,6 +38,7 @@ struct SurveyedGroup {
   std::uint64_t bytes = 0;    // Of its largest replica. 0 if all are small.
   std::uint64_t shared = 0;   // The part of them that a node with relatives stores only once.
   PartitionId family{};       // Catalog::FindFirstOrigin(), if it shares anything.
+  NodeId too_large_for{};     // A node that has given up its copy for lack of space.
   bool leader_stays = false;  // Balancer does not move its leadership.
 
   bool HasMember(NodeId node) const {
@@ -44,6 +46,9 @@ struct SurveyedGroup {
            std::ranges::find(learners, node) != learners.end();
   }
 };
+
+// The same with all that kSurveyGroups carries. A node without a replica sends no members.
+struct SizedGroup : SurveyedGroup {};
 
 using Groups = std::map<PartitionId, SurveyedGroup>;
 
@@ -69,6 +74,7 @@ class GroupSurvey {
     const PartitionRegistry& registry;
     const Catalog& catalog;
     const Descriptors& descriptors;
+    const LaggingReplicas& lagging;
     peer::Links& links;
   };
 
@@ -98,6 +104,7 @@ class GroupSurvey {
   std::vector<NodeId> ListOthers() const;
   std::optional<SurveyedGroup> ReportHere(PartitionId partition) const;
   std::vector<SurveyedGroup> ListHere(const std::vector<PartitionId>& partitions) const;
+  std::vector<SizedGroup> ListSizedHere(const std::vector<PartitionId>& partitions) const;
   ChangedGroups ListChangedHere(const ChangeCursor& cursor) const;
   Groups AskInPieces(const std::vector<PartitionId>& ascending) const;
   std::vector<SurveyedGroup> AskEarlierRelease(NodeId node,
@@ -116,6 +123,13 @@ template <>
 struct Fields<cluster::SurveyedGroup> {
   static void Visit(auto& archive, auto& report) {
     archive(report.partition, report.voters, report.learners, report.leader, report.known_at);
+  }
+};
+template <>
+struct Fields<cluster::SizedGroup> {
+  static void Visit(auto& archive, auto& report) {
+    Fields<cluster::SurveyedGroup>::Visit(archive, report);
+    archive(report.bytes, report.shared, report.too_large_for);
   }
 };
 

@@ -212,7 +212,11 @@ bool LaggingReplicas::MustShrink(PartitionId partition) const {
 }
 
 bool LaggingReplicas::LacksSpace(PartitionId partition) const {
-  return deps_.health.FullHere() || Find(partition).too_large > deps_.guard.LastSpare();
+  return deps_.health.FullHere() || IsTooLarge(partition);
+}
+
+bool LaggingReplicas::IsTooLarge(PartitionId partition) const {
+  return Find(partition).too_large > deps_.guard.LastSpare();
 }
 
 std::size_t LaggingReplicas::CountOthersWithSpace(const std::vector<ReplicaId>& voters) const {

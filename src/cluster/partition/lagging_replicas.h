@@ -69,6 +69,8 @@ class LaggingReplicas {
   void NoteAsleep(PartitionId partition);
   // A copy of so many bytes did not fit. 0: it may fit now.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
+  // Whether it still does not.
+  bool IsTooLarge(PartitionId partition) const;
   // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
   std::uint64_t SpaceForCopy(PartitionId partition) const;
   bool MayCopy(PartitionId partition) const;

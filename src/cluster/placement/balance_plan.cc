@@ -292,7 +292,7 @@ class ReplicaPlanner {
     std::map<std::vector<NodeId>, Bundle> by_voters;
     for (const PartitionId id : table_.family(family)) {
       if (const SurveyedGroup& group = table_.groups().at(id);
-          group.learners.empty() && MayMove(group)) {
+          group.learners.empty() && group.too_large_for == NodeId{} && MayMove(group)) {
         by_voters[group.voters].push_back(&group);
       }
     }
@@ -355,7 +355,8 @@ class ReplicaPlanner {
         std::ranges::count_if(voters, [](auto& one) { return one.place->node->is_full; });
     const std::uint64_t cost = loads_.Costs(cargo, to.node->node);
     const std::uint64_t room = to.reserved + cost + (full > 0 ? kSmallBytes : 0);
-    if (!begun && room >= to.node->spare.value_or(~std::uint64_t{0})) {
+    if (group.too_large_for == to.node->node ||
+        (!begun && room >= to.node->spare.value_or(~std::uint64_t{0}))) {
       return;
     }
     const NodeLoads::Sum after{to.load.replicas + cargo.replicas(), to.load.bytes + cost};

@@ -65,7 +65,8 @@ void MovePlanner::ReconsiderAll() {
 }
 
 bool MovePlanner::HasWork() const {
-  return !planned_.empty() || !unmeasured_.empty() || all_.left > 0 || large_.left > 0;
+  return !planned_.empty() || !postponed_.empty() || !unmeasured_.empty() || all_.left > 0 ||
+         large_.left > 0;
 }
 
 std::set<PartitionId> MovePlanner::ListBegun() const {
@@ -80,10 +81,11 @@ std::set<PartitionId> MovePlanner::ListBegun() const {
 
 MovePlan MovePlanner::Plan(BalanceRound round, const ManualMoves::Moves& orders) {
   MovePlan plan;
-  const bool has_moved = !planned_.empty();
+  const bool has_moved = !planned_.empty() || !postponed_.empty();
   has_planned_ = true;
   ChooseCandidates(round);
   DropFinished(round, orders);
+  DropStalled(round);
   FollowOrders(orders, round, plan);
   for (const auto& [partition, planned] : planned_) {
     round.moving.push_back({.partition = partition, .move = planned.move});
@@ -131,6 +133,32 @@ void MovePlanner::DropFinished(const BalanceRound& round, const ManualMoves::Mov
     const std::size_t voters = round.replicas + (Votes(*group, move.to) ? 1 : 0);
     return group->voters.size() != voters || (order != orders.end() && !group->HasMember(move.to));
   });
+}
+
+// Such a move would keep a full node from all other relief. Its order runs out, and the leader then removes the learner.
+void MovePlanner::DropStalled(BalanceRound& round) {
+  constexpr int kPatience = 12;
+  const int passed = round.knows_space ? 1 : 0;
+  for (auto one = planned_.begin(); one != planned_.end();) {
+    auto& [partition, planned] = *one;
+    const SurveyedGroup& group = table_.groups().at(partition);
+    planned.unheeded += planned.has_begun && !group.HasMember(planned.move.to) ? passed : 0;
+    if (!planned.is_ordered &&
+        (planned.unheeded > kPatience || group.too_large_for == planned.move.to)) {
+      postponed_[partition] = kPatience;
+      one = planned_.erase(one);
+    } else {
+      ++one;
+    }
+  }
+  for (auto& [partition, left] : postponed_) {
+    left -= passed;
+    if (const SurveyedGroup* const group = table_.Find(partition);
+        group != nullptr && group->learners.empty()) {
+      round.staying.insert(partition);
+    }
+  }
+  std::erase_if(postponed_, [](const auto& one) { return one.second <= 0; });
 }
 
 void MovePlanner::FollowOrders(const ManualMoves::Moves& orders, BalanceRound& round,

@@ -1,7 +1,7 @@
 // MovePlanner decides which replicas move now: those that a person has ordered, and those that the balance wants
 // (balance_plan.h).
 //
-// A move that has begun continues while its nodes run, so that no copy is made in vain. An order keeps the balance away from
+// A move that has begun continues while its nodes run and its copy fits, so that no copy is made in vain. An order keeps the balance away from
 // its own group only. Each round looks at the groups that have changed, and at the next few thousand of the others. The
 // work is done when it has seen all of them without finding a move.
 //
@@ -52,6 +52,7 @@ class MovePlanner {
     MemberMove move;
     bool is_ordered = false;  // By a person.
     bool has_begun = false;
+    int unheeded = 0;  // Rounds in which the leader has not added the new replica.
   };
   // Goes round a list of groups.
   struct Scan {
@@ -60,15 +61,17 @@ class MovePlanner {
   };
 
   void DropFinished(const BalanceRound& round, const ManualMoves::Moves& orders);
+  void DropStalled(BalanceRound& round);
   void FollowOrders(const ManualMoves::Moves& orders, BalanceRound& round, MovePlan& plan);
   void ChooseCandidates(BalanceRound& round);
   void Begin(std::size_t moves_max, MovePlan& plan);
 
   GroupTable table_;
   std::map<PartitionId, Planned> planned_;
-  std::set<PartitionId> changed_;     // Since the last round.
-  std::set<PartitionId> new_;         // Since the last round that knew the free space,
-  std::set<PartitionId> unmeasured_;  // and before that one.
+  std::map<PartitionId, int> postponed_;  // For so many rounds, after their move has stalled.
+  std::set<PartitionId> changed_;         // Since the last round.
+  std::set<PartitionId> new_;             // Since the last round that knew the free space,
+  std::set<PartitionId> unmeasured_;      // and before that one.
   bool has_planned_ = false;
   Scan all_;
   Scan large_;  // They may be few among many, and matter most.

@@ -222,6 +222,28 @@ TEST(MovePlanTest, AMoveEndsWithItsTargetOrItsRepository) {
   EXPECT_FALSE(planner.HasWork());
 }
 
+TEST(MovePlanTest, AStalledMoveDoesNotKeepAFullNodeFromRelief) {
+  for (const bool has_learner : {false, true}) {
+    Groups groups;
+    AddFamily(groups, 3, 0, 1 << 30);
+    MovePlanner planner = PlannerOf(groups);
+    BalanceRound round = RoundOf(4);
+    round.nodes.front().is_full = true;
+    SurveyedGroup stalled = groups.at(planner.Plan(round, {}).beginning.at(0).partition);
+    if (has_learner) {
+      stalled.learners = {NodeId{4}};
+      stalled.too_large_for = NodeId{4};
+      planner.Update(stalled);
+    }
+    MovePlan plan;
+    for (int rounds = 0; rounds < 20 && plan.beginning.empty(); ++rounds) {
+      plan = planner.Plan(round, {});
+    }
+    EXPECT_EQ(plan.beginning.size(), 1U);
+    EXPECT_FALSE(Moves(plan).contains(stalled.partition));
+  }
+}
+
 TEST(MovePlanTest, AnOrderWaitsWhileAnotherMemberIsAway) {
   const Groups groups = {
       {kFirst, {.partition = kFirst, .voters = {NodeId{1}, NodeId{2}, NodeId{5}}}}};

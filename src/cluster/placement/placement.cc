@@ -357,8 +357,12 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                          .may_lead = may_lead,
                          .keep_up = std::move(keep_up),
                          .family = FindFamilyToFollow(partition.id())};
-  const Weights weights =
+  Weights weights =
       WeighRooms(rooms, deps_.records.SizeOf(partition.id()), FindSharedBytes(partition.id()));
+  if (state
+          .move) {  // Its planner knew the relatives on all nodes, and the copy checks the space again.
+    weights.erase(state.move->to);
+  }
   const MemberPlan plan = NotePlan(
       partition.id(), PlanGroup(state, deps_.catalog.FindName(partition.id()), nodes, weights));
   if (plan.complete) {

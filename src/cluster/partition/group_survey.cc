@@ -245,8 +245,9 @@ std::optional<std::set<PartitionId>> GroupSurvey::AskWhichChanged(Cursors& curso
   std::set<PartitionId> all;
   bool is_complete = true;
   const auto add = [&](NodeId node, const ChangedGroups& changed) {
-    cursors[node] = changed.cursor;
-    if (changed.partitions) {
+    // A node that answers for the first time may have groups that no earlier survey has reached.
+    const bool is_known = std::exchange(cursors[node], changed.cursor).run != 0;
+    if (is_known && changed.partitions) {
       all.insert(changed.partitions->begin(), changed.partitions->end());
     } else {
       is_complete = false;

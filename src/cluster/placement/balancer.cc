@@ -15,6 +15,7 @@ constexpr std::chrono::seconds kBalancerTimeout(10);
 constexpr std::chrono::seconds kRest(60);
 constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all open groups.
 constexpr std::size_t kVerifiedInOneRound = 200;
+constexpr int kWholeSurveysMax = 3;  // In a row. A start and a new node each cause one.
 
 }  // namespace
 
@@ -40,7 +41,8 @@ void Balancer::Continue() {
     const bool goes_on = MoveLeader(std::move(led)) || state_.planner.HasWork();
     state_.next_round = deps_.env.clock.Monotonic() + deps_.round;
     state_.rests_until = goes_on ? now : now + kRest;
-  } else if (has_work) {
+  } else if (has_work && state_.whole_surveys < kWholeSurveysMax) {
+    // Otherwise a node runs an earlier release, which answers each question with all its groups.
     Survey(ListMoving());
     MoveReplicas(/*is_round=*/false);
   }
@@ -83,17 +85,18 @@ void Balancer::AddNextToVerify(std::set<PartitionId>& partitions) {
 
 // This and the next two return the groups that have a leader.
 Groups Balancer::SurveyChanged() {
-  const bool is_first = state_.cursors.empty();
   const std::optional<std::set<PartitionId>> changed = deps_.survey.AskWhichChanged(state_.cursors);
   std::set<PartitionId> partitions = ListMoving();
   AddNextToVerify(partitions);
-  if (changed && !is_first) {
+  state_.whole_surveys = changed ? 0 : state_.whole_surveys + 1;
+  if (changed) {
     partitions.insert(changed->begin(), changed->end());
     return Survey(partitions);
   }
   ForgetDeleted(partitions);
+  const std::size_t known = state_.planner.groups().size();
   Groups led = Learn(deps_.survey.Ask());
-  if (is_first) {
+  if (state_.planner.groups().size() > known) {
     state_.planner.ReconsiderAll();
   }
   return led;

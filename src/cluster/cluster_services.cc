@@ -504,22 +504,25 @@ std::vector<ReplicaId> ClusterServices::ChooseFirstMembers() {
 
 // The parallel uploads of one push have the same name, and must meet on one node.
 Status ClusterServices::CheckWithinShare(const std::string& name) {
-  NodesForReplicas nodes = roles_.Sort(NodeRoles::Silent::kLeftOut);
-  const PeerTable& peers = health_.table();
-  std::erase_if(nodes.usable, [&peers](NodeId node) {
-    return peers.RankOf(node).risk != ForwardingRank::Risk::kNone ||
-           peers.FitnessOf(node) >= Fitness::kHandicapped;
+  const NodesForReplicas nodes = roles_.Sort(NodeRoles::Silent::kLeftOut);
+  const Fitness needed =
+      std::min(roles_.FitnessOf(self_), Fitness::kUnproven);  // The creator leads.
+  std::vector<NodeId> unfit = nodes.usable;
+  std::erase_if(unfit, [&](NodeId node) {
+    return health_.table().RankOf(node).risk == ForwardingRank::Risk::kNone &&
+           roles_.FitnessOf(node) <= needed;
   });
   const std::uint64_t salt =
       name.empty() ? base_.env.random.Next() : std::hash<std::string>()(name);
   const std::optional<NodeId> other =
-      creators_.ChooseOther(nodes, WeighRooms(capacity_.List(), /*bytes=*/0), salt);
+      creators_.ChooseOther(nodes, WeighRooms(capacity_.List(), /*bytes=*/0), salt, unfit);
   if (!other) {
     return Ok();
   }
-  return locator_.Elsewhere(
+  Error referred = locator_.Elsewhere(
       Error(Code::kUnavailable, "this node has more than its share of the repositories"), "",
       *other);
+  return NoLocalReplicaOf(referred) == nullptr ? Ok() : Status(std::move(referred));
 }
 
 std::vector<NodeDescription> ClusterServices::ListNodes() const {

@@ -1,5 +1,6 @@
 #include "cluster/placement/creators.h"
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -25,7 +26,8 @@ void Creators::NoteCreated(const std::vector<NodeId>& members) {
 }
 
 std::optional<NodeId> Creators::ChooseOther(const NodesForReplicas& nodes, const Weights& weights,
-                                            std::uint64_t salt) const {
+                                            std::uint64_t salt,
+                                            const std::vector<NodeId>& unfit) const {
   std::vector<NodeId> others = nodes.usable;
   std::erase(others, self_);
   if (others.size() < nodes.replicas || !nodes.zones.contains(self_)) {
@@ -39,6 +41,7 @@ std::optional<NodeId> Creators::ChooseOther(const NodesForReplicas& nodes, const
   if (zones.size() <= nodes.replicas) {  // Every zone gets a replica, however many it has.
     std::erase_if(others, [&](NodeId node) { return nodes.zones.at(node) != zone; });
   }
+  std::erase_if(others, [&unfit](NodeId node) { return std::ranges::count(unfit, node) > 0; });
   if (others.empty() || !IsAboveShare(others, weights)) {
     return std::nullopt;
   }

@@ -27,9 +27,10 @@ class Creators {
   void SetCounts(Counts counts);
   void NoteCreated(const std::vector<NodeId>& members);
 
-  // Nothing: this node. The others are those of `nodes.usable`. Requests with one salt get the same answer.
+  // Nothing: this node. The others are those of `nodes.usable` that are not `unfit`. Requests with one salt get the same answer.
   std::optional<NodeId> ChooseOther(const NodesForReplicas& nodes, const Weights& weights,
-                                    std::uint64_t salt) const;
+                                    std::uint64_t salt,
+                                    const std::vector<NodeId>& unfit = {}) const;
 
  private:
   bool IsAboveShare(const std::vector<NodeId>& others, const Weights& weights) const;

@@ -32,6 +32,9 @@
 namespace quorate::http {
 namespace {
 
+// The node that has passed this request on would have created its repository.
+constexpr std::string_view kCreatesHeader = "Quorate-Forwarded-Creates";
+
 unsigned StatusOf(TargetRefusal::Kind kind) {
   switch (kind) {
     case TargetRefusal::Kind::kMalformed:
@@ -370,8 +373,11 @@ Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
   Result<service::RepositoryHandle> found =
       co_await service::FindRepository(services, request_.name);
   if (!found && route_->runs == Runs::kAtReplicaOrNew) {
+    const bool creates =
+        services.options.create_on_push || (!exchange_.head().Find(kForwardedHeader).empty() &&
+                                            !exchange_.head().Find(kCreatesHeader).empty());
     co_return co_await service::FoundForPush(services, request_.context, request_.name,
-                                             std::move(found));
+                                             std::move(found), creates);
   }
   if (!found && IsOfGit(*route_)) {
     co_return co_await service::SuggestLetterCase(services, request_.context, request_.name,
@@ -421,6 +427,9 @@ Awaitable<Status> Dispatcher::PassOn(Error elsewhere) {
   }
   const bool is_lfs = !request_.lfs.repository.empty();
   std::vector<Header> headers = is_lfs ? ForwardedLfsClient(request_) : std::vector<Header>();
+  if (route_->runs == Runs::kAtReplicaOrNew && request_.services.options.create_on_push) {
+    headers.emplace_back(kCreatesHeader, "1");
+  }
   const bool is_write = route_->action == service::Action::kPush && !is_lfs && !IsOfGit(*route_);
   co_return co_await Forward(std::move(headers), request_.frontend, exchange_, request_.context,
                              elsewhere, send_error_, is_write);

@@ -20,7 +20,8 @@ upload() { git -C art push --quiet "${url_of[1]}/$1.git" main; }
 import() { mkdir "$1" && git clone --quiet --bare w "$1/$1.git" && quorate repo import "$1"; }
 
 test_expect_success 'five nodes are healthy' '
-  for node in 1 2 3 4 5; do start_member $node || return 1; done && quorate cluster health --wait &&
+  start_member 1 && printf "[repositories]\ncreate_on_push = false\n" >others.toml &&
+  for node in 2 3 4 5; do start_member $node --config others.toml || return 1; done && quorate cluster health --wait &&
   git init --quiet w && head -c 1500000 /dev/urandom >w/noise && git -C w add noise && test_commit w one &&
   git init --quiet art && git -C art lfs install --local && git -C art lfs track "*.psd" &&
   for file in 1 2 3 4; do head -c 300000 /dev/urandom >art/$file.psd || return 1; done && git -C art add . && test_commit art one'

@@ -34,12 +34,12 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
 Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
                                                  const RequestContext& context,
                                                  const std::string& name,
-                                                 Result<RepositoryHandle> found) {
+                                                 Result<RepositoryHandle> found,
+                                                 bool create_on_push) {
   if (found || found.error().code() != Code::kNotFound) {
     co_return found;
   }
-  if (!services.options.create_on_push ||
-      !Authorize(services.deps.node.access(), context, Action::kCreate, name)) {
+  if (!create_on_push || !Authorize(services.deps.node.access(), context, Action::kCreate, name)) {
     co_return co_await SuggestLetterCase(services, context, name, std::move(found).error());
   }
   Status is_free = co_await CheckLetterCase(services, context, name);

@@ -12,11 +12,12 @@
 namespace quorate::service {
 
 // Takes the result of FindRepository(). Returns null for a missing repository that this caller's
-// push would create. Also fails like CheckLetterCase().
+// push would create, by the setting of the node that the client has asked. Also fails like CheckLetterCase().
 Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
                                                  const RequestContext& context,
                                                  const std::string& name,
-                                                 Result<RepositoryHandle> found);
+                                                 Result<RepositoryHandle> found,
+                                                 bool create_on_push);
 
 // If the repository of a refused push is missing or looks so, adds where and how the caller can create one.
 Error AdviseOnMissing(const Services& services, const RequestContext& context,

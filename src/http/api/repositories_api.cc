@@ -140,7 +140,7 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   if (request.Allows(service::Action::kManageCluster, "")) {
     const cluster::ReplicaSize size = QUORATE_TRY(cluster::MeasureReplica(
         request.services.deps.files, repository.objects().objects_directory(), view.snapshot,
-        /*may_share=*/true));
+        /*may_share=*/!request.node().ListFamily(repository.partition()).empty()));
     json["storage"]["shared_bytes"] = size.shared;
   }
   return json;

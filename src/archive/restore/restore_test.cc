@@ -523,6 +523,7 @@ TEST_F(RestoreTest, AForkSharesOnlyABaseThatIsNewerThanThePurgesOfItsOrigin) {
   world_.clock.ahead = std::chrono::seconds(2);
   const PartitionId early = Fork("a", "early", clean)->partition();
   ArchiveAll();
+  world_.PassTo(std::chrono::hours(1));  // More than clocks may differ.
   ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
   const PartitionId late = Fork("a", "late", clean)->partition();
   ArchiveAll();

@@ -490,6 +490,23 @@ TEST_F(PurgedForkTest, AForkKeepsNoPackWithAnObjectThatItsOriginHasOnlyPruned) {
   ExpectRestored("b", clean, {secret});
 }
 
+TEST_F(PurgedForkTest, AForkKeepsNoPackWithAnObjectThatCameBackToItsOrigin) {
+  const git::ObjectId secret = Push(*Find("a"), "password", {common_});
+  ArchiveAll();
+  RewriteAndPurge("a", secret);
+  ArchiveOn(1, 1);
+  ASSERT_EQ(Push(*Find("a"), "password", {common_}), secret);
+  const std::string pack = ArchiveLastPack("a");
+  Fork("a", "b", secret);
+  ArchiveAll();
+  ASSERT_TRUE(Needs("b", pack));
+  ASSERT_TRUE(world_.Delete("a"));
+  RewriteAndPurge("b", secret);
+  ArchiveOn(2, 2);
+
+  EXPECT_FALSE(Needs("b", pack));
+}
+
 TEST_F(PurgedForkTest, ANewForkSharesNoPackThatOnlyAWrongClockDatesAfterThePurge) {
   const git::ObjectId secret = Push(*Find("a"), "password", {common_});
   const std::int64_t begun = Now();

@@ -151,8 +151,7 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
     return own;
   }
   // A proof by closure cannot be repeated once the origin has pruned a value.
-  const bool was_proven =
-      name.is_base() && QUORATE_TRY(IsCertainlyLater(name.written, purged, kPurgeMarginSeconds));
+  const bool was_proven = name.is_base() && QUORATE_TRY(IsCertainlyLater(name.written, purged));
   const bool may_keep = !own.needs.empty() && (was_proven || QUORATE_TRY(LackPurged(own.needs)));
   if (may_keep && !QUORATE_TRY(PrecedesPurgeOfOrigin(own.needs))) {
     return own;
@@ -255,18 +254,16 @@ Result<bool> ForkSharing::LackPurged(const std::vector<SharedPack>& packs) {
 Result<bool> ForkSharing::LacksPurged(const SharedPack& pack, const std::set<PartitionId>& forks) {
   const SegmentName name = NameOfPack(pack);
   const Purges of_owner = QUORATE_TRY(ReadPurges(OwnerOfPack(pack)));
-  // The origin itself trusts the time of its base without a margin.
-  const std::int64_t margin = name.is_start() ? 0 : kPurgeMarginSeconds;
   Ids unproven;
   for (const auto& [id, time] : of_owner) {
-    if (!QUORATE_TRY(IsCertainlyLater(name.written, time, margin))) {
+    if (!QUORATE_TRY(IsCertainlyLater(name.written, time))) {
       unproven.push_back(id);
     }
   }
   for (const PartitionId fork : forks) {
     for (const auto& [id, time] : QUORATE_TRY(ReadPurges(fork))) {
-      // A push may have brought it back to the owner.
-      if (!of_owner.contains(id) || ConfirmsPresence(OpenObjects(OwnerOfPack(pack)), {id}, true)) {
+      // A push may have brought it back to the owner between the two purges.
+      if (!of_owner.contains(id) || of_owner.at(id) <= time + kPurgeMarginSeconds) {
         unproven.push_back(id);
       }
     }
@@ -313,9 +310,9 @@ Result<ForkSharing::Purges> ForkSharing::ReadPurges(PartitionId partition) const
 }
 
 // In seconds. A time in the future proves nothing, and neither does one that a wrong clock has shown.
-Result<bool> ForkSharing::IsCertainlyLater(std::int64_t written, std::int64_t purged,
-                                           std::int64_t margin) const {
-  bool is_later = written > purged + margin && written <= deps_.now_unix_micros / 1'000'000;
+Result<bool> ForkSharing::IsCertainlyLater(std::int64_t written, std::int64_t purged) const {
+  bool is_later =
+      written > purged + kPurgeMarginSeconds && written <= deps_.now_unix_micros / 1'000'000;
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   QUORATE_TRY(meta.ForEachKey(kClockFaultKeys, [&](std::string_view key, std::string_view value) {
     if (const std::optional<ClockFault> fault = ParseFault(key, value)) {

@@ -68,8 +68,7 @@ class ForkSharing {
   Result<bool> LacksPurged(const SharedPack& pack, const std::set<PartitionId>& forks);
   Result<bool> LacksByClosure(const SharedPack& pack, const SegmentName& name, const Ids& purged);
   Result<Purges> ReadPurges(PartitionId partition) const;
-  Result<bool> IsCertainlyLater(std::int64_t written, std::int64_t purged,
-                                std::int64_t margin) const;
+  Result<bool> IsCertainlyLater(std::int64_t written, std::int64_t purged) const;
   objects::ObjectStore* OpenObjects(PartitionId partition);
 
   PartitionId origin() const { return deps_.stored.identity.forked_from; }

@@ -159,7 +159,7 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
   Shares found = QUORATE_TRY(FindInOrigin());
   found.shared = QUORATE_TRY(FindCommon(found.shared));
   // `repo archive` may have made the fork a full copy because one of them is damaged.
-  if (!found.shared.empty() && QUORATE_TRY(AreIntact(found.needs, own))) {
+  if (!found.shared.empty() && QUORATE_TRY(AreFit(found.needs, own))) {
     return found;
   }
   return may_keep ? std::move(own) : Shares();
@@ -216,16 +216,23 @@ Result<ForkSharing::Ids> ForkSharing::FindCommon(const Ids& tips) {
   return common;
 }
 
-// Reads those that `known` does not need.
-Result<bool> ForkSharing::AreIntact(const std::vector<SharedPack>& packs,
-                                    const Shares& known) const {
+// Reads those that `known` does not need. Each restore of the fork loads them, so an origin that has outgrown it will not do.
+Result<bool> ForkSharing::AreFit(const std::vector<SharedPack>& packs, const Shares& known) const {
+  constexpr std::uint64_t kSlackBytes = 1 << 20;
+  const std::uint64_t bytes_max =
+      2 * QUORATE_TRY(deps_.repository.objects().Measure()).bytes + kSlackBytes;
+  std::uint64_t bytes = 0;
+  const auto count = [&](std::string_view piece) {
+    bytes += piece.size();
+    return bytes > bytes_max ? Status(Error(Code::kCancelled, "the packs are too large")) : Ok();
+  };
   for (const SharedPack& pack : packs) {
     if (std::ranges::count(known.needs, pack.path, &SharedPack::path) > 0) {
       continue;
     }
-    if (const Status read = ReadPack(deps_.files, pack, [](std::string_view) { return Ok(); });
-        !read) {
-      return read.error().code() == Code::kCorruption ? Result<bool>(false) : read.error();
+    if (const Status read = ReadPack(deps_.files, pack, count); !read) {
+      return bytes > bytes_max || read.error().code() == Code::kCorruption ? Result<bool>(false)
+                                                                           : read.error();
     }
   }
   return true;

@@ -61,7 +61,7 @@ class ForkSharing {
 
   Result<Shares> FindInOrigin();
   Result<Ids> FindCommon(const Ids& tips);
-  Result<bool> AreIntact(const std::vector<SharedPack>& packs, const Shares& known) const;
+  Result<bool> AreFit(const std::vector<SharedPack>& packs, const Shares& known) const;
   Result<bool> PrecedesPurgeOfOrigin(const std::vector<SharedPack>& packs) const;
 
   Result<bool> LackPurged(const std::vector<SharedPack>& packs);

@@ -29,6 +29,7 @@ Status ListedPartitions::Update(const ArchiveFiles& files, std::int64_t now_unix
   const std::vector<ManifestFileName> names =
       QUORATE_TRY(ListRecentManifestFiles(files, now_unix_micros));
   std::set<PartitionId> found;
+  bool has_skipped = false;  // The file may be put back.
   auto name = names.rbegin();
   const auto is_in_timeline = [&] {
     return name != names.rend() && name->timeline == names.back().timeline;
@@ -36,6 +37,7 @@ Status ListedPartitions::Update(const ArchiveFiles& files, std::int64_t now_unix
   for (; is_in_timeline() && name->path() != newest_; ++name) {
     const Result<std::vector<PartitionId>> named = ReadNamedPartitions(files, *name);
     if (!named && named.error().code() == Code::kCorruption) {
+      has_skipped = true;
       continue;  // A restore goes round it, too.
     }
     QUORATE_TRY(named);
@@ -45,7 +47,7 @@ Status ListedPartitions::Update(const ArchiveFiles& files, std::int64_t now_unix
     }
   }
   const bool continues = is_in_timeline() && name->path() == newest_;
-  newest_ = names.empty() ? "" : names.back().path();
+  newest_ = names.empty() || has_skipped ? "" : names.back().path();
   const MutexLock lock(mutex_);
   if (continues) {
     listed_.merge(found);

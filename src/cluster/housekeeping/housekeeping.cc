@@ -117,8 +117,8 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
     seen.repacks_left = kErasureAttempts;
     seen.done = false;
   }
-  if (requests.drop >
-      seen.drop) {  // Joins have failed on a full disk, which this erasure may free.
+  // Joins have failed on a full disk, which this erasure may free.
+  if (requests.drop > seen.drop) {
     seen.failures = 0;
     seen.not_before = now;
   }

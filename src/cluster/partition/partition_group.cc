@@ -139,8 +139,8 @@ void Partition::FetchForLog(ReplicaId leader, const std::vector<objects::NamedPa
     fetches_again_at_ = env_.clock.Monotonic() + kPauseAfterDamage;
   }
   if (code == Code::kResourceExhausted && options_.spare_bytes) {
-    options_
-        .spare_bytes();  // The last sample still counts the removed part, and would allow no copy.
+    // Takes a new sample. The last one still counts the removed part, and would allow no copy.
+    options_.spare_bytes();
   }
   fetches_for_log_ = false;
   if (taken) {

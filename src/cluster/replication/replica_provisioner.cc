@@ -457,7 +457,11 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
        .on_piece = [this, partition](std::size_t bytes) -> Status {
          KeepPace(bytes);
          QUORATE_TRY(CheckSpace(partition));
-         return deps_.guard.CheckInNeed(bytes);  // Indexes and records have no known size.
+         Status fits = deps_.guard.CheckInNeed(bytes);  // Indexes and records have no known size.
+         if (!fits) {
+           Pause(partition);
+         }
+         return fits;
        }},
       deps_.env, *deps_.stores, deps_.data, deps_.links);
   if (!copied && copied.error().code() == Code::kCorruption) {

@@ -37,6 +37,7 @@ from queries import query_rows
 from replicas import replica_rows
 from round_trips import round_trip_rows
 from rules import rule_rows
+from scale import scale_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
 from writes import write_rows
@@ -47,13 +48,13 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn", "writes")
+         "jobs", "trips", "gitea", "churn", "writes", "scale")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea", "churn"}
+                          "trips", "gitea", "churn", "scale"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
-         "files": 1000, "commits": 1200, "job_pushes": 40, "cycles": 200}
+         "files": 1000, "commits": 1200, "job_pushes": 40, "cycles": 200, "scale": 300}
 
 def small_pushes(bench: Bench, quorate: Quorate, peer: HttpBackend) -> None:
     for server in (quorate, peer):
@@ -267,6 +268,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
     if "trips" in arguments.only:
         round_trip_rows(bench, binary, folder / "trips", servers)
+    if "scale" in arguments.only:
+        scale_rows(bench, binary, folder / "scale", servers, arguments.scale)
     if "churn" in arguments.only:
         churn_rows(bench, binary, folder / "churn", servers, arguments.cycles)
     if arguments.gitea and wanted("gitea"):
@@ -335,6 +338,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--commits", type=int, default=100_000, help="of that monorepo")
     parser.add_argument("--job-pushes", type=int, default=2000, help="pushes onto the large repository (part: jobs)")
     parser.add_argument("--cycles", type=int, default=50_000, help="repositories that are created and deleted (part: churn)")
+    parser.add_argument("--scale", type=int, default=100_000, help="repositories with a commit each (part: scale)")
     parser.add_argument("--steps", type=int, default=40, help="commits of the day, along first parents")
     parser.add_argument("--hidden-refs", type=int, default=0, help="references that the repository of the day hides, as a forge does")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to try the program: the figures mean nothing")
@@ -358,6 +362,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"--against: {arguments.against} is not a program")
     if arguments.binary and not os.access(arguments.binary, os.X_OK):
         parser.error(f"--binary: {arguments.binary} is not a program")
+    if arguments.scale < 2:
+        parser.error("--scale: fewer than 2 leave nothing to compare")
     if arguments.job_pushes < 20:
         parser.error("--job-pushes: fewer than 20 leave nothing to prune")
     return arguments

@@ -31,6 +31,7 @@ from jobs import job_rows
 from large import large_rows
 from lfs import lfs_rows
 from measure import Bench, Engine
+from million import million_rows
 from monorepo import make_monorepo
 from nodes import Cluster
 from queries import query_rows
@@ -48,9 +49,9 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn", "writes", "scale")
+         "jobs", "trips", "gitea", "churn", "writes", "scale", "million")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea", "churn", "scale"}
+                          "trips", "gitea", "churn", "scale", "million"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
@@ -270,6 +271,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         round_trip_rows(bench, binary, folder / "trips", servers)
     if "scale" in arguments.only:
         scale_rows(bench, binary, folder / "scale", servers, arguments.scale)
+    if "million" in arguments.only:
+        million_rows(bench, arguments.build / "bench", folder, 20_000 if arguments.quick else 1_000_000)
     if "churn" in arguments.only:
         churn_rows(bench, binary, folder / "churn", servers, arguments.cycles)
     if arguments.gitea and wanted("gitea"):

@@ -67,7 +67,7 @@ Status Node::Impl::TransferLeadership(PartitionId id, NodeId to) {
 
 // This node has no replica of it.
 Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
-  const ClusterDescription cluster = QUORATE_TRY(DescribeCluster());
+  const ClusterDescription cluster = QUORATE_TRY(DescribeClusterWith({kMetaPartition, id}));
   const auto partition = std::ranges::find(cluster.partitions, id, &PartitionDescription::id);
   if (partition == cluster.partitions.end()) {
     return Error(Code::kNotFound, fmt::format("there is no partition {}", id.value));

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "env/posix/hard_link.h"
@@ -21,8 +20,15 @@ bool LfsStore::needs_sharing() const {
 Status LfsStore::ShareWith(const std::vector<std::string>& relatives,
                            const std::stop_token& cancelled) {
   MutexLock lock(mutex_);
-  const std::set<Sha256Digest> ids = std::exchange(unshared_, {});
+  const std::set<Sha256Digest> ids = unshared_;
   lock.Unlock();
+  // Only at the end, because the owner keeps the store open while it needs sharing.
+  const absl::Cleanup forget = [&] {
+    const MutexLock again(mutex_);
+    for (const Sha256Digest& id : ids) {
+      unshared_.erase(id);
+    }
+  };
   for (const Sha256Digest& id : ids) {
     if (relatives.empty() || cancelled.stop_requested()) {
       break;

@@ -217,6 +217,11 @@ Status LfsStore::Copy(const NamedPack& file, const ReadLfsPiece& read) {
   const Hold hold = HoldOne(id);
   KeepFor(file);
   QUORATE_TRY(Place(*part, id));
+  if (file.entry !=
+      Lsn{}) {  // A store that was opened for a repair may close before its next sweep.
+    const MutexLock lock(mutex_);
+    unshared_.insert(id);
+  }
   return ForgetLoss(id);
 }
 

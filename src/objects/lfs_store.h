@@ -128,7 +128,7 @@ class LfsStore {
   // all files, and the later ones look only at those that have come or gone.
   Status Sweep(const LfsSweep& sweep);
 
-  // Whether Sweep() has met recorded files that ShareWith() has not seen. Does not block.
+  // Whether Sweep() or Copy() has met files that ShareWith() has not finished. Does not block.
   bool needs_sharing() const;
   // Replaces each of those by a hard link, if a store with one of these roots has it intact. It is no part of an upload,
   // whose duration would reveal the files of other repositories. After a crash or an error, a name has the old file or
@@ -183,7 +183,7 @@ class LfsStore {
   mutable Mutex mutex_;  // Also held while a file is removed.
   bool listed_ QUORATE_GUARDED_BY(mutex_) = false;
   std::map<Sha256Digest, Watch> watched_ QUORATE_GUARDED_BY(mutex_);
-  std::set<Sha256Digest> unshared_ QUORATE_GUARDED_BY(mutex_);  // At most all recorded files.
+  std::set<Sha256Digest> unshared_ QUORATE_GUARDED_BY(mutex_);  // At most all its files.
   std::multimap<Sha256Digest, std::string> arriving_ QUORATE_GUARDED_BY(mutex_);  // Paths.
   std::map<Sha256Digest, Unfinished> unfinished_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -148,7 +148,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Result<objects::RepackReport> RepackObjects(RepackOptions options);
   Result<objects::RepackNeed> NeedsRepack();
   // Whether the replica should stay open for Housekeeping: a repack runs, a job waits, or Housekeeping has not seen the last
-  // request or removal yet.
+  // request or removal yet. The same while ShareLfsFiles() has work.
   bool awaits_upkeep() const;
   void RequestUpkeep() { ++upkeep_requests_; }
   // For Housekeeping, which passes each result of the first to the second.

@@ -4,6 +4,7 @@
 
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_times.h"
+#include "objects/lfs_store.h"
 
 namespace quorate::cluster {
 namespace {
@@ -46,7 +47,9 @@ void Partition::RecordRepackTried() {
 // The answer is read last, because AnswerUpkeepRequests() writes it first.
 bool Partition::awaits_upkeep() const {
   const UpkeepRequests requests = upkeep_requests();
-  return repacking_ || requests.is_new || requests.drop > drop_seen_.load() || stays_for_upkeep_;
+  const bool shares = objects_ != nullptr && objects_->lfs().needs_sharing();
+  return shares || repacking_ || requests.is_new || requests.drop > drop_seen_.load() ||
+         stays_for_upkeep_;
 }
 
 Partition::UpkeepRequests Partition::upkeep_requests() const {

@@ -101,6 +101,25 @@ TEST_F(ClusterBalanceTest, TheForecastCountsAFamilyOnceOnEachNode) {
       [&] { return admin().ForecastRoom(NodeId{3}, 0)->unknown_nodes == std::vector{NodeId{4}}; }));
 }
 
+// The leader takes the repository for empty, and chooses the only free node.
+TEST_F(ClusterBalanceTest, AReplicaThatDoesNotFitGoesToAnotherNode) {
+  Replicate("a");
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  StartWithRoom(3, 100);
+  ASSERT_TRUE(Eventually([&] { return LoadOf(3).replicas_can_move; }));
+  ASSERT_TRUE(admin().RemoveNode(NodeId{3}));
+  EXPECT_TRUE(Eventually([&] {
+    return std::ranges::any_of(LoadOf(3).waits_for, [](const RemovalWait& wait) {
+      return wait.reason.starts_with("no other node has room");
+    });
+  }));
+
+  World& fifth = Start(4);
+  EXPECT_TRUE(Eventually([&] {
+    return VotersOfLast(fifth) == std::vector{NodeId{1}, NodeId{2}, NodeId{5}};
+  }));
+}
+
 TEST_F(ClusterBalanceTest, ReadsGoToAllReplicasAndWritesToOne) {
   Replicate("a");
   World& fourth = Start(3);

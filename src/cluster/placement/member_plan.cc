@@ -210,6 +210,13 @@ class Planner {
     if (!unwanted_learners_.empty()) {
       return Change({{consensus::ConfChangeKind::kRemove, unwanted_learners_.front()}});
     }
+    // Several groups may have chosen the same room.
+    const auto stuck = std::ranges::find_if(good_learners_, [this](ReplicaId learner) {
+      return Has(group_.without_room, learner) && !MayVote(learner);
+    });
+    if (stuck != good_learners_.end() && FreeNode()) {
+      return Change({{consensus::ConfChangeKind::kRemove, *stuck}});
+    }
     // The catalog is on every node, however many of its members are away.
     if (const std::optional<NodeId> free = FreeNode();
         free && (meta_ || members_ > GoodMembers())) {
@@ -290,6 +297,9 @@ class Planner {
     if (late == members.end()) {
       return {};
     }
+    if (Has(group_.without_room, *late)) {
+      return WaitForRoom();
+    }
     return {.waits_for =
                 fmt::format("the replica on node {} {}", NodeOf(*late).value,
                             Has(nodes_.usable, *late)
@@ -303,7 +313,8 @@ class Planner {
       const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
       const auto weight = weights_.find(node);
       const bool fits = meta_ || weight == weights_.end() || weight->second > 0;
-      return !fits || std::ranges::any_of(good_voters_, lives_there) ||
+      return !fits || std::ranges::count(group_.without_room, node) > 0 ||
+             std::ranges::any_of(good_voters_, lives_there) ||
              std::ranges::any_of(good_learners_, lives_there);
     });
     SortByRank(free, SaltOf(group_), weights_);

@@ -103,6 +103,7 @@ struct GroupState {
       keep_up{};  // Learners that may vote without the whole log (learner_rounds.h).
   // Groups with the same one prefer the same free nodes, so that they can share their files there.
   PartitionId family{};
+  std::vector<NodeId> without_room{};  // They have refused their copies a short while ago.
 };
 
 struct MemberPlan {

@@ -314,7 +314,10 @@ Result<RoomForecast> NodeCommands::ForecastRoom(NodeId without, std::size_t repl
 
   const std::size_t repositories = deps_.catalog.size();
   const std::size_t unfinished = deps_.catalog.ListUnfinished().size();
-  const Groups groups = deps_.survey.Ask();
+  Groups groups = deps_.survey.Ask();
+  for (auto& [partition, group] : groups) {
+    std::erase(group.learners, group.too_large_for);
+  }
   deps_.capacity.Refresh();
   NodeSpaceMap rooms = deps_.capacity.List();
   NodeSpaceMap targets;

@@ -164,6 +164,7 @@ void Placement::ForgetDeleted() {
   const MutexLock lock(mutex_);
   std::erase_if(complete_, is_deleted);
   std::erase_if(moves_, [now](const auto& one) { return one.second.until <= now; });
+  std::erase_if(no_room_, [now](const auto& one) { return one.second <= now; });
   std::erase_if(deleted_, is_of_deleted);
   std::erase_if(asked_, is_of_deleted);
   std::erase_if(waits_, is_of_deleted);
@@ -356,7 +357,8 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
                          .move = FindMove(partition.id()),
                          .may_lead = may_lead,
                          .keep_up = std::move(keep_up),
-                         .family = FindFamilyToFollow(partition.id())};
+                         .family = FindFamilyToFollow(partition.id()),
+                         .without_room = ListWithoutRoom(partition.id())};
   Weights weights =
       WeighRooms(rooms, deps_.records.SizeOf(partition.id()), FindSharedBytes(partition.id()));
   if (state
@@ -370,6 +372,25 @@ bool Placement::PlaceMembersOf(Partition& partition, const NodesForReplicas& nod
   }
   NoteWait(partition.id(), TakeStep(partition, state, plan, nodes));
   return plan.change || plan.hand_over;
+}
+
+// The node repeats this with each message of the leader.
+void Placement::NoteNoRoom(PartitionId partition, NodeId node) {
+  constexpr std::chrono::seconds kNoRoomFor(20);  // By then NodeCapacity has asked it again.
+  const MutexLock lock(mutex_);
+  no_room_[{partition, node}] = deps_.env.clock.Monotonic() + kNoRoomFor;
+}
+
+std::vector<NodeId> Placement::ListWithoutRoom(PartitionId partition) const {
+  std::vector<NodeId> nodes;
+  const MutexLock lock(mutex_);
+  for (auto one = no_room_.lower_bound({partition, NodeId{}});
+       one != no_room_.end() && one->first.first == partition; ++one) {
+    if (one->second > deps_.env.clock.Monotonic()) {
+      nodes.push_back(one->first.second);
+    }
+  }
+  return nodes;
 }
 
 PartitionId Placement::FindFamilyToFollow(PartitionId partition) const {
@@ -519,6 +540,11 @@ void Placement::Register(RpcServer& rpc) {
                                                    if (NodeOf(gone.replica) == from) {
                                                      ReplaceDeleted(gone.partition, gone.replica);
                                                    }
+                                                   return std::string();
+                                                 });
+  rpc.HandleFields<internal::DropReplicaRequest>(internal::kNoRoomForReplica, Pool::kRemote,
+                                                 [this](const auto& refused, NodeId from) {
+                                                   NoteNoRoom(refused.partition, from);
                                                    return std::string();
                                                  });
   rpc.HandleFields<internal::MoveReplicaRequest>(

@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -110,6 +111,8 @@ class Placement {
   // Returns whether a change is under way.
   bool PlaceMembersOf(Partition& partition, const NodesForReplicas& nodes,
                       const std::vector<NodeId>& may_lead, const NodeSpaceMap& rooms);
+  void NoteNoRoom(PartitionId partition, NodeId node);
+  std::vector<NodeId> ListWithoutRoom(PartitionId partition) const;
   PartitionId FindFamilyToFollow(PartitionId partition) const;
   std::map<NodeId, std::uint64_t> FindSharedBytes(PartitionId partition) const;
   // Returns what the group waits for.
@@ -139,6 +142,9 @@ class Placement {
   std::map<PartitionId, Feed> feeds_ QUORATE_GUARDED_BY(mutex_);  // Never kNothing.
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> waits_ QUORATE_GUARDED_BY(mutex_);
+  // Until then a node counts as too small for a replica.
+  std::map<std::pair<PartitionId, NodeId>, std::chrono::nanoseconds> no_room_
+      QUORATE_GUARDED_BY(mutex_);
   // Replicas that their nodes have deleted.
   std::map<PartitionId, ReplicaId> deleted_ QUORATE_GUARDED_BY(mutex_);
   // The replicas that were last asked to take over groups that are still led here.

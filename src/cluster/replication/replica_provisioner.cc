@@ -31,6 +31,13 @@ constexpr std::size_t kPieceBytes = 1 << 20;
 constexpr std::size_t kFamilySearchedMax = 500;
 constexpr std::size_t kRelativesUsedMax = 8;
 
+void NotifySender(peer::Links& links, std::string_view method, const raft::Message& message) {
+  links.Call(NodeOf(message.from), peer::Channel::kCalls, std::string(method),
+             EncodeFields(internal::DropReplicaRequest{.partition = message.partition,
+                                                       .replica = message.to}),
+             kGoneNoticeTimeout, [](const Result<std::string>&) {});
+}
+
 // A person may need what is set aside.
 void FlushForSettingAside(const PartitionRegistry& registry, PartitionId partition) {
   if (const std::shared_ptr<Partition> open = registry.Find(partition); open != nullptr) {
@@ -115,10 +122,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const auto removed = logs.FindTombstone(number);
   if (!stored && removed && *removed && **removed == replica) {
     // It may not come back, because it has forgotten its votes.
-    deps_.links.Call(
-        NodeOf(from), peer::Channel::kCalls, std::string(internal::kReplicaIsGone),
-        EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
-        kGoneNoticeTimeout, [](const Result<std::string>&) {});
+    NotifySender(deps_.links, internal::kReplicaIsGone, message);
     return nullptr;
   }
   if ((!stored && stored.error().code() != Code::kNotFound) || !removed ||
@@ -133,6 +137,9 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
       }
     });
     return nullptr;
+  }
+  if (!deps_.lagging.MayCopy(partition)) {
+    NotifySender(deps_.links, internal::kNoRoomForReplica, message);
   }
   return [this, partition, replica, from] {
     if (TakeTurnOfFamily(partition, NodeOf(from))) {

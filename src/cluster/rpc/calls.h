@@ -268,6 +268,10 @@ inline constexpr std::string_view kAmIRemoved = "am-i-removed/1";
 // still, it gets another one. The request is a DropReplicaRequest; answered with nothing.
 inline constexpr std::string_view kReplicaIsGone = "replica-is-gone/1";
 
+// To the leader of a group, from a node that has no room for the replica that it should copy. The request is a
+// DropReplicaRequest; answered with nothing. Releases up to 0.3.0 do not know it.
+inline constexpr std::string_view kNoRoomForReplica = "no-room-for-replica/1";
+
 // What the node knows of the groups that have a replica there. Answer: SurveyedGroups (group_survey.h).
 inline constexpr std::string_view kListGroups = "list-groups/1";
 

@@ -91,6 +91,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"mend-lfs-files/1", kRepairLfsFiles},
       {"move-leader/1", kMoveLeader},
       {"move-replica/1", kMoveReplica},
+      {"no-room-for-replica/1", kNoRoomForReplica},
       {"offer-lfs-files/1", kOfferLfsFiles},
       {"open-checkpoint/2", kOpenCheckpoint},
       {"overrule/1", kOverrule},

@@ -52,7 +52,13 @@ bool Balancer::NoteChanges() {
   const auto update = [](auto& known, auto present) {
     return std::exchange(known, present) != present;
   };
-  const bool nodes = update(state_.nodes, deps_.roles.ListToBalance());
+  // A node that has just joined would pass for one with a disk without limit.
+  std::vector<BalancedNode> heard = deps_.roles.ListToBalance();
+  const NodeSpaceMap rooms = deps_.capacity.List();
+  if (std::erase_if(heard, [&rooms](const auto& one) { return !rooms.contains(one.node); }) > 0) {
+    deps_.capacity.AskOthers();
+  }
+  const bool nodes = update(state_.nodes, std::move(heard));
   const bool orders = update(state_.orders, deps_.orders.List());
   const bool replicas = update(state_.replicas, deps_.roles.replicas());
   return nodes || orders || replicas;

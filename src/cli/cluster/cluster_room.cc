@@ -42,7 +42,17 @@ std::string DescribeMissingRoom(const Json& room) {
 }  // namespace
 
 Status CheckRoom(ApiClient& client, const RoomQuestion& question) {
-  const Json room = QUORATE_TRY(FetchRoom(client, question));
+  const Result<Json> answer = FetchRoom(client, question);
+  // Without a question, only a missing route is not found.
+  if (!answer && answer.error().code() == Code::kNotFound &&
+      !Ask(client, "GET", "/api/v1/cluster/room")) {
+    return Error(Code::kUnavailable,
+                 "the node that was asked runs an earlier release, which cannot estimate this");
+  }
+  if (!answer) {
+    return answer.error();
+  }
+  const Json& room = *answer;
   if (const std::string missing = DescribeMissingRoom(room); !missing.empty()) {
     return Error(Code::kResourceExhausted, missing);
   }
@@ -56,8 +66,10 @@ Status CheckRoom(ApiClient& client, const RoomQuestion& question) {
                  fmt::format("cannot tell whether the data fits: no replica of {} answers",
                              Quantity(unknown, "repository", "repositories")));
   }
-  Print("the data fits: the new replicas need about {}, not counting repositories below 1 MiB\n",
-        ReadableSize(room.value("bytes", std::uint64_t{0})));
+  Print(
+      "the data fits: the new replicas need about {}, not counting repositories below 1 MiB and "
+      "the pushes of the last minute\n",
+      ReadableSize(room.value("bytes", std::uint64_t{0})));
   return Ok();
 }
 

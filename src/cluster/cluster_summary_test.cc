@@ -41,7 +41,7 @@ PartitionVerdicts VerdictsOf(const std::vector<PartitionDescription>& partitions
 }
 
 class ClusterSummaryTest : public ClusterTest {
- protected:
+ public:
   static constexpr std::size_t kNodeCount = 5;
 
   ClusterSummaryTest() {
@@ -70,6 +70,7 @@ class ClusterSummaryTest : public ClusterTest {
     }
   }
 
+ protected:
   std::string_view Observe(const std::string& node, std::string_view method,
                            const std::string& request) {
     if (method == internal::kDescribeGroups) {

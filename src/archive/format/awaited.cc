@@ -88,22 +88,34 @@ FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
   return read ? *read : FirstChanges{.may_exist = true};
 }
 
-Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
-                     const std::vector<PartitionId>& lagging, const std::stop_token& cancelled) {
+Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_view archive,
+                                               std::int64_t now_unix_micros,
+                                               const std::vector<PartitionId>& lagging,
+                                               const std::stop_token& cancelled) {
   const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
   KeyValues values = node.meta().status().leading
                          ? QUORATE_TRY(FindObsoleteAwaited(node, meta, archive))
                          : KeyValues();
+  const std::string cluster = HexEncode(node.cluster_id());
+  std::vector<PartitionId> recorded;
   for (std::size_t i = 0; i < lagging.size() && values.size() < kAwaitedAtOnce; ++i) {
     const std::string key = AwaitedKeyOf(lagging[i]);
-    if (QUORATE_TRY(FindPosition(meta, lagging[i], archive)) || QUORATE_TRY(meta.FindKey(key))) {
+    if (QUORATE_TRY(FindPosition(meta, lagging[i], archive))) {
+      recorded.push_back(lagging[i]);
+      continue;
+    }
+    if (const auto text = QUORATE_TRY(meta.FindKey(key))) {
+      if (Awaited::Decode(*text).value_or(Awaited()).cluster == cluster) {
+        recorded.push_back(lagging[i]);
+      }
       continue;
     }
     if (const auto overdue = FindFirstChanges(node, lagging[i], now_unix_micros).overdue) {
       values[key] = overdue->Encode();
     }
   }
-  return values.empty() ? Ok() : CommitKeys(node.meta(), values, cancelled);
+  QUORATE_TRY(values.empty() ? Ok() : CommitKeys(node.meta(), values, cancelled));
+  return recorded;
 }
 
 }  // namespace quorate::archive

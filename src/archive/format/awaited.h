@@ -46,7 +46,10 @@ FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
                               std::int64_t now_unix_micros);
 
 // Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
-Status RecordAwaited(cluster::Node& node, std::string_view archive, std::int64_t now_unix_micros,
-                     const std::vector<PartitionId>& lagging, const std::stop_token& cancelled);
+// Returns those that had a position, or a key that stays, before the call.
+Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_view archive,
+                                               std::int64_t now_unix_micros,
+                                               const std::vector<PartitionId>& lagging,
+                                               const std::stop_token& cancelled);
 
 }  // namespace quorate::archive

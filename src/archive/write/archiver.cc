@@ -223,13 +223,24 @@ void Archiver::MeasureLed() {
 
 // `repo archive` may have begun a timeline through any node. No restore reads what is added to the former one.
 Status Archiver::NoticeTimelines() {
+  if (position_watch_ == nullptr) {
+    position_watch_ = deps_.node.key_watches().Watch(
+        [](std::string_view key) { return key.starts_with(kPositionKeys); });
+  }
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const std::optional<cluster::KeyDifferences> news = position_watch_->AdvanceTo(meta.lsn());
   const std::string archive = identity_.id();
   const MutexLock lock(mutex_);
   for (auto& [partition, entry] : entries_) {
-    const auto position = entry.timeline == 0 || entry.running
-                              ? std::nullopt
-                              : QUORATE_TRY(FindPosition(meta, partition, archive));
+    entry.fits_position =
+        entry.fits_position && news && (news->empty() || !news->contains(PositionKeyOf(partition)));
+  }
+  for (auto& [partition, entry] : entries_) {
+    if (entry.timeline == 0 || entry.running || entry.fits_position) {
+      continue;
+    }
+    const auto position = QUORATE_TRY(FindPosition(meta, partition, archive));
+    entry.fits_position = true;
     if (position && position->segment.timeline > entry.timeline &&
         position->segment.timeline != entry.timeline_noticed) {
       entry.timeline_noticed = position->segment.timeline;
@@ -489,15 +500,25 @@ Status Archiver::RecordOverdue() {
   if (!usable_ || !HasManifests() || !deps_.node.CheckContact()) {
     return Ok();
   }
+  constexpr std::int64_t kRecordedSeconds = 60;
+  const std::int64_t now = Now();
   std::vector<PartitionId> lagging;
   MutexLock lock(mutex_);
   for (const auto& [partition, entry] : entries_) {
-    if (entry.lag.oldest) {
+    if (entry.lag.oldest && entry.recorded_until <= now) {
       lagging.push_back(partition);
     }
   }
   lock.Unlock();
-  return RecordAwaited(deps_.node, identity_.id(), WallMicros(), lagging, cancelled_.get_token());
+  const std::vector<PartitionId> recorded = QUORATE_TRY(
+      RecordAwaited(deps_.node, identity_.id(), WallMicros(), lagging, cancelled_.get_token()));
+  lock.Lock();
+  for (const PartitionId partition : recorded) {
+    if (const auto found = entries_.find(partition); found != entries_.end()) {
+      found->second.recorded_until = now + kRecordedSeconds;
+    }
+  }
+  return Ok();
 }
 
 void Archiver::BeginExpiry() {

@@ -105,12 +105,14 @@ class Archiver {
     std::int64_t wakes_at = 0;         // Until then the former leader's node may archive it.
     std::int64_t recheck_at = 0;       // It becomes due again; 0: it does not.
     std::int64_t housekeeping_at = 0;  // Not before.
-    std::int64_t origin_until =
-        0;  // Its base waits so long for that of its origin; 0: it does not.
+    // Its base waits so long for that of its origin; 0: it does not.
+    std::int64_t origin_until = 0;
+    std::int64_t recorded_until = 0;                  // RecordAwaited() need not look at it before.
     std::shared_ptr<ArchivedState> archived_state{};  // The worker that runs owns it.
     std::uint32_t timeline = 0;                       // Of `archived_state`; 0: there is none.
     std::uint32_t timeline_noticed = 0;
-    Term term{};  // In which it was compared.
+    bool fits_position = false;  // Neither has changed since they were compared.
+    Term term{};                 // In which it was compared.
     std::string failure{};
   };
   enum class Next : std::uint8_t { kNothing, kAtOnce, kLater };
@@ -213,6 +215,7 @@ class Archiver {
   std::optional<std::int64_t> swept_at_;
   bool swept_with_manifests_ = false;
   bool is_first_sweep_ = true;
+  std::shared_ptr<cluster::KeyWatch> position_watch_;
   std::shared_ptr<cluster::KeyWatch> renewal_watch_;
   Renewals renewals_;
 

@@ -107,6 +107,7 @@ void Archiver::FinishWork(PartitionId partition, const Entry& work, const Result
       next ? work.archived_state
            : nullptr;  // After a failure, the archive may have more than is known.
   entry.timeline = entry.archived_state == nullptr ? 0 : entry.archived_state->timeline();
+  entry.fits_position = false;
   entry.name = work.name;
   entry.term = work.term;
   entry.lag = work.lag;

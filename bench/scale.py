@@ -23,6 +23,7 @@ FEW = 1000
 CONNECTIONS = 12
 PROGRESS_EVERY = 1000
 RATIO_MAX = 3
+LAG_SECONDS_MAX = 5
 WAIT_SECONDS = 3600
 
 # By name: the value, its unit, and whether its ratio has a target.
@@ -92,6 +93,10 @@ class Scale:
         time.sleep(2)  # The lag is in whole seconds.
         wait_until(is_archived, "the archive has everything", WAIT_SECONDS, interval=3)
 
+    def archive_keeps_up(self) -> bool:
+        """Otherwise repositories fall asleep before they are archived, and must be opened again."""
+        return int(json.loads(self.get("/api/v1/cluster?summary=true"))["archive"]["behind_seconds"]) <= LAG_SECONDS_MAX
+
     def grow(self, count: int) -> float:
         """Returns the processor seconds of the nodes for each new repository, until it is archived."""
         first, began, used = self.count, time.monotonic(), self.cluster.cpu_seconds()
@@ -99,6 +104,7 @@ class Scale:
             while self.count < count:
                 end, before = min(self.count + PROGRESS_EVERY, count), self.cluster.cpu_seconds()
                 repeated = sum(pool.map(self.create, [range(self.count + i, end, CONNECTIONS) for i in range(CONNECTIONS)]))
+                wait_until(self.archive_keeps_up, "the archive keeps up", WAIT_SECONDS, interval=1)
                 each = (self.cluster.cpu_seconds() - before) / (end - self.count)
                 progress = f"{end} repositories after {time.monotonic() - began:.0f} s"
                 print(f"{progress}: {1000 * each:.1f} ms of processor time each, {repeated} pushes repeated", file=sys.stderr)

@@ -20,6 +20,7 @@
 #include "env/testing/temporary_folder.h"
 #include "git/testing/pack_builder.h"
 #include "txn/blocking.h"
+#include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
 namespace {

@@ -15,7 +15,8 @@ constexpr std::chrono::seconds kBalancerTimeout(10);
 constexpr std::chrono::seconds kRest(60);
 constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all open groups.
 constexpr std::size_t kVerifiedInOneRound = 200;
-constexpr int kWholeSurveysMax = 3;  // In a row. A start and a new node each cause one.
+constexpr std::size_t kCatalogMovesUpTo = 100;  // Repositories.
+constexpr int kWholeSurveysMax = 3;             // In a row. A start and a new node each cause one.
 
 }  // namespace
 
@@ -176,6 +177,11 @@ bool Balancer::MoveLeader(Groups groups) {
   for (auto& [partition, group] : groups) {
     group.leader_stays =
         deps_.chosen.IsChosen(partition, group.leader) || state_.planner.IsPlanned(partition);
+  }
+  // A new leader of the catalog surveys all groups, and writes a full manifest.
+  if (const auto meta = groups.find(kMetaPartition);
+      meta != groups.end() && deps_.catalog.size() > kCatalogMovesUpTo) {
+    meta->second.leader_stays = true;
   }
   bool wanted = false;
   for (int attempt = 0; attempt < kLeaderAttempts; ++attempt) {

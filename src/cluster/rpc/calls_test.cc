@@ -356,6 +356,7 @@ TEST(CallBytesTest, Surveys) {
       SizedGroup{
           {.partition = PartitionId{2}, .bytes = 3, .shared = 4, .too_large_for = NodeId{5}}},
       "02 00 00 00 00 03 04 05");
+  Pin(ChangeCursor{.run = 2, .seen = 3}, "02 03");
   Pin(ChangedGroups{{.run = 2, .seen = 3}, std::set{PartitionId{4}}}, "02 03 01 01 04");
   Pin(NodeSpace{.held = 2, .spare = 3}, "02 01 03");
   Pin(HealthReport{.wall = 2, .ahead = -2, .slow_log = true}, "02 fe ff*8 01 01 00");

@@ -38,6 +38,7 @@ class RehearserTest : public OneRepositoryFixture {
   }
   // With a new Rehearser, as after a restart, until nothing is due.
   TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
+    EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));  // A start applies the log.
     world_.clock.ahead = days(day);
     world_.wall.Start(std::nullopt, false);
     const auto counted = [this](const TrialRequest& request) {

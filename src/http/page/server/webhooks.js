@@ -6,9 +6,8 @@ const kWebhookChecks = 50;
 
 // The repositories that have a webhook, or a script for post-receive.
 async function followedRepositories() {
-  const [{webhooks}, {hooks}] = await Promise.all([ask('webhooks'), ask('hooks')]);
+  const [{webhooks}, {hooks}, {repositories}] = await Promise.all([ask('webhooks'), ask('hooks'), ask('repositories')]);
   const targets = [...webhooks, ...hooks.filter(({event}) => event === 'post-receive')];
-  const repositories = targets.length === 0 ? [] : (await ask('repositories')).repositories;
   return repositories.map(({name}) => name).filter((name) => targets.some(({scope}) => scopeCovers(scope, name)));
 }
 

@@ -28,12 +28,7 @@ namespace {
 using Found = Result<std::optional<ObjectId>>;
 using Wanted = std::optional<ObjectType>;
 
-// In a fork that still has objects of its origin, an id counts only if a reference reaches it.
-Result<bool> MayBeNamed(Repo& repo, const ObjectId& id) {
-  if (!repo.host().HasInheritedObjects() || id == repo.empty_tree()) {
-    return true;
-  }
-  const bool is_commit = QUORATE_TRY(repo.ReadInfo(id)).type == ObjectType::kCommit;
+Result<bool> IsReachedByRef(Repo& repo, const ObjectId& id, bool is_commit) {
   Reachability reachability(repo, id);
   bool reached = false;
   QUORATE_TRY(UntilEnough(repo.host().ForEachRef("", "", [&](const Ref& ref) -> Status {
@@ -41,6 +36,21 @@ Result<bool> MayBeNamed(Repo& repo, const ObjectId& id) {
     reached = ref.id == id || (is_commit && tip && QUORATE_TRY(reachability.IsDescendant(*tip)));
     return reached ? Enough() : Ok();
   })));
+  return reached;
+}
+
+// Whether the object exists. In a fork that still has objects of its origin, a reference must reach it too.
+Result<bool> MayBeNamed(Repo& repo, const ObjectId& id) {
+  // Those objects can be removed at any moment. One that was found before that must not pass for the fork's own.
+  const bool may_be_inherited = repo.host().HasInheritedObjects() && id != repo.empty_tree();
+  const std::optional<ObjectInfo> info = QUORATE_TRY(repo.FindInfo(id));
+  if (!info || !may_be_inherited) {
+    return info.has_value();
+  }
+  Result<bool> reached = IsReachedByRef(repo, id, info->type == ObjectType::kCommit);
+  if (!reached && !QUORATE_TRY(repo.FindInfo(id))) {
+    return false;
+  }
   return reached;
 }
 
@@ -74,8 +84,7 @@ Found Expand(Repo& repo, std::string_view digits, Wanted wanted) {
 
 Found ResolveName(Repo& repo, std::string_view name, Wanted wanted) {
   if (const auto id = ObjectId::FromHex(repo.format(), name)) {
-    return QUORATE_TRY(repo.FindInfo(*id)) && QUORATE_TRY(MayBeNamed(repo, *id)) ? id
-                                                                                 : std::nullopt;
+    return QUORATE_TRY(MayBeNamed(repo, *id)) ? id : std::nullopt;
   }
   if (const std::optional<Ref> ref = QUORATE_TRY(FindRefNamed(repo, name))) {
     return std::optional(ref->id);

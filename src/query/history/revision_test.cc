@@ -52,6 +52,21 @@ TEST(RevisionTest, ResolvesNamesLikeGit) {
   });
 }
 
+TEST(RevisionTest, AnInheritedCommitIsUnknownWheneverItIsRemoved) {
+  const std::string stream = CommitOfFiles({{"a", "public"}}) +
+                             "commit refs/heads/hidden\ncommitter C <c@example.com> 2 +0000\ndata "
+                             "0\nfrom refs/heads/main\n";
+  for (const std::size_t digits : {40U, 8U}) {
+    for (int lookups = 1; lookups < 6; ++lookups) {
+      TestRepo test(stream);
+      const std::string name = test.Branch("hidden").ToHex().substr(0, digits);
+      test.Inherit("hidden", lookups);
+      const Result<std::optional<ObjectId>> found = Resolve(test.repo(), name);
+      EXPECT_TRUE(found && !*found) << name << " after " << lookups << " lookups";
+    }
+  }
+}
+
 TEST(RevisionTest, AnAbbreviationOfTwoObjectsNamesNothing) {
   // The ids of both blobs begin with 6bb2f.
   TestRepo test(CommitOfFiles({{"a", "195\n"}, {"b", "389\n"}}));

@@ -68,6 +68,19 @@ void TestRepo::WriteGraph(const std::string& revision, Strings options) {
   }
 }
 
+void TestRepo::Inherit(const std::string& branch, int lookups) {
+  inherited_ = Branch(branch);
+  lookups_left_ = lookups;
+  refs_.erase("refs/heads/" + branch);
+}
+
+void TestRepo::CountLookup() {
+  if (inherited_ && --lookups_left_ == 0) {
+    objects_.erase(*inherited_);
+    inherited_.reset();
+  }
+}
+
 Result<std::optional<Ref>> TestRepo::FindRef(std::string_view name) {
   const auto found = refs_.find(name == "HEAD" ? "refs/heads/main" : name);
   return found == refs_.end() ? std::nullopt : std::optional(found->second);
@@ -107,9 +120,14 @@ Result<ObjectId> TestRepo::Write(ObjectType type, std::string content) {
 }
 
 Status TestRepo::ForEachId(const ObjectId& first, std::size_t bytes, const VisitId& visit) {
+  std::vector<ObjectId> ids;  // A visit may remove an inherited object.
   for (const auto& [id, object] : objects_) {
-    QUORATE_TRY(id >= first && id.raw().starts_with(first.raw().substr(0, bytes)) ? visit(id)
-                                                                                  : Ok());
+    if (id >= first && id.raw().starts_with(first.raw().substr(0, bytes))) {
+      ids.push_back(id);
+    }
+  }
+  for (const ObjectId& id : ids) {
+    QUORATE_TRY(visit(id));
   }
   return Ok();
 }

@@ -37,6 +37,9 @@ class TestRepo final : private Host, private objects::QuerySource {
   }
   // Has `git commit-graph write OPTIONS...` add a revision to a chain. Queries then use its changed-path filters.
   void WriteGraph(const std::string& revision, Strings options);
+  // Makes it a new fork with the objects of this branch, but without the branch. Its newest commit is removed after
+  // `lookups` more lookups of any object.
+  void Inherit(const std::string& branch, int lookups);
   // How many processes the queries have started.
   int processes() const { return processes_; }
   // How many objects they have read.
@@ -44,6 +47,7 @@ class TestRepo final : private Host, private objects::QuerySource {
 
  private:
   void Load();
+  void CountLookup();
 
   Result<std::optional<Ref>> FindRef(std::string_view name) override;
   Status ForEachRef(std::string_view prefix, std::string_view first,
@@ -51,7 +55,7 @@ class TestRepo final : private Host, private objects::QuerySource {
   Result<std::string> HeadTarget() override { return std::string("refs/heads/main"); }
   Result<std::optional<ObjectId>> RecentHead() override { return std::optional(Branch("main")); }
   Result<bool> CatchUp() override { return false; }
-  bool HasInheritedObjects() override { return false; }
+  bool HasInheritedObjects() override { return inherited_.has_value(); }
   std::string ObjectsKey() override { return ""; }
   Result<std::optional<std::string>> SnapshotKey() override { return std::optional(std::string()); }
   Result<GitOutcome> RunGit(const GitCommand& command, const Sink& output) override;
@@ -59,10 +63,13 @@ class TestRepo final : private Host, private objects::QuerySource {
 
   Result<std::optional<objects::SharedObject>> Find(const ObjectId& id,
                                                     std::uint64_t size_max) override {
+    CountLookup();
     return source_.Find(id, size_max);
   }
   Result<std::optional<objects::internal::ObjectHead>> FindHead(const ObjectId& id) override {
-    return source_.FindHead(id);
+    auto head = source_.FindHead(id);
+    CountLookup();
+    return head;
   }
   Result<std::optional<objects::PackedForm>> FindForm(const ObjectId& id) override {
     return source_.FindForm(id);
@@ -85,6 +92,8 @@ class TestRepo final : private Host, private objects::QuerySource {
   std::map<std::string, Ref, std::less<>> refs_;
   std::deque<std::string> graph_files_;
   std::optional<git::CommitGraph> graph_;
+  std::optional<ObjectId> inherited_;
+  int lookups_left_ = 0;
   int reads_ = 0;
   int processes_ = 0;
   objects::MemorySource source_{objects_, reads_};

@@ -27,6 +27,10 @@ test_expect_success 'a member of a pool reports only its own files, and outlives
 
 test_expect_success 'each RPC was called' 'has_called_all_of copies/forks.cc copies/pools.cc'
 
+test_expect_success 'a follower that applies late shows the objects of a new fork by their ids, and no others' '
+  stop_member 2 && start_gitaly 2 "$(printf "[unsafe]\nfault_points = \"txn.before_apply=delay:300\"")" --zone "${zones[2]}" &&
+  copies late_fork "$(at 1)" "$(at 2)" && stop_member 2 && start_gitaly 2 "" --zone "${zones[2]}"'
+
 test_expect_success 'a fork whose node dies stays hidden, and the next creation replaces it' '
   victim=1 other=2 && stop_member "$victim" &&
   start_gitaly "$victim" "$(printf "[unsafe]\nfault_points = \"cluster.fork_before_prune=crash\"")" --zone "${zones[victim]}" &&

@@ -53,10 +53,15 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, repository->name()));
   const bool hides = !context.is_gitlab &&
                      !Authorize(node.access(), context, Action::kSeeHiddenRefs, repository->name());
+  // A follower of a new fork may not have applied the removal of its inherited objects yet.
+  const bool skips_barrier =
+      options.may_skip_barrier &&
+      (options.quarantine != nullptr ||
+       (node.CheckContact() && !repository->objects().has_inherited_objects()));
   auto reader = std::make_unique<RepositoryReader>(worker, std::move(repository), options, hides);
   if (options.snapshot != nullptr) {
     QUORATE_TRY(reader->Adopt(*options.snapshot));
-  } else if (!options.may_skip_barrier || (options.quarantine == nullptr && !node.CheckContact())) {
+  } else if (!skips_barrier) {
     QUORATE_TRY(reader->CatchUp());
   }
   if (!context.is_gitlab) {  // Its repositories are not imported in this way.

@@ -19,7 +19,7 @@ namespace quorate::service {
 
 struct ReadOptions {
   // The request names objects by their ids. It then asks the leader only if it meets a name, or misses an object.
-  // At worst it shows an object that was removed a moment ago, or an older mailmap.
+  // At worst it shows an object that was removed a moment ago, or an older mailmap. A fork's inherited objects are never shown.
   bool may_skip_barrier = false;
   // The objects of a push that is being validated, and whether those of the store count too.
   std::shared_ptr<objects::QuarantineReader> quarantine{};

@@ -116,6 +116,14 @@ def forks(*servers)
   end
 end
 
+# `late` applies entries long after the others, so it still has the inherited objects when the fork is there.
+def late_fork(server, late)
+  Remote.new(server, 'late.git').fork_of(Remote.new(server, 'sha1.git'))
+  read = ->(revision) { Remote.new(late, 'late.git').call('GetBlob', oid: id_of('sha1', revision), limit: -1).map(&:data).join }
+  same read.call('trunk:file'), 'new'
+  same read.call('refs/keep-around/secret:file'), ''
+end
+
 def special_forks(server)
   origin = Remote.new(server, 'sha1.git')
   single = Remote.new(server, 'single.git').fork_of(origin, revision: 'refs/heads/topic/one')

@@ -29,14 +29,16 @@ class ClusterFamilyTest : public ClusterTest {
     ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
     ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
     ASSERT_EQ(Read(*nodes_[2], "a", "k"), "1");
+    for (const char* name : {"b", "c"}) {
+      ASSERT_TRUE(Fork("a", name));
+      ASSERT_EQ(Read(*nodes_[2], name, "k"), "1");
+    }
+  }
+  Status Fork(const std::string& from, const std::string& to) {
     const auto stage = [](const auto&, const auto&, txn::Transaction& transaction) {
       return transaction.StageKey("k", std::nullopt, "1");
     };
-    for (const char* name : {"b", "c"}) {
-      ASSERT_TRUE(
-          nodes_[0]->node->Fork({.from = "a", .to = name, .actor = "ann", .stage_refs = stage}));
-      ASSERT_EQ(Read(*nodes_[2], name, "k"), "1");
-    }
+    return nodes_[0]->node->Fork({.from = from, .to = to, .actor = "ann", .stage_refs = stage});
   }
   void Upload(const std::string& name) {
     const std::shared_ptr<Repository> repository = Open(*nodes_[0], name);
@@ -78,6 +80,28 @@ TEST_F(ClusterFamilyTest, EachNodeStoresAnLfsFileOnceForAFamily) {
     EXPECT_TRUE(Eventually([&] { return CountNames(PathOfFile(node, "stranger")) == 1; }));
     EXPECT_FALSE(std::filesystem::exists(PathOfFile(node, "a")));
   }
+}
+
+TEST_F(ClusterFamilyTest, AFamilyOutlivesTheForksInItsMiddle) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  ASSERT_TRUE(Fork("c", "d"));
+  ASSERT_TRUE(Fork("d", "e"));
+  const PartitionId first = Open(*nodes_[0], "a")->partition();
+  const PartitionId last = Open(*nodes_[0], "e")->partition();
+
+  for (const char* name : {"d", "c", "b"}) {
+    ASSERT_TRUE(nodes_[0]->Delete(name));
+  }
+  nodes_[2]->Close();
+  Start(*nodes_[2]);
+
+  for (const auto& one : nodes_) {
+    EXPECT_TRUE(Eventually([&] { return one->node->ListFamily(first).size() == 3; }));
+    EXPECT_EQ(one->node->ListFamily(first).back(), last);
+    EXPECT_EQ(one->node->ListFamily(last).back(), first);
+  }
+  ASSERT_TRUE(nodes_[1]->Delete("e"));
+  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->ListFamily(first).empty(); }));
 }
 
 TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "access/mirrors.h"
 #include "access/records.h"
@@ -19,9 +20,21 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::uint64_t kReservedIds = 64;  // At once, so that not every creation writes the key.
+constexpr std::string_view kDeletedForkKeys = "deleted-fork/";
 
 std::string NameKey(std::string_view name) {
   return std::string(kRepositoryKeyPrefix).append(name);
+}
+
+std::string KeyOfDeletedFork(PartitionId fork) {
+  return fmt::format("{}{}", kDeletedForkKeys, fork.value);
+}
+
+// 0 if the text is no decimal number.
+PartitionId ParsePartitionId(std::string_view text) {
+  PartitionId id;
+  std::from_chars(text.data(), text.data() + text.size(), id.value);
+  return id;
 }
 
 std::string EncodeId(PartitionId id) {
@@ -78,6 +91,12 @@ Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std:
 }
 
 }  // namespace
+
+PartitionId FindOriginOfDeletedFork(const std::map<std::string, std::string>& keys,
+                                    PartitionId fork) {
+  const auto found = keys.find(KeyOfDeletedFork(fork));
+  return found == keys.end() ? PartitionId{} : ParsePartitionId(found->second);
+}
 
 Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& name,
                             const std::string& former) {
@@ -179,11 +198,12 @@ Status Catalog::Load(txn::TransactionManager& meta) {
   if (const std::optional<std::string>& next = others.front().value; next && next->size() != 8) {
     return Error(Code::kCorruption, "catalog record: next-partition is not a number");
   }
-  QUORATE_TRY(snapshot.ForEachKey(access::KeyPrefix(access::Key::Kind::kFormerName),
-                                  [&others](std::string_view key, std::string_view value) {
-                                    others.push_back({std::string(key), std::string(value)});
-                                    return true;
-                                  }));
+  const auto add = [&others](std::string_view key, std::string_view value) {
+    others.push_back({std::string(key), std::string(value)});
+    return true;
+  };
+  QUORATE_TRY(snapshot.ForEachKey(access::KeyPrefix(access::Key::Kind::kFormerName), add));
+  QUORATE_TRY(snapshot.ForEachKey(kDeletedForkKeys, add));
   loaded_at_ = snapshot.lsn();
   changes_.BeginAfter(loaded_at_.value);
   // No repository is open yet. The replicas of those that these entries delete are dropped as strays.
@@ -267,6 +287,15 @@ void Catalog::ApplyOther(const txn::KeyUpdate& update) {
   const std::optional<std::string>& value = update.value;
   if (update.key == kNextPartitionKey && value && value->size() == 8) {
     next_partition_ = std::max(next_partition_, PartitionId{ReadBigEndian64(*value)});
+  } else if (update.key.starts_with(kDeletedForkKeys)) {
+    const PartitionId fork = ParsePartitionId(update.key.substr(kDeletedForkKeys.size()));
+    if (const auto before = origins_of_deleted_.extract(fork)) {
+      deleted_forks_.erase({before.mapped(), fork});
+    }
+    if (const PartitionId origin = ParsePartitionId(value.value_or("")); origin != PartitionId{}) {
+      origins_of_deleted_.emplace(fork, origin);
+      deleted_forks_.emplace(origin, fork);
+    }
   } else if (const std::optional<access::Key> key = access::ParseKey(update.key);
              key && key->kind == access::Key::Kind::kFormerName) {
     if (const auto before = present_names_.extract(key->first)) {
@@ -314,6 +343,25 @@ void Catalog::Set(const std::string& name, const std::optional<CatalogRecord>& r
   any_unfinished_ = !unfinished_.empty();
 }
 
+PartitionId Catalog::FindOriginOf(PartitionId partition) const {
+  if (const auto name = names_.find(partition); name != names_.end()) {
+    return records_.at(name->second).identity.forked_from;
+  }
+  const auto deleted = origins_of_deleted_.find(partition);
+  return deleted == origins_of_deleted_.end() ? PartitionId{} : deleted->second;
+}
+
+std::vector<PartitionId> Catalog::ListForksOf(PartitionId origin, std::size_t count) const {
+  std::vector<PartitionId> found;
+  for (const auto* const forks : {&forks_, &deleted_forks_}) {
+    for (auto fork = forks->lower_bound({origin, PartitionId{}});
+         fork != forks->end() && fork->first == origin && found.size() < count; ++fork) {
+      found.push_back(fork->second);
+    }
+  }
+  return found;
+}
+
 std::vector<PartitionId> Catalog::ListFamily(PartitionId partition, std::size_t count) const {
   std::vector<PartitionId> found = {partition};
   std::set<PartitionId> seen = {partition, PartitionId{}};
@@ -323,15 +371,10 @@ std::vector<PartitionId> Catalog::ListFamily(PartitionId partition, std::size_t 
     }
   };
   const MutexLock lock(mutex_);
-  for (std::size_t next = 0; next < found.size(); ++next) {
+  for (std::size_t next = 0; next < found.size() && found.size() <= count; ++next) {
     const PartitionId id = found[next];
-    if (const auto name = names_.find(id); name != names_.end()) {
-      add(records_.at(name->second).identity.forked_from);
-    }
-    for (auto fork = forks_.lower_bound({id, PartitionId{}});
-         fork != forks_.end() && fork->first == id && found.size() <= count; ++fork) {
-      add(fork->second);
-    }
+    add(FindOriginOf(id));
+    std::ranges::for_each(ListForksOf(id, count), add);
   }
   found.erase(found.begin());
   return found;
@@ -341,9 +384,7 @@ PartitionId Catalog::FindFirstOrigin(PartitionId partition) const {
   constexpr int kDepthMax = 1000;
   const MutexLock lock(mutex_);
   for (int depth = 0; depth < kDepthMax; ++depth) {
-    const auto name = names_.find(partition);
-    const PartitionId origin =
-        name == names_.end() ? PartitionId{} : records_.at(name->second).identity.forked_from;
+    const PartitionId origin = FindOriginOf(partition);
     if (origin == PartitionId{}) {
       break;
     }
@@ -543,10 +584,37 @@ void Catalog::Update(PartitionId partition, Wanted wanted, ChangeDone done) {
     if (!state || *state == kDeleting) {
       QUORATE_TRY(StageRemovalOfMirrors(transaction, named->first));
     }
-    QUORATE_TRY(state ? Ok() : StageRemovalOfFormerNames(transaction, named->first));
-    return Edit{.name = named->first, .before = named->second, .after = std::move(after)};
+    Edit edit{.name = named->first, .before = named->second, .after = std::move(after)};
+    if (!state) {
+      QUORATE_TRY(StageRemovalOfFormerNames(transaction, named->first));
+      // Until its former names are gone, the name must stay in use here. They would lead to its next repository.
+      edit.awaits_apply =
+          QUORATE_TRY(StageLinksOfFamily(transaction, named->second)) || named->second.renames != 0;
+    }
+    return edit;
   };
   Change(plan, std::move(done));
+}
+
+// The relatives on both sides of a deleted fork still share files. Concurrent deletions may leave a key too many, which
+// does no harm.
+Result<bool> Catalog::StageLinksOfFamily(txn::Transaction& transaction,
+                                         const CatalogRecord& removed) const {
+  const PartitionId origin = removed.identity.forked_from;
+  std::map<PartitionId, std::optional<std::string>> values;
+  if (const MutexLock lock(mutex_); ListForksOf(removed.partition, 1).empty()) {
+    for (PartitionId last = removed.partition, above = origin;
+         origins_of_deleted_.contains(above) && ListForksOf(above, 2) == std::vector{last};
+         last = std::exchange(above, origins_of_deleted_.at(above))) {
+      values[above] = std::nullopt;
+    }
+  } else if (origin != PartitionId{}) {
+    values[removed.partition] = std::to_string(origin.value);
+  }
+  for (const auto& [fork, value] : values) {
+    QUORATE_TRY(transaction.StageKey(KeyOfDeletedFork(fork), std::nullopt, value));
+  }
+  return !values.empty();
 }
 
 // Only a rename adds one, and that changes the record which the transaction expects.
@@ -590,9 +658,7 @@ void Catalog::Change(std::function<Result<Edit>(txn::Transaction&)> plan, Change
 
 void Catalog::NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done) {
   QUORATE_CHECK(!edit.before || !edit.after || edit.before->partition == edit.after->partition);
-  // Former names go when the entry is applied. Until then the name must stay in use
-  // here, or they would lead to its next repository.
-  if (!edit.after && edit.before && edit.before->renames != 0) {
+  if (edit.awaits_apply) {
     meta_->ReadSnapshot(
         [done = std::move(done)](const Result<txn::Snapshot>&) mutable { std::move(done)(Ok()); });
     return;

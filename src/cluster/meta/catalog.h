@@ -31,6 +31,10 @@ namespace quorate::cluster {
 inline constexpr std::string_view kRepositoryKeyPrefix = "repository/";
 inline constexpr std::string_view kNextPartitionKey = "next-partition";
 
+// Among the keys of the meta partition, which remember it while the deleted fork has forks. Otherwise 0.
+PartitionId FindOriginOfDeletedFork(const std::map<std::string, std::string>& keys,
+                                    PartitionId fork);
+
 // As in CreateRepositoryOptions.
 struct NameRules {
   bool reuses_name = false;
@@ -113,7 +117,7 @@ class Catalog {
   std::optional<std::set<PartitionId>> ListChangedAfter(Lsn lsn) const {
     return changes_.ListAfter(lsn.value);
   }
-  // At most `count` of its origins, its forks and their relatives, the closest first. Origins may have been deleted.
+  // At most `count` of its origins, its forks and their relatives, the closest first. Those with forks may have been deleted.
   std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
   // The first origin of its family, which may have been deleted. Itself if it is no fork.
   PartitionId FindFirstOrigin(PartitionId partition) const;
@@ -138,7 +142,7 @@ class Catalog {
   void SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done);
   // Marks an unfinished fork as kDeleting. kNotFound: it is none any more. Of this and SetState() only one succeeds.
   void GiveUpFork(PartitionId partition, ChangeDone done);
-  // With its former names. Ok, too, if there is no such record.
+  // With its former names. Its forks stay related to its origin. Ok, too, if there is no such record.
   void Remove(PartitionId partition, ChangeDone done);
 
  private:
@@ -154,12 +158,20 @@ class Catalog {
     std::string name{};
     std::optional<CatalogRecord> before{};
     std::optional<CatalogRecord> after{};
-    Status result{};  // Of an edit without a name, which commits nothing.
+    Status result{};            // Of an edit without a name, which commits nothing.
+    bool awaits_apply = false;  // It changes other keys, which the copy in memory gets only then.
   };
   // `plan` runs on strand_ for each attempt, and may stage other keys.
   void Change(std::function<Result<Edit>(txn::Transaction&)> plan, ChangeDone done);
   void NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done);
   Status StageRemovalOfFormerNames(txn::Transaction& transaction, const std::string& name) const;
+  // Returns whether it has staged anything.
+  Result<bool> StageLinksOfFamily(txn::Transaction& transaction,
+                                  const CatalogRecord& removed) const;
+  PartitionId FindOriginOf(PartitionId partition) const QUORATE_REQUIRES(mutex_);
+  // At most `count`, also deleted ones that have forks.
+  std::vector<PartitionId> ListForksOf(PartitionId origin, std::size_t count) const
+      QUORATE_REQUIRES(mutex_);
   // What an entry has done to the records that were there before it.
   struct News {
     std::vector<PartitionId> deleted{};
@@ -193,6 +205,9 @@ class Catalog {
   // The same pairs, with the present name first.
   std::set<std::pair<std::string, std::string>> former_names_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::pair<PartitionId, PartitionId>> forks_ QUORATE_GUARDED_BY(mutex_);  // By origin.
+  // By deleted fork that still has forks, and the same pairs by origin.
+  std::map<PartitionId, PartitionId> origins_of_deleted_ QUORATE_GUARDED_BY(mutex_);
+  std::set<std::pair<PartitionId, PartitionId>> deleted_forks_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
   PartitionId next_partition_ QUORATE_GUARDED_BY(mutex_){kMetaPartition.value + 1};
   // Names that this node has changed, until its replica of the meta partition applies the change.

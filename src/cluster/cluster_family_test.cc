@@ -104,6 +104,25 @@ TEST_F(ClusterFamilyTest, AFamilyOutlivesTheForksInItsMiddle) {
   EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->ListFamily(first).empty(); }));
 }
 
+TEST_F(ClusterFamilyTest, ACopyFindsARelativeBeyondManyThatAreElsewhere) {
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  ASSERT_TRUE(Start(0).Create("a"));
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  for (int i = 0; i < 70; ++i) {
+    ASSERT_TRUE(Fork("a", "other/" + std::to_string(i)));
+  }
+  ASSERT_TRUE(Fork("a", "team/first") && Fork("a", "team/second"));
+
+  World& reader = Prepare(1);
+  reader.options.read_replica = true;
+  reader.options.hold = {"team/"};
+  Start(reader);
+
+  const std::string data = reader.options.data_directory;
+  ASSERT_TRUE(Eventually([&] { return ListPacks(data).size() == 2; }));
+  EXPECT_EQ(CountNames(ListPacks(data).front()), 2U);
+}
+
 TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
   idle_close_after_ = std::chrono::seconds(1);
   ASSERT_NO_FATAL_FAILURE(MakeFamily());

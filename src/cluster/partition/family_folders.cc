@@ -7,20 +7,24 @@ namespace quorate::cluster {
 
 std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
                                            const LocalRecords& records, const DataDirectory& data,
-                                           env::FileSystem& files) {
-  // In a large cluster, few repositories of a family have a replica on one node.
-  constexpr std::size_t kSearchedMax = 500;
-  constexpr std::size_t kFoldersMax = 32;
+                                           const FolderSearch& search) {
+  constexpr std::size_t kSearchedFirst = 64;
+  constexpr std::size_t kWidening = 8;
   std::vector<std::string> folders;
-  for (const PartitionId relative : catalog.ListFamily(partition, kSearchedMax)) {
-    if (std::string folder = data.partition(records.StoredAs(relative)); files.Exists(folder)) {
-      folders.push_back(std::move(folder));
+  // In a large cluster, the closest relatives may all be on other nodes.
+  for (std::size_t next = 0, searched = kSearchedFirst;; searched *= kWidening) {
+    const std::vector<PartitionId> family = catalog.ListFamily(partition, searched);
+    for (; next < family.size() && folders.size() < search.count; ++next) {
+      if (std::string folder = data.partition(records.StoredAs(family[next]));
+          search.is_useful(folder)) {
+        folders.push_back(std::move(folder));
+      }
     }
-    if (folders.size() == kFoldersMax) {
-      break;
+    if (family.size() < searched || folders.size() == search.count ||
+        (!folders.empty() && searched > kSearchedFirst)) {
+      return folders;
     }
   }
-  return folders;
 }
 
 }  // namespace quorate::cluster

@@ -1,6 +1,8 @@
 // Finds the replicas of this node with which a replica can share files.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -8,13 +10,17 @@
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
-#include "env/file_system.h"
 
 namespace quorate::cluster {
+
+struct FolderSearch {
+  std::size_t count;                                         // At most.
+  std::function<bool(const std::string& folder)> is_useful;  // The folder need not exist.
+};
 
 // Returns the folders of its closest origins and forks, the closest first. They may be damaged, or go at any time. Blocks.
 std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
                                            const LocalRecords& records, const DataDirectory& data,
-                                           env::FileSystem& files);
+                                           const FolderSearch& search);
 
 }  // namespace quorate::cluster

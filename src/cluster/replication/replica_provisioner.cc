@@ -10,6 +10,7 @@
 #include "cluster/common/may_have_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/partition/family_folders.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/replication/replica_shrinker.h"
@@ -27,8 +28,6 @@ constexpr int kCopiesMax = 2;
 constexpr std::chrono::seconds kGoneNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 constexpr std::size_t kPieceBytes = 1 << 20;
-// In a large cluster, few repositories of a family have a replica on one node.
-constexpr std::size_t kFamilySearchedMax = 500;
 constexpr std::size_t kRelativesUsedMax = 8;
 
 void NotifySender(peer::Links& links, std::string_view method, const raft::Message& message) {
@@ -150,11 +149,12 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
 
 // Two new replicas of a family would each get the files that they could share. The leader's next message asks again.
 bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
-  const std::vector<PartitionId> family = deps_.catalog.ListFamily(partition, kFamilySearchedMax);
+  const PartitionId family = deps_.catalog.FindFirstOrigin(partition);
   const MutexLock lock(mutex_);
   for (const auto& [other, transfer] : transfers_) {
     // A copy whose source is lost may wait for minutes.
-    if (std::ranges::count(family, other) > 0 && deps_.links.Reaches(transfer.from)) {
+    if (other != partition && deps_.catalog.FindFirstOrigin(other) == family &&
+        deps_.links.Reaches(transfer.from)) {
       return false;
     }
   }
@@ -163,19 +163,13 @@ bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
 }
 
 std::vector<std::string> ReplicaProvisioner::ListFoldersOfFamily(PartitionId partition) const {
-  std::vector<std::string> folders;
-  for (const PartitionId relative : deps_.catalog.ListFamily(partition, kFamilySearchedMax)) {
-    std::string folder = deps_.data.partition(deps_.records.StoredAs(relative));
-    // A fork that still waits for its own copy has no packs.
-    if (const auto packs = deps_.env.files.List(folder + "/objects/pack");
-        packs && !packs->empty()) {
-      folders.push_back(std::move(folder));
-    }
-    if (folders.size() == kRelativesUsedMax) {
-      break;
-    }
-  }
-  return folders;
+  // A fork that still waits for its own copy has no packs.
+  const auto has_packs = [this](const std::string& folder) {
+    const auto packs = deps_.env.files.List(folder + "/objects/pack");
+    return packs && !packs->empty();
+  };
+  return FindFamilyFolders(partition, deps_.catalog, deps_.records, deps_.data,
+                           {.count = kRelativesUsedMax, .is_useful = has_packs});
 }
 
 void ReplicaProvisioner::HoldIfVoteRequest(const raft::Message& message) {

@@ -21,6 +21,7 @@ using internal::Stopping;
 namespace {
 
 constexpr std::chrono::seconds kMarkingTimeout(1);
+constexpr std::size_t kRelativesSharedWithMax = 32;
 
 }  // namespace
 
@@ -368,7 +369,12 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .on_finding = options_.on_finding,
                    .list_relatives =
                        [this, id = record.partition] {
-                         return FindFamilyFolders(id, catalog_, records_, data_, env_.files);
+                         const auto exists = [this](const std::string& folder) {
+                           return env_.files.Exists(folder);
+                         };
+                         return FindFamilyFolders(
+                             id, catalog_, records_, data_,
+                             {.count = kRelativesSharedWithMax, .is_useful = exists});
                        },
                    .registry = options_.registry,
                    .give_up = give_up_.get_token()},

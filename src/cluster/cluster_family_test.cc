@@ -123,6 +123,23 @@ TEST_F(ClusterFamilyTest, ACopyFindsARelativeBeyondManyThatAreElsewhere) {
   EXPECT_EQ(CountNames(ListPacks(data).front()), 2U);
 }
 
+TEST_F(ClusterFamilyTest, UnsharingReachesEveryReplicaAndNamesThoseThatItMisses) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  nodes_[2]->Close();
+  const std::shared_ptr<Repository> fork = Open(*nodes_[0], "c");
+  ASSERT_TRUE(fork->transactions().SyncObjects());
+
+  std::vector<NodeId> missed;
+  ASSERT_TRUE(nodes_[0]->node->Repack(*fork, {.everything = true, .unshares = true}, missed));
+
+  EXPECT_EQ(missed, std::vector{NodeId{3}});
+  for (const std::size_t node : {0U, 1U}) {
+    EXPECT_TRUE(Eventually([&] {
+      return CountNames(ListPacks(nodes_[node]->options.data_directory).at(0)) == 2;
+    })) << node;
+  }
+}
+
 TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
   idle_close_after_ = std::chrono::seconds(1);
   ASSERT_NO_FATAL_FAILURE(MakeFamily());

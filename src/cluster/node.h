@@ -121,6 +121,9 @@ class Node {
   // not allow it (kUnavailable).
   Result<PruneReport> Prune(Repository& repository, const PruneOptions& options);
   std::chrono::microseconds prune_grace() const;
+  // Repository::Repack(). With `options.unshares` all replicas do it, and those that fail are added to `missed`.
+  Result<objects::RepackReport> Repack(Repository& repository, const RepackOptions& options,
+                                       std::vector<NodeId>& missed);
   // Removes objects at once, and their bytes from every node. Blocks, for minutes with a large repository. An id
   // of 32 bytes also names an LFS file, whatever the object format is.
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,

@@ -332,6 +332,18 @@ std::chrono::microseconds Node::prune_grace() const {
   return impl_->prune_grace();
 }
 
+Result<objects::RepackReport> Node::Repack(Repository& repository, const RepackOptions& options,
+                                           std::vector<NodeId>& missed) {
+  Result<objects::RepackReport> report = objects::RepackReport();
+  const auto here = [&] { report = repository.Repack(options); };
+  if (options.unshares) {
+    missed = impl_->object_tasks().Unshare(repository, here);
+  } else {
+    here();
+  }
+  return report;
+}
+
 Result<PurgeReport> Node::Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                                 std::stop_token cancelled,
                                 const std::function<void(std::string_view)>& on_step) {

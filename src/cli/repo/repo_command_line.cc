@@ -189,7 +189,8 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
   gc->add_flag("--without-archive", arguments.without_archive,
                "Also remove what the archive does not have yet.");
   gc->add_flag("--unshare", arguments.unshare,
-               "Also repack what it shares with its forks or its origin. That takes disk space.");
+               "Also repack what it shares with its forks or its origin, on each node. That takes "
+               "disk space.");
   CLI::App* renew = line.AddClientCommand(
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });

@@ -14,6 +14,7 @@
 #include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
+#include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
 namespace {
@@ -55,6 +56,18 @@ void ObjectTasks::ShareLfsFiles(Repository& origin, const std::vector<Sha256Dige
   const txn::TransactionManager::Members group = fork.transactions().members();
   OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareLfsFiles,
         EncodeFields(call), CountDispensable(group), [&] { return LinkLfsFilesHere(call); });
+}
+
+std::vector<NodeId> ObjectTasks::Unshare(Repository& repository,
+                                         const std::function<void()>& here) {
+  proto::PartitionRequest request;
+  request.set_partition(repository.partition().value);
+  const txn::TransactionManager::Members group = repository.transactions().members();
+  return OnAll(repository, NodesBut(deps_.self, group.voters, group.learners),
+               internal::kUnshareObjects, request.SerializeAsString(), /*dispensable=*/0, [&here] {
+                 here();
+                 return Ok();
+               });
 }
 
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
@@ -158,6 +171,15 @@ Status ObjectTasks::ShareHere(PartitionId origin, Lsn lsn, PartitionId fork) {
   return to->objects().ShareWith(from->objects(), origin, lsn);
 }
 
+Status ObjectTasks::UnshareHere(PartitionId partition) {
+  const std::shared_ptr<Repository> repository =
+      QUORATE_TRY(internal::OpenAndHold(deps_.repositories, partition));
+  QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));
+  QUORATE_TRY(repository->transactions().SyncObjects());
+  QUORATE_TRY(repository->Repack({.everything = true, .unshares = true}));
+  return Ok();
+}
+
 Status ObjectTasks::LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call) {
   const std::shared_ptr<Repository> from =
       QUORATE_TRY(internal::OpenAndHold(deps_.repositories, call.origin));
@@ -207,6 +229,10 @@ void ObjectTasks::Register(RpcServer& rpc, const std::function<Status()>& check_
   rpc.HandleFields<internal::ShareLfsFilesRequest>(
       internal::kShareLfsFiles, Pool::kRemote,
       [this](const auto& call, NodeId) { return EmptyResponse(LinkLfsFilesHere(call)); });
+  rpc.HandleProto<proto::PartitionRequest>(
+      internal::kUnshareObjects, Pool::kRemote, [this](const auto& call, NodeId) {
+        return EmptyResponse(UnshareHere(PartitionId{call.partition()}));
+      });
   rpc.Handle({internal::kShareObjects, internal::kEraseObjects}, Pool::kRemote,
              [this, check_disks](const Call& call) -> Result<std::string> {
                QUORATE_TRY(call.method == internal::kShareObjects ? check_disks() : Ok());

@@ -1,9 +1,10 @@
 // ObjectTasks has every node that has a replica do something with its objects, which are files of its own:
 //
-//   Share   links the objects of a repository for a fork of it
-//   Erase   removes the bytes of objects that an entry of the log has removed
+//   Share     links the objects of a repository for a fork of it
+//   Unshare   gives it packs of its own again
+//   Erase     removes the bytes of objects that an entry of the log has removed
 //
-// Safe from any thread; calls block, Erase for minutes.
+// Safe from any thread; calls block, the last two for minutes.
 #pragma once
 
 #include <functional>
@@ -41,6 +42,8 @@ class ObjectTasks {
   Status Share(Repository& origin, Lsn lsn, Repository& fork);
   // The members link these LFS files of the origin. A member that fails copies them when an entry names them.
   void ShareLfsFiles(Repository& origin, const std::vector<Sha256Digest>& ids, Repository& fork);
+  // The other members repack with RepackOptions::unshares, while this node does `here`. Returns those that failed.
+  std::vector<NodeId> Unshare(Repository& repository, const std::function<void()>& here);
   // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
   std::vector<NodeId> Erase(Repository& repository, Lsn entry,
                             const std::function<void(std::string_view)>& on_step);
@@ -58,6 +61,7 @@ class ObjectTasks {
  private:
   Result<std::string> Answer(std::string_view method, const std::string& request);
   Status ShareHere(PartitionId origin, Lsn lsn, PartitionId fork);
+  Status UnshareHere(PartitionId partition);
   Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
   Status EraseWithoutReplica(PartitionId partition);
   // Does `here`, and has `others` do the same. Returns those that failed. As long as these are at most

@@ -225,6 +225,8 @@ struct ShareLfsFilesRequest {
   PartitionId fork;
   std::vector<std::string> ids;  // Hexadecimal.
 };
+// proto::PartitionRequest. Answered with nothing, once the replica has packs of its own.
+inline constexpr std::string_view kUnshareObjects = "unshare-objects/1";
 inline constexpr std::string_view kEraseObjects = "erase-objects/1";
 struct EraseObjectsRequest {
   PartitionId partition;

@@ -132,6 +132,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"take-packs/1", kTakePacks},
       {"take-packs/2", kOrderPacks},
       {"transfer-leadership/1", kTransferLeadership},
+      {"unshare-objects/1", kUnshareObjects},
       {"version/1", kVersion},
       {"wait-applied/1", kWaitApplied},
       {"written/1", kWritten},

@@ -217,10 +217,13 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
     job.on_step("nothing removed: " + removed.error().message());
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
-  Result<objects::RepackReport> joined = repository.Repack({.everything = true,
-                                                            .unshares = options.unshares,
-                                                            .cancelled = job.cancelled,
-                                                            .on_step = job.on_step});
+  std::vector<NodeId> missed;
+  Result<objects::RepackReport> joined = node.Repack(repository,
+                                                     {.everything = true,
+                                                      .unshares = options.unshares,
+                                                      .cancelled = job.cancelled,
+                                                      .on_step = job.on_step},
+                                                     missed);
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
@@ -230,6 +233,14 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
         fmt::format("pruned {} objects, but joined no packs", removed->objects));
   }
   const objects::RepackReport report = QUORATE_TRY(std::move(joined));
+  if (!missed.empty()) {
+    return Error(
+        Code::kUnavailable,
+        fmt::format(
+            "repacked on this node, but node {} still shares its packs. The log of this node has "
+            "the reason. Repeat the command when that is solved",
+            missed.front().value));
+  }
   const std::string doubt = removed ? removed->clock_doubt : "";
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},

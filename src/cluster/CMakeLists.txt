@@ -61,6 +61,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/new_forks.h
     housekeeping/object_tasks.h
     housekeeping/upkeep_due.h
+    housekeeping/released_packs.h
     housekeeping/upkeep_sweep.h
     housekeeping/quotas.h
     internal/node_impl.h
@@ -220,6 +221,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/new_forks.cc
     housekeeping/object_tasks.cc
     housekeeping/upkeep_due.cc
+    housekeeping/released_packs.cc
     housekeeping/upkeep_sweep.cc
     housekeeping/quotas.cc
     join_round.cc

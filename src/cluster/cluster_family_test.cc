@@ -12,10 +12,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/prng.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "objects/lfs_store.h"
 #include "txn/commit_lfs_files.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -137,6 +139,57 @@ TEST_F(ClusterFamilyTest, UnsharingReachesEveryReplicaAndNamesThoseThatItMisses)
     EXPECT_TRUE(Eventually([&] {
       return CountNames(ListPacks(nodes_[node]->options.data_directory).at(0)) == 2;
     })) << node;
+  }
+}
+
+TEST_F(ClusterFamilyTest, PrunedObjectsLeaveAPackWhenItsLastForkIsDeleted) {
+  Resume("choose_repack");
+  Resume("find_prunable");
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  Replicate("a");
+  ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
+  Prng prng(1);
+  const auto make_noise = [&prng] {
+    std::string noise(100 << 10, ' ');
+    std::ranges::generate(noise, [&prng] { return static_cast<char>(prng.Next()); });
+    return noise;
+  };
+  const std::shared_ptr<Repository> origin = Open(*nodes_[0], "a");
+  const git::ObjectId kept = Push(*nodes_[0], "a", make_noise()).value().commit;
+  ASSERT_TRUE(Push(*nodes_[0], "a", make_noise()));
+  const auto stage_main = [&kept](const auto&, const auto& repository,
+                                  txn::Transaction& transaction) {
+    return transaction.StageRef(
+        {.repository = repository->id(),
+         .name = "refs/heads/main",
+         .expected = std::nullopt,
+         .value = txn::RefValue{.id = kept, .peeled = std::nullopt, .symref = {}}});
+  };
+  ASSERT_TRUE(txn::RunTransaction(origin->transactions(), {}, [&](txn::Transaction& transaction) {
+    return stage_main(0, origin, transaction);
+  }));
+  for (const auto& node : nodes_) {
+    const std::shared_ptr<Repository> replica = Open(*node, "a");
+    ASSERT_TRUE(Eventually([&] {
+      replica->transactions().ForgetLog();
+      return replica->transactions().SyncObjects() && replica->Repack({.everything = true}) &&
+             ListPacks(node->options.data_directory).size() == 1;
+    }));
+  }
+  ASSERT_TRUE(
+      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "ann", .stage_refs = stage_main}));
+  ASSERT_EQ(nodes_[0]->node->Prune(*origin, {}).value().objects, 3U);
+  for (const auto& node : nodes_) {
+    objects::ObjectStore& store = Open(*node, "a")->objects();
+    ASSERT_TRUE(Eventually([&] {
+      return store.has_dropped() && store.NeedsRepack().value() != objects::RepackNeed::kSoon;
+    }));
+  }
+
+  ASSERT_TRUE(nodes_[0]->Delete("b"));
+
+  for (const auto& node : nodes_) {
+    EXPECT_TRUE(Eventually([&] { return !Open(*node, "a")->objects().has_dropped(); }));
   }
 }
 

@@ -127,8 +127,10 @@ void Node::Impl::StartTasks() {
   confirming_.Add("examine_replicas", {std::chrono::seconds(1)},
                   [this] { return scrubber_->Examine(); });
   confirming_.Start();
-  sweeping_.Add("find_prunable", round,
-                [this] { upkeep_sweep_->Continue(version_.in_use() >= kVersionOfRemovals); });
+  sweeping_.Add("find_prunable", round, [this] {
+    released_packs_->Poll(*repositories_);
+    upkeep_sweep_->Continue(version_.in_use() >= kVersionOfRemovals);
+  });
   sweeping_.Add("share_lfs_files", round, [this] { return ShareLfsFiles(); });
   sweeping_.Start();
 }

@@ -312,6 +312,11 @@ Status Node::Impl::OpenRepositories() {
   sweep_ = std::make_unique<LeftoverSweep>(
       env_.files, [this](PartitionId id) { return data_->partition(id); },
       QUORATE_TRY(data_->PartitionDirectories()));
+  released_packs_ = std::make_unique<ReleasedPacks>(ReleasedPacks::Deps{.env = env_,
+                                                                        .data = *data_,
+                                                                        .records = *records_,
+                                                                        .registry = registry_,
+                                                                        .catalog = *catalog_});
   repositories_ = std::make_unique<Repositories>(
       RepositoriesOptions{
           .log_mode = options_.log_mode,
@@ -336,6 +341,7 @@ Status Node::Impl::OpenRepositories() {
                 sweep_->LeaveAlone(id);
                 replica_changes_->Add(id);
               },
+          .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
           .durable = [this] { return others_->durable(); },

@@ -1,5 +1,6 @@
 #include "objects/stored_packs.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "objects/internal/read/pack_files.h"
@@ -14,6 +15,16 @@ Result<bool> GainsByRepack(env::FileSystem& files, const std::string& root,
   const internal::MultiPackIndex index = internal::ReadMultiPackIndex(files, folder);
   return internal::IsIndexDue(packs, index, options.indexed_objects_min) ||
          internal::ChooseMergeBeside(packs, index).size() > 1;
+}
+
+Result<bool> MayEraseAlone(env::FileSystem& files, const std::string& root) {
+  if (!files.Exists(root + "/objects/" + std::string(kDroppedFile))) {
+    return false;
+  }
+  return std::ranges::any_of(QUORATE_TRY(internal::ListPacks(files, root + "/objects/pack")),
+                             [](const internal::PackFile& pack) {
+                               return !pack.is_shared && pack.bytes >= internal::kSharedBytesMin;
+                             });
 }
 
 }  // namespace quorate::objects

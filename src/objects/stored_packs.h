@@ -13,4 +13,7 @@ namespace quorate::objects {
 Result<bool> GainsByRepack(env::FileSystem& files, const std::string& root,
                            const ObjectStoreOptions& options);
 
+// Whether the store has dropped objects, and a large pack that no other store shares. Reads the same. Blocks.
+Result<bool> MayEraseAlone(env::FileSystem& files, const std::string& root);
+
 }  // namespace quorate::objects

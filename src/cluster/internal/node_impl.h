@@ -32,6 +32,7 @@
 #include "cluster/housekeeping/housekeeping.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/quotas.h"
+#include "cluster/housekeeping/released_packs.h"
 #include "cluster/housekeeping/upkeep_sweep.h"
 #include "cluster/liveness/clock_watch.h"
 #include "cluster/liveness/stale_reads.h"
@@ -239,6 +240,7 @@ class Node::Impl {
   std::unique_ptr<Housekeeping> housekeeping_;
   std::unique_ptr<LeftoverSweep> sweep_;
   std::unique_ptr<UpkeepSweep> upkeep_sweep_;
+  std::unique_ptr<ReleasedPacks> released_packs_;
   std::unique_ptr<Repositories> repositories_;
   std::unique_ptr<UnfinishedNames> unfinished_;
   std::unique_ptr<ObjectTasks> object_tasks_;

@@ -57,6 +57,8 @@ struct RepositoriesOptions {
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};
+  // Called before a replica is removed, perhaps with a mutex held.
+  std::function<void(PartitionId)> on_leaving = [](PartitionId) {};
   // Called before data is removed that another number has replaced. May block.
   std::function<void()> on_replaced = [] {};
 

@@ -455,6 +455,7 @@ void Repositories::StartDeleting(PartitionId id, std::shared_ptr<Partition> part
 
 void Repositories::FinishDeleting(PartitionId id, std::shared_ptr<Partition> partition,
                                   Callback<Status> done) {
+  options_.on_leaving(id);
   auto destroy = [this, id, done = std::move(done)]() mutable {
     Status destroyed = DestroyData(records_.StoredAs(id));
     if (!destroyed) {
@@ -532,6 +533,7 @@ void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
     }
   };
   dropping_.insert(partition);
+  options_.on_leaving(partition);
   const auto destroy = [this, partition, destroy_data] {
     destroy_data();
     const MutexLock again(mutex_);

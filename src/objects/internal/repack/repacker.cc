@@ -108,7 +108,8 @@ void Tell(const RepackRequest& request, const std::string& line) {
 Result<RepackNeed> Repacker::Need() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   const std::vector<PackFile> to_join = ChooseJoin(context_, packs, packs);
-  if (to_join.size() >= kManyPacks || AwaitsErasure() || QUORATE_TRY(HasLooseObjects())) {
+  if (to_join.size() >= kManyPacks || AwaitsErasure() || HasLastNameOfSpared(packs) ||
+      QUORATE_TRY(HasLooseObjects())) {
     return RepackNeed::kSoon;
   }
   const bool gains =
@@ -120,6 +121,13 @@ Result<RepackNeed> Repacker::Need() {
 bool Repacker::AwaitsErasure() {
   const MutexLock lock(mutex_);
   return context_.dropped.any() && context_.dropped.newest() > swept_;
+}
+
+bool Repacker::HasLastNameOfSpared(const std::vector<PackFile>& packs) {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(packs, [this](const PackFile& pack) QUORATE_REQUIRES(mutex_) {
+    return !pack.is_shared && spared_.contains(pack.name);
+  });
 }
 
 Result<bool> Repacker::HasLooseObjects() {

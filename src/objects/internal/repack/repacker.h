@@ -58,6 +58,7 @@ class Repacker {
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
   bool AwaitsErasure();
+  bool HasLastNameOfSpared(const std::vector<PackFile>& packs);
   Result<bool> HasLooseObjects();
   std::string ScratchPath(std::string_view suffix) const;
   Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);
@@ -95,6 +96,8 @@ class Repacker {
   bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) =
       false;                              // No loose object is left that can be read.
   Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.
+  // The packs that kept dropped objects then, because they were shared.
+  std::set<std::string> spared_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::objects::internal

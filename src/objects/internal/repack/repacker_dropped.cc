@@ -202,6 +202,10 @@ Status Repacker::ForgetDropped(Lsn newest, const RepackRequest& request) {
   if (QUORATE_TRY(FindDropped(with_dropped, request)).empty()) {
     const MutexLock lock(mutex_);
     swept_ = std::max(swept_, newest);
+    spared_.clear();
+    for (const PackFile& pack : with_dropped) {
+      spared_.insert(pack.name);
+    }
   }
   if (!with_dropped.empty()) {
     return Ok();

@@ -56,7 +56,8 @@ class ClusterLfsTest : public ClusterTest {
   Status DropLog(std::size_t node) {
     const std::shared_ptr<Repository> repository = Open(*nodes_[node], "art");
     QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
-    QUORATE_TRY(repository->EraseRemoved(repository->transactions().status().applied));
+    QUORATE_TRY(
+        repository->EraseRemoved(repository->transactions().status().applied, Erasure::kAllPacks));
     return Ok();
   }
   bool ReportsDamage(std::size_t node) {
@@ -317,7 +318,8 @@ TEST_F(ClusterLfsTest, ErasingLeavesNoPartOfAnInterruptedCopy) {
   };
   ASSERT_TRUE(has_part());
 
-  ASSERT_TRUE(repository->EraseRemoved(repository->transactions().status().applied));
+  ASSERT_TRUE(
+      repository->EraseRemoved(repository->transactions().status().applied, Erasure::kAllPacks));
 
   EXPECT_FALSE(has_part());
 }

@@ -54,7 +54,7 @@ class ClusterReserveTest : public ClusterTest {
   }
   void EraseOnFirst() {
     const auto leader = Open(*nodes_[0], "a");
-    EXPECT_TRUE(leader->EraseRemoved(leader->transactions().status().applied));
+    EXPECT_TRUE(leader->EraseRemoved(leader->transactions().status().applied, Erasure::kAllPacks));
   }
   void ExpectLastRefusesCopy() {
     EXPECT_TRUE(Eventually([&] { return nodes_[2]->logger.Count("partition not copied") > 0; }));

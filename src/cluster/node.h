@@ -128,7 +128,8 @@ class Node {
   // of 32 bytes also names an LFS file, whatever the object format is.
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                             std::stop_token cancelled,
-                            const std::function<void(std::string_view)>& on_step);
+                            const std::function<void(std::string_view)>& on_step,
+                            Erasure erasure = Erasure::kAllPacks);
   // Checks the objects on all nodes, and has damaged replicas on other nodes replaced. Blocks, for hours with a very large
   // repository.
   Result<CheckReport> Check(Repository& repository, const CheckOptions& options);

@@ -267,7 +267,8 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
 Result<PurgeReport> Node::Impl::Purge(Repository& repository,
                                       const std::vector<git::ObjectId>& objects,
                                       std::stop_token cancelled,
-                                      const std::function<void(std::string_view)>& on_step) {
+                                      const std::function<void(std::string_view)>& on_step,
+                                      Erasure erasure) {
   PruneOptions options{.grace = options_.prune_grace,
                        .cancelled = std::move(cancelled),
                        .on_step = on_step,
@@ -288,7 +289,7 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
   if (report.removed.still_reached.empty()) {
     // Also if there was nothing to remove: an earlier call may have been cut off, or have missed a node.
     const Lsn entry = repository.transactions().status().applied;
-    report.missed = object_tasks_->Erase(repository, entry, on_step);
+    report.missed = object_tasks_->Erase(repository, entry, erasure, on_step);
     if (others_ != nullptr) {
       others_->services().missed_purges().Note(repository.partition(), entry, report.missed);
     }
@@ -346,9 +347,10 @@ Result<objects::RepackReport> Node::Repack(Repository& repository, const RepackO
 
 Result<PurgeReport> Node::Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                                 std::stop_token cancelled,
-                                const std::function<void(std::string_view)>& on_step) {
+                                const std::function<void(std::string_view)>& on_step,
+                                Erasure erasure) {
   QUORATE_TRY(CheckMayLead(repository.name()));
-  return impl_->Purge(repository, objects, std::move(cancelled), on_step);
+  return impl_->Purge(repository, objects, std::move(cancelled), on_step, erasure);
 }
 
 Result<CheckReport> Node::Check(Repository& repository, const CheckOptions& options) {

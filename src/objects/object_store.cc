@@ -274,6 +274,24 @@ Result<RepackReport> ObjectStore::Repack(const RepackRequest& request) {
   return damage().Examined(impl_->repack.Run(request));
 }
 
+Result<bool> ObjectStore::SharesAnyOf(const std::vector<git::ObjectId>& ids) {
+  std::set<std::string_view> sorted;
+  for (const git::ObjectId& id : ids) {
+    if (id.format() == impl_->format) {
+      sorted.insert(id.raw());
+    }
+  }
+  std::string names;
+  for (const std::string_view name : sorted) {
+    names += name;
+  }
+  return impl_->repack.HasAnyOf(names, /*shared=*/true);
+}
+
+Result<bool> ObjectStore::HasDroppedInOwnPacks() {
+  return impl_->repack.HasAnyOf(impl_->dropped.Names(), /*shared=*/false);
+}
+
 Result<RepackNeed> ObjectStore::NeedsRepack() {
   return impl_->repack.Need();
 }

@@ -215,6 +215,10 @@ class ObjectStore final : public PackInstaller {
   Lsn newest_drop() const;
   // Whether some file still has the bytes of any.
   bool has_dropped() const;
+  // Whether a pack that another store shares has one of these objects, dropped or not. Blocks.
+  Result<bool> SharesAnyOf(const std::vector<git::ObjectId>& ids);
+  // Whether a pack that no other store shares has a dropped object. Blocks.
+  Result<bool> HasDroppedInOwnPacks();
 
   std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(std::stop_token cancelled);
   // Calls `visit` once for each pointer that `tips` reach, until it fails. Blocks, for minutes with a long history.

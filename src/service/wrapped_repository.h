@@ -36,7 +36,9 @@ class WrappedRepository : public cluster::Repository {
   Result<cluster::PruneReport> Prune(cluster::PruneOptions options) override {
     return inner_->Prune(std::move(options));
   }
-  Status EraseRemoved(Lsn entry) override { return inner_->EraseRemoved(entry); }
+  Status EraseRemoved(Lsn entry, cluster::Erasure erasure) override {
+    return inner_->EraseRemoved(entry, erasure);
+  }
   Status RepairLfsFile(const Sha256Digest& id) override { return inner_->RepairLfsFile(id); }
   Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return inner_->closing(); }

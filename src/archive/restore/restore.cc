@@ -555,8 +555,12 @@ class Restorer {
           node_.Prune(repository_, {.grace = std::chrono::years(50), .without_archive = true}));
     }
     for (std::vector<git::ObjectId> purged = archived_.purged; !purged.empty();) {
-      const cluster::PurgeReport report =
-          QUORATE_TRY(node_.Purge(repository_, purged, {}, [](std::string_view) {}));
+      // The packs of an origin that has purged the same objects stay shared.
+      const cluster::Erasure erasure = QUORATE_TRY(repository_.objects().SharesAnyOf(purged))
+                                           ? cluster::Erasure::kAllPacks
+                                           : cluster::Erasure::kOwnPacks;
+      const cluster::PurgeReport report = QUORATE_TRY(node_.Purge(
+          repository_, purged, {}, [](std::string_view) {}, erasure));
       if (report.removed.still_reached.empty()) {
         break;
       }

@@ -12,6 +12,7 @@
 #include "archive/restore/replay.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
+#include "base/prng.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
 
@@ -590,6 +591,42 @@ TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
     EXPECT_EQ(Restoration().node->FindOrigin("fork").has_value(), has_origin);
     static_cast<void>(world_.Delete("a"));
     ArchiveAll();
+  }
+}
+
+class RestoredFamilyTest : public RestoreTest {
+ protected:
+  // Large enough to stay shared.
+  git::ObjectId PushNoise() {
+    std::string noise(200 << 10, ' ');
+    std::ranges::generate(noise,
+                          [prng = Prng(1)]() mutable { return static_cast<char>(prng.Next()); });
+    return Push(*repository_, noise);
+  }
+  bool RestoredShares(const std::string& name, const git::ObjectId& id) {
+    return Restoration().Find(name).value()->objects().SharesAnyOf({id}).value();
+  }
+};
+
+TEST_F(RestoredFamilyTest, APurgeRewritesOnlyTheSharedPacksThatHaveItsObjects) {
+  const git::ObjectId common = PushNoise();
+  const git::ObjectId secret = Push(*repository_, "password", {common});
+  const Handle fork = Fork("a", "fork", secret);
+  const git::ObjectId clean = Push(*fork, "clean", {common});
+  const git::ObjectId later = Push(*repository_, "later", {common});
+  ArchiveAll();
+
+  for (const Handle& purged : {fork, repository_}) {
+    ASSERT_TRUE(RecordPurge(world_.node->meta(), purged->partition(), {secret},
+                            world_.clock.WallUnix(), {}));
+    ArchiveAll();
+    EXPECT_TRUE(Restore()["fork"].end);
+
+    EXPECT_EQ(RestoredMain("fork"), clean);
+    EXPECT_FALSE(RestoredHas("fork", secret) || RestoredHas("fork", later));
+    EXPECT_FALSE(RestoredShares("fork", secret));
+    EXPECT_FALSE(Restoration().Find("fork").value()->objects().HasDroppedInOwnPacks().value());
+    EXPECT_EQ(RestoredShares("fork", common), purged == repository_);
   }
 }
 

@@ -46,7 +46,7 @@ class Repository {
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
   // no `git` process can read them any more.
-  virtual Status EraseRemoved(Lsn entry) = 0;
+  virtual Status EraseRemoved(Lsn entry, Erasure erasure) = 0;
   // Replaces an LFS file that is missing or damaged here with that of another replica. Blocks. kCorruption: no replica
   // that answers has it intact.
   virtual Status RepairLfsFile(const Sha256Digest& id) = 0;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -32,6 +33,12 @@ struct RepackOptions {
   std::stop_token cancelled{};
   // Gets a line for each step.
   std::function<void(std::string_view line)> on_step{};
+};
+
+// Which packs lose the bytes of removed objects.
+enum class Erasure : std::uint8_t {
+  kAllPacks,
+  kOwnPacks,  // For a caller that knows that the shared packs have nothing secret.
 };
 
 struct PruneOptions {

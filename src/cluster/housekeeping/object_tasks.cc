@@ -70,7 +70,7 @@ std::vector<NodeId> ObjectTasks::Unshare(Repository& repository,
                });
 }
 
-std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
+std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry, Erasure here,
                                        const std::function<void(std::string_view)>& on_step) {
   on_step("removing the bytes from packs and log");
   const std::string request = EncodeFields(
@@ -81,7 +81,7 @@ std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry,
     others.push_back(peer.node);
   }
   return OnAll(repository, others, internal::kEraseObjects, request, /*dispensable=*/0,
-               [&] { return EraseHere(repository.partition(), entry); });
+               [&] { return EraseHere(repository.partition(), entry, here); });
 }
 
 std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector<NodeId>& others,
@@ -212,7 +212,7 @@ Status ObjectTasks::EraseWithoutReplica(PartitionId partition) {
   return deps_.store.EraseDeleted(kv::Family::kLog, wait);
 }
 
-Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
+Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry, Erasure erasure) {
   if (!deps_.repositories.HasReplica(partition)) {
     return EraseWithoutReplica(partition);
   }
@@ -221,7 +221,8 @@ Status ObjectTasks::EraseHere(PartitionId partition, Lsn entry) {
   QUORATE_TRY(internal::WaitUntilCurrent(repository->transactions(), kCurrentTimeout));
   ForgetCopies();
   // A recovery may have lost the entry of a missed purge.
-  return repository->EraseRemoved(std::min(entry, repository->transactions().status().applied));
+  return repository->EraseRemoved(std::min(entry, repository->transactions().status().applied),
+                                  erasure);
 }
 
 // The origin cannot catch up on a full or hung disk, and each fork would wait for that.

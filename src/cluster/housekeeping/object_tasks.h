@@ -45,11 +45,12 @@ class ObjectTasks {
   // The other members repack with RepackOptions::unshares, while this node does `here`. Returns those that failed.
   std::vector<NodeId> Unshare(Repository& repository, const std::function<void()>& here);
   // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
-  std::vector<NodeId> Erase(Repository& repository, Lsn entry,
+  // The other nodes erase in all packs.
+  std::vector<NodeId> Erase(Repository& repository, Lsn entry, Erasure here,
                             const std::function<void(std::string_view)>& on_step);
 
   // The part of this node.
-  Status EraseHere(PartitionId partition, Lsn entry);
+  Status EraseHere(PartitionId partition, Lsn entry, Erasure erasure = Erasure::kAllPacks);
   // Called after Erase on this node: others may have copies of the objects. Any thread.
   void OnErased(std::function<void()> forget);
   // Calls that.

@@ -112,7 +112,7 @@ class Node::Impl {
   std::chrono::microseconds prune_grace() const { return options_.prune_grace; }
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                             std::stop_token cancelled,
-                            const std::function<void(std::string_view)>& on_step);
+                            const std::function<void(std::string_view)>& on_step, Erasure erasure);
   ObjectTasks& object_tasks() { return *object_tasks_; }
   Quotas& quotas() { return *quotas_; }
   ReplicaChecks& replica_checks() { return *replica_checks_; }

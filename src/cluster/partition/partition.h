@@ -168,7 +168,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   //   kCorruption    this replica is damaged, or the second witness (removal_witness.h) has refused
   Result<PruneReport> PruneObjects(const PruneOptions& options);
   // Repository::EraseRemoved()
-  Status EraseRemoved(Lsn entry);
+  Status EraseRemoved(Lsn entry, Erasure erasure);
   // Requested when the partition stops.
   std::stop_token stopping() const { return end_repack_.get_token(); }
   // Any thread. Reads the directories of its objects. REQUIRES: it has a root.

@@ -320,7 +320,7 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
   return std::optional(QUORATE_TRY(outcome).lsn);
 }
 
-Status Partition::EraseRemoved(Lsn entry) {
+Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {
   constexpr std::chrono::minutes kTimeout(20);  // For clones that read the old packs.
   env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = kTimeout});
   const auto wait = [&]() -> Status {
@@ -337,12 +337,16 @@ Status Partition::EraseRemoved(Lsn entry) {
   for (;;) {
     QUORATE_TRY(transactions_->SyncObjects());
     transactions_->ForgetLog();
-    const Result<objects::RepackReport> swept = RepackObjects({.unshares = true});
+    const Result<objects::RepackReport> swept =
+        RepackObjects({.unshares = erasure == Erasure::kAllPacks});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
+    const bool has_bytes =
+        objects_->has_dropped() &&
+        (erasure == Erasure::kAllPacks || QUORATE_TRY(objects_->HasDroppedInOwnPacks()));
     // LFS files go without a repack, so a full disk does not keep them.
     const bool packs_are_clean =
-        !objects_->has_dropped() && (swept || swept.error().code() == Code::kResourceExhausted);
+        !has_bytes && (swept || swept.error().code() == Code::kResourceExhausted);
     if (packs_are_clean && truncated >= entry && !objects_->lfs().has_dropped()) {
       break;
     }

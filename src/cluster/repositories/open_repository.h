@@ -100,7 +100,9 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   Result<PruneReport> Prune(PruneOptions options) override {
     return partition_->PruneObjects(options);
   }
-  Status EraseRemoved(Lsn entry) override { return partition_->EraseRemoved(entry); }
+  Status EraseRemoved(Lsn entry, Erasure erasure) override {
+    return partition_->EraseRemoved(entry, erasure);
+  }
   Status RepairLfsFile(const Sha256Digest& id) override { return partition_->RepairLfsFile(id); }
   Status SpreadLfsFile(const Sha256Digest& id) override { return partition_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return partition_->stopping(); }

@@ -42,6 +42,8 @@ class Repacker {
 
   Result<StoreFigures> Measure();
   Result<std::uint64_t> MeasureLiveBytes();
+  // Whether a pack that is shared, or one that is not, has any of these raw names, which are in order.
+  Result<bool> HasAnyOf(const std::string& names, bool shared);
 
   // A pack with this name was installed for `entry`. Until the entry's objects are durable the log
   // may have to install it again, so the files must stay where they are. Called before the files

@@ -118,6 +118,18 @@ Result<std::uint64_t> Repacker::MeasureLiveBytes() {
   return bytes;
 }
 
+// Also reads the packs that wait for their removal.
+Result<bool> Repacker::HasAnyOf(const std::string& names, bool shared) {
+  const auto hold = context_.git_readers.Enter();  // The listed files stay.
+  const NameSet wanted(context_.format, names);
+  for (const PackFile& pack : QUORATE_TRY(ListPacks(context_.files, context_.packs()))) {
+    if (pack.is_shared == shared && QUORATE_TRY(CountDropped(context_, pack, wanted)) > 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
 // Those of `packs` that should be written again without what was dropped.
 Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>& packs,
                                                     const RepackRequest& request) {

@@ -630,6 +630,26 @@ TEST_F(RestoredFamilyTest, APurgeRewritesOnlyTheSharedPacksThatHaveItsObjects) {
   }
 }
 
+TEST_F(RestoredFamilyTest, ForksOfDeletedOriginsShareWithEachOther) {
+  const git::ObjectId common = PushNoise();
+  Fork("a", "middle", common);
+  Fork("middle", "early", common);
+  const git::ObjectId later = Push(*repository_, "later", {common});
+  const git::ObjectId own = Push(*Fork("a", "late", later), "own", {later});
+  ArchiveAll();
+
+  for (const char* deleted : {"middle", "a"}) {
+    ASSERT_TRUE(world_.Delete(deleted));
+    ArchiveAll();
+    for (const auto& [name, restored] : Restore()) {
+      EXPECT_TRUE(restored.end) << name;
+      EXPECT_TRUE(RestoredShares(name, common)) << name << " without " << deleted;
+    }
+    EXPECT_EQ(RestoredMain("early"), common);
+    EXPECT_FALSE(RestoredHas("early", later) || RestoredHas("early", own));
+  }
+}
+
 // Releases without manifests: a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
 TEST_F(RestoreTest, SegmentsOfAnEarlierReleaseThatDisagreeAreRestored) {
   const git::ObjectId first = Push(*repository_, "first");

@@ -66,6 +66,37 @@ Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
   });
 }
 
+// The repository whose files each fork shares. That is its closest origin that is restored too. If all are deleted, the
+// last fork that was made of them takes their place, because it has most of their history.
+std::map<PartitionId, PartitionId> ChooseOrigins(const Contents& contents) {
+  std::set<PartitionId> present;
+  for (const ArchivedRepository& archived : contents.repositories) {
+    present.insert(archived.partition);
+  }
+  std::map<PartitionId, PartitionId> origins;
+  std::map<PartitionId, const ArchivedRepository*> successors;  // By deleted origin.
+  for (const ArchivedRepository& fork : contents.repositories) {
+    PartitionId origin = fork.identity.forked_from;
+    if (origin == PartitionId{}) {
+      continue;
+    }
+    for (std::set<PartitionId> seen; !present.contains(origin) && seen.insert(origin).second;) {
+      const PartitionId above = cluster::FindOriginOfDeletedFork(contents.server.records, origin);
+      origin = above == PartitionId{} ? origin : above;
+    }
+    origins.emplace(fork.partition, origin);
+    if (!present.contains(origin)) {
+      const ArchivedRepository*& last = successors.try_emplace(origin, &fork).first->second;
+      last = fork.identity.forked_at > last->identity.forked_at ? &fork : last;
+    }
+  }
+  for (auto& [fork, origin] : origins) {
+    origin = present.contains(origin) ? origin : successors.at(origin)->partition;
+  }
+  std::erase_if(origins, [](const auto& one) { return one.first == one.second; });
+  return origins;
+}
+
 class ServerRestorer {
  public:
   ServerRestorer(const ArchiveFiles& files, const RestoreOptions& options, cluster::Node& node,
@@ -73,16 +104,18 @@ class ServerRestorer {
       : files_(files), options_(options), node_(node), on_restored_(on_restored), use_(use) {}
 
   // Each generation of forks after its origins.
-  Status Run(const std::vector<ArchivedRepository>& repositories) {
+  Status Run(const Contents& contents) {
+    // A trial keeps no repository, and so gains nothing by other origins than the recorded ones.
+    chosen_ = use_ ? std::map<PartitionId, PartitionId>() : ChooseOrigins(contents);
     std::map<PartitionId, const ArchivedRepository*> left;
-    for (const ArchivedRepository& archived : repositories) {
+    for (const ArchivedRepository& archived : contents.repositories) {
       left.emplace(archived.partition, &archived);
-      origins_.insert(archived.identity.forked_from);
+      origins_.insert(OriginOf(archived));
     }
     while (!left.empty()) {
       std::vector<const ArchivedRepository*> generation;
       for (const auto& [partition, archived] : left) {
-        if (!left.contains(archived->identity.forked_from) ||
+        if (!left.contains(OriginOf(*archived)) ||
             (generation.empty() && partition == left.rbegin()->first)) {
           generation.push_back(archived);
         }
@@ -96,6 +129,11 @@ class ServerRestorer {
   }
 
  private:
+  PartitionId OriginOf(const ArchivedRepository& archived) const {
+    const auto chosen = chosen_.find(archived.partition);
+    return chosen == chosen_.end() ? archived.identity.forked_from : chosen->second;
+  }
+
   Status RunTogether(const std::vector<const ArchivedRepository*>& generation) {
     std::atomic<std::size_t> next = 0;
     const auto work = [&] {
@@ -140,7 +178,7 @@ class ServerRestorer {
   }
 
   Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
-    const auto origin = done_.find(archived.identity.forked_from);
+    const auto origin = done_.find(OriginOf(archived));
     // Without changes, a fork would keep objects that are not its own.
     const bool shares = origin != done_.end() && origin->second->format == archived.format &&
                         !QUORATE_TRY(FindTimeline(files_, archived, options_.until)).empty();
@@ -164,7 +202,9 @@ class ServerRestorer {
   const OnRestored& on_restored_;
   const UseRestored& use_;
   std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
-  std::set<PartitionId> origins_;  // Does not change once the work has begun.
+  // These two do not change once the work has begun.
+  std::map<PartitionId, PartitionId> chosen_;
+  std::set<PartitionId> origins_;
   Mutex mutex_;
   Status failure_ QUORATE_GUARDED_BY(mutex_);
 };
@@ -233,7 +273,7 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
 Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
                            const RestoreOptions& options, cluster::Node& node,
                            const OnRestored& on_restored, const UseRestored& use) {
-  return ServerRestorer(files, options, node, on_restored, use).Run(contents.repositories);
+  return ServerRestorer(files, options, node, on_restored, use).Run(contents);
 }
 
 Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros) {

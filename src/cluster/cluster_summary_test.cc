@@ -223,6 +223,16 @@ TEST_F(ClusterSummaryTest, ASleepingGroupThatHasLostAllReplicasIsNotCountedAsHea
   }
 }
 
+TEST_F(ClusterSummaryTest, ASleepingReplicaThatCannotBeReadIsNotCountedAsHealthy) {
+  StartWith(1);
+  const PartitionId partition = nodes_[0]->node->ListRepositories()->front().partition;
+  nodes_[0]->Close();
+  ASSERT_TRUE(nodes_[0]->DamageAppliedPosition(partition));
+  Start(*nodes_[0]);
+
+  EXPECT_TRUE(nodes_[0]->node->SummarizeCluster(0)->partitions.back().fenced);
+}
+
 TEST_F(ClusterSummaryTest, ANodeWithAnOldCatalogShowsTheNewMembersOfASleepingGroup) {
   Resume("balance");
   StartWith(1);

@@ -7,6 +7,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "consensus/conf_state.h"
+#include "txn/snapshot.h"
 
 namespace quorate::cluster {
 namespace {
@@ -106,13 +107,15 @@ GroupCensus::Members GroupCensus::FindExpected(const CatalogRecord& record) cons
 }
 
 bool GroupCensus::IsRegular(PartitionId partition, const Members& expected) const {
-  const Result<log::Member> stored = deps_.logs.FindMember(deps_.records.StoredAs(partition));
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = deps_.logs.FindMember(number);
   if (!stored) {
     return stored.error().code() == Code::kNotFound && !expected.Contains(self());
   }
   const Result<consensus::ConfState> conf = consensus::ConfState::Decode(stored->conf_state);
   return conf && conf->voters_outgoing.empty() && expected.Contains(self()) &&
-         ToCensusMembers(conf->voters, conf->learners) == expected;
+         ToCensusMembers(conf->voters, conf->learners) == expected &&
+         txn::Snapshot::Take(number, deps_.store);
 }
 
 std::optional<std::set<PartitionId>> GroupCensus::ListIrregular(Lsn position) {

@@ -1,7 +1,7 @@
 // GroupCensus counts the groups by their members, so that a status need not read each sleeping replica.
 //
 // The catalog expects members of each group: those of its descriptor, or else its first ones. A group is *regular* on
-// this node if the stored replica has exactly these members, or if the node is no member and has no replica. Groups that
+// this node if the stored replica can be read and has exactly these members, or if the node is no member and has no replica. Groups that
 // are closed and regular on all nodes that answer differ only in their members. All others must be described singly.
 //
 // It follows the journals of the catalog and of the replicas, and stores nothing. Safe from any thread. All calls block
@@ -22,6 +22,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/descriptors.h"
+#include "kv/store.h"
 #include "log/log_store.h"
 
 namespace quorate::cluster {
@@ -35,6 +36,7 @@ class GroupCensus {
     const ChangeJournal& replica_changes;
     const LocalRecords& records;
     const log::LogStore& logs;
+    kv::Store& store;
   };
   struct Members {
     std::vector<NodeId> voters{};

@@ -60,7 +60,8 @@ Status Node::Impl::Open() {
                         .descriptors = others_ == nullptr ? nullptr : &others_->descriptors(),
                         .replica_changes = *replica_changes_,
                         .records = *records_,
-                        .logs = *stores_->logs});
+                        .logs = *stores_->logs,
+                        .store = *stores_->store});
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
     QUORATE_TRY(OpenStaleReads());

@@ -126,14 +126,21 @@ class World {
 
   // Leaves a damaged entry at the end of the partition's log. REQUIRES: the node is closed.
   Status DamageNewestEntry(PartitionId partition) {
+    std::string behind_all;
+    AppendBigEndian64(behind_all, UINT32_MAX);
+    return DamageRecord(kv::Family::kLog, partition, behind_all);
+  }
+  Status DamageAppliedPosition(PartitionId partition) {
+    return DamageRecord(kv::Family::kState, partition, "A");
+  }
+  Status DamageRecord(kv::Family family, PartitionId partition, const std::string& rest_of_key) {
     QUORATE_CHECK(node == nullptr);
     const auto store =
         QUORATE_TRY(kv::RocksDbStore::Open(options.data_directory + "/db", {}, logger));
     std::string key;
     AppendBigEndian64(key, partition.value);
-    AppendBigEndian64(key, UINT32_MAX);  // Behind every other.
     kv::WriteBatch damage;
-    damage.Put(kv::Family::kLog, key, "no entry");
+    damage.Put(family, key + rest_of_key, "no entry");
     return store->Write(std::move(damage), {.sync = true});
   }
 

@@ -181,7 +181,8 @@ GroupCensus::Division GroupCensus::Divide(Query query) {
   }
   const auto is_single = [&division](PartitionId group) { return division.single.contains(group); };
   for (const auto& [members, groups] : by_members_) {
-    const std::size_t count = groups.size() - singles[members];
+    const auto apart = singles.find(members);
+    const std::size_t count = groups.size() - (apart == singles.end() ? 0 : apart->second);
     if (count > 0 && (!query.only_here || members.Contains(self()))) {
       division.counted.push_back({.members = members,
                                   .first = *std::ranges::find_if_not(groups, is_single),

@@ -213,9 +213,14 @@ void Node::Impl::RegisterStatusCalls(RpcServer& rpc) const {
   rpc.HandleFields<internal::DescribeRequest>(
       internal::kDescribeGroups, Pool::kWatch,
       [this](const auto& asked, NodeId) { return EncodeFields(ReportGroups(asked.partitions)); });
-  rpc.HandleProto<proto::IrregularGroups>(
-      internal::kListIrregularGroups, Pool::kWatch,
-      [this](const auto& asked, NodeId) { return AnswerIrregularGroups(Lsn{asked.catalog()}); });
+  // The census may wait for a hung disk, and must not take the threads that answer meanwhile.
+  rpc.HandleLimited({internal::kListIrregularGroups}, "remote/census", /*running_max=*/1,
+                    [this](const Call& call) -> Result<std::string> {
+                      proto::IrregularGroups asked;
+                      return asked.ParseFromString(call.request)
+                                 ? AnswerIrregularGroups(Lsn{asked.catalog()})
+                                 : MalformedCall(call.method);
+                    });
 }
 
 std::vector<NodeId> Node::Impl::ListLivePeers() const {

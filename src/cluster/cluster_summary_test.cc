@@ -10,10 +10,13 @@
 #include <vector>
 
 #include "base/testing/seeds.h"
+#include "cluster/common/replica_ids.h"
 #include "cluster/housekeeping/quotas.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
@@ -231,6 +234,22 @@ TEST_F(ClusterSummaryTest, ASleepingReplicaThatCannotBeReadIsNotCountedAsHealthy
   Start(*nodes_[0]);
 
   EXPECT_TRUE(nodes_[0]->node->SummarizeCluster(0)->partitions.back().fenced);
+}
+
+TEST_F(ClusterSummaryTest, ANodeWithoutAReplicaListsARepositoryThatIsNotMarkedAsReadyYet) {
+  StartWith(0);
+  Node& outsider = *nodes_[4]->node;
+  CatalogRecord record{.partition = PartitionId{1000}, .default_branch = "refs/heads/main"};
+  record.first_members = {FirstReplicaId(NodeId{1}), FirstReplicaId(NodeId{2}),
+                          FirstReplicaId(NodeId{3})};
+  ASSERT_TRUE(txn::RunTransaction(outsider.meta(), {}, [&record](txn::Transaction& transaction) {
+    return transaction.StageKey(std::string(kRepositoryKeyPrefix) + "new", std::nullopt,
+                                record.Encode());
+  }));
+  ASSERT_TRUE(txn::AwaitSnapshot(outsider.meta()));
+
+  EXPECT_EQ(outsider.ListRepositories().value().size(), 1U);
+  EXPECT_TRUE(outsider.admin().DescribeCluster()->partitions.back().available);
 }
 
 TEST_F(ClusterSummaryTest, ANodeWithAnOldCatalogShowsTheNewMembersOfASleepingGroup) {

@@ -41,11 +41,17 @@ std::vector<PartitionId> ListPartitionIds(
   return ids;
 }
 
+// Another node may have acknowledged the creation, also through this one. A group never undoes it.
+bool IsCreatedByGroup(const CatalogRecord& record) {
+  return record.state == CatalogRecord::State::kCreating && !record.is_unfinished_fork() &&
+         record.first_members.size() > 1;
+}
+
 std::optional<RepositoryDescription> DescribeIfListed(const Repositories& repositories,
                                                       const std::string& name,
                                                       const CatalogRecord& record) {
   // An acknowledged creation counts at once, though its record may not say so yet.
-  if (record.state != CatalogRecord::State::kReady &&
+  if (record.state != CatalogRecord::State::kReady && !IsCreatedByGroup(record) &&
       (record.is_unfinished_fork() || !repositories.IsServing(record.partition))) {
     return std::nullopt;
   }
@@ -126,7 +132,8 @@ std::vector<PartitionDescription> Node::Impl::DescribeEach(
       continue;
     }
     const auto& [name, record] = *named;
-    if (record.state != CatalogRecord::State::kReady && !open.contains(record.partition)) {
+    if (record.state != CatalogRecord::State::kReady && !IsCreatedByGroup(record) &&
+        !open.contains(record.partition)) {
       continue;
     }
     if (const auto found = open.find(record.partition); found != open.end()) {
@@ -269,6 +276,14 @@ Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& c
   if (others_ != nullptr) {
     AskForGroups(*others_->links(), id(), not_here, reports);
   }
+  // A group that no node has yet is not in trouble.
+  std::erase_if(cluster.partitions, [&](const PartitionDescription& partition) {
+    const auto has_it = [&partition](const auto& one) {
+      return std::ranges::count(one.second.groups, partition.id, &GroupReport::partition) > 0;
+    };
+    const auto record = partition.voters.empty() ? catalog_->Find(partition.id) : std::nullopt;
+    return record && IsCreatedByGroup(*record) && std::ranges::none_of(reports, has_it);
+  });
   AddReports(reports, cluster);
   // Until another node has its place, a group still counts the vote of a node that was removed.
   const auto is_removed = [&cluster](NodeId node) {

@@ -14,7 +14,9 @@ for group in json.load(sys.stdin)["partitions"]:
 # lands_elsewhere FUNCTION: calls it with a new name. Succeeds once node 1 lacks one of its repositories, or after a failure.
 lands_elsewhere() { "$1" "$1-$((++made))" || touch failed; [[ -e failed || -n $(elsewhere "$1") ]]; }
 made=0
-create() { quorate repo create "$1"; }
+create() {
+  quorate repo create "$1" && quorate cluster status --json >status && grep "\"$1\"" status && quorate repo list >list && grep --word-regexp "$1" list
+}
 push() { git -C w push --quiet "${url_of[1]}/$1.git" main; }
 upload() { git -C art push --quiet "${url_of[1]}/$1.git" main; }
 import() { mkdir "$1" && git clone --quiet --bare w "$1/$1.git" && quorate repo import "$1"; }

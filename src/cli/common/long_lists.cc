@@ -52,10 +52,10 @@ Status ForEachPartition(ApiClient& client, const ItemVisitor& visit) {
 }
 
 Status ForEachRepository(ApiClient& client, const ItemVisitor& visit) {
-  std::map<std::string, std::string> by_name;
-  QUORATE_TRY(
-      ReadPages(client, "/api/v1/repositories", "repositories", "partition",
-                [&by_name](const Json& item) { by_name[Text(item, "name")] = item.dump(); }));
+  std::multimap<std::string, std::string> by_name;  // A name may be reused between two pages.
+  QUORATE_TRY(ReadPages(
+      client, "/api/v1/repositories", "repositories", "partition",
+      [&by_name](const Json& item) { by_name.emplace(Text(item, "name"), item.dump()); }));
   for (const auto& [name, text] : by_name) {
     visit(Json::parse(text));
   }

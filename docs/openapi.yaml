@@ -1493,7 +1493,7 @@ paths:
       tags: [cluster]
       summary: Describe the nodes and partitions
       description: A page has only `partitions` and `next`.
-      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
+      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: mirrors, in: query, description: 'With false, the answer lacks that member', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
         default: {$ref: '#/components/responses/Error'}

@@ -242,7 +242,7 @@ std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::tim
 }
 
 Status ClusterStatus(ApiClient& client, bool json, bool all) {
-  const Json document = QUORATE_TRY(FetchCluster(client));
+  const Json document = QUORATE_TRY(FetchClusterAndMirrors(client));
   if (json) {
     return PrintJsonWithList(document, "partitions", [&](const ItemVisitor& visit) {
       return VisitPartitions(client, document, visit);

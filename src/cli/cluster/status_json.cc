@@ -11,6 +11,10 @@ constexpr std::uint64_t kReplicasOfEarlierReleases = 3;
 }  // namespace
 
 Result<Json> FetchCluster(ApiClient& client) {
+  return Ask(client, "GET", "/api/v1/cluster?summary=true&mirrors=false");
+}
+
+Result<Json> FetchClusterAndMirrors(ApiClient& client) {
   return Ask(client, "GET", "/api/v1/cluster?summary=true");
 }
 

@@ -13,6 +13,8 @@ namespace quorate::cli {
 
 // Asks for the summary, in which one item of "partitions" may stand for many. An earlier release lists all.
 Result<Json> FetchCluster(ApiClient& client);
+// Also costs by the number of mirrors.
+Result<Json> FetchClusterAndMirrors(ApiClient& client);
 // Whether each partition has an item of its own.
 bool ListsAllPartitions(const Json& status);
 // The partitions that an item stands for.

@@ -236,7 +236,8 @@ Result<Json> ShowCluster(Request& request) {
   const cluster::ClusterDescription cluster = QUORATE_TRY(
       summary == "true" ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
   Json json = DescribeCluster(request.frontend, cluster);
-  if (Json mirrors = SummarizeMirrors(request); !mirrors.is_null()) {
+  const bool has_mirrors = FindQueryValue(request.query, "mirrors") != "false";
+  if (Json mirrors = has_mirrors ? SummarizeMirrors(request) : Json(); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);
   }
   return json;

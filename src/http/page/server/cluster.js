@@ -66,7 +66,7 @@ function nodeTable({nodes, partitions}, repositories) {
 }
 
 async function clusterView() {
-  const [cluster, webhooks] = await Promise.all([ask('cluster?summary=true'), failingWebhooks()]);
+  const [cluster, webhooks] = await Promise.all([ask('cluster?summary=true&mirrors=false'), failingWebhooks()]);
   const repositories = cluster.partitions.filter((partition) => partition.repositories.length > 0);
   const missing = countPartitions(repositories.filter((partition) => partition.replicas_missing > 0));
   const fenced = countPartitions(repositories.filter((partition) => partition.fenced));

@@ -3,12 +3,19 @@
 
 // A node opens a repository to answer for it.
 const kWebhookChecks = 50;
+const kRepositoriesOfPage = 2000;
 
 // The repositories that have a webhook, or a script for post-receive.
 async function followedRepositories() {
-  const [{webhooks}, {hooks}, {repositories}] = await Promise.all([ask('webhooks'), ask('hooks'), ask('repositories')]);
+  const askPage = (after) => ask(`repositories?after=${after}&limit=${kRepositoriesOfPage}`);
+  const [{webhooks}, {hooks}, first] = await Promise.all([ask('webhooks'), ask('hooks'), askPage(0)]);
   const targets = [...webhooks, ...hooks.filter(({event}) => event === 'post-receive')];
-  return repositories.map(({name}) => name).filter((name) => targets.some(({scope}) => scopeCovers(scope, name)));
+  const names = [];
+  for (let page = first; page && targets.length > 0; page = page.next && await askPage(page.next)) {
+    names.push(...page.repositories.map(({name}) => name)
+                   .filter((name) => targets.some(({scope}) => scopeCovers(scope, name))));
+  }
+  return names.sort();
 }
 
 function webhookFailures(name) {

@@ -22,6 +22,7 @@ void Creators::NoteCreated(const std::vector<NodeId>& members) {
   const MutexLock lock(mutex_);
   for (const NodeId node : members) {
     ++counts_[node];
+    ++created_[node];
   }
 }
 
@@ -48,21 +49,28 @@ std::optional<NodeId> Creators::ChooseOther(const NodesForReplicas& nodes, const
   return DrawNode(std::move(others), salt, weights);
 }
 
+// The allowance is granted once. Otherwise the balancer would renew it, and would have to move each repository of a slow import.
 bool Creators::IsAboveShare(const std::vector<NodeId>& others, const Weights& weights) const {
-  MutexLock lock(mutex_);
-  Counts counts = counts_;
-  lock.Unlock();
+  const MutexLock lock(mutex_);
+  const bool has_allowance = CountExcess(created_, others, weights) <= kReplicasAboveShareMax;
+  return CountExcess(counts_, others, weights) > (has_allowance ? kReplicasAboveShareMax : 0);
+}
+
+double Creators::CountExcess(const Counts& counts, const std::vector<NodeId>& others,
+                             const Weights& weights) const {
+  const auto count_of = [&counts](NodeId node) {
+    return counts.contains(node) ? static_cast<double>(counts.at(node)) : 0;
+  };
   const auto weight_of = [&weights](NodeId node) {
     return weights.contains(node) ? weights.at(node) : 1;
   };
-  const auto own = static_cast<double>(counts[self_]);
-  double replicas = own;
+  double replicas = count_of(self_);
   double weight = weight_of(self_);
   for (const NodeId node : others) {
-    replicas += static_cast<double>(counts[node]);
+    replicas += count_of(node);
     weight += weight_of(node);
   }
-  return (own - kReplicasAboveShareMax) * weight > replicas * weight_of(self_);
+  return weight > 0 ? count_of(self_) - replicas * weight_of(self_) / weight : 0;
 }
 
 }  // namespace quorate::cluster

@@ -34,10 +34,15 @@ class Creators {
 
  private:
   bool IsAboveShare(const std::vector<NodeId>& others, const Weights& weights) const;
+  // How many replicas this node has beyond its share.
+  double CountExcess(const Counts& counts, const std::vector<NodeId>& others,
+                     const Weights& weights) const;
 
   const NodeId self_;
   mutable Mutex mutex_;
   Counts counts_ QUORATE_GUARDED_BY(mutex_);
+  Counts created_
+      QUORATE_GUARDED_BY(mutex_);  // By this node since its start, wherever they are now.
 };
 
 }  // namespace quorate::cluster

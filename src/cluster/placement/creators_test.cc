@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,10 +18,27 @@ namespace {
 struct CreatedThroughOne {
   Creators::Counts counts;
   int passed_on = 0;
+  std::size_t moved = 0;  // From the first node.
 };
 
-// `zones` has a letter for each node. The counts of the cluster arrive after every 50 repositories.
-CreatedThroughOne CreateThroughFirst(std::string_view zones, int count) {
+// Returns how many replicas each node has given away.
+Creators::Counts EvenOut(const std::vector<NodeId>& nodes, Creators::Counts& counts) {
+  Creators::Counts given;
+  for (;;) {
+    const auto [least, most] =
+        std::ranges::minmax(nodes, {}, [&counts](NodeId node) { return counts[node]; });
+    if (counts[most] < counts[least] + 2) {
+      return given;
+    }
+    --counts[most];
+    ++counts[least];
+    ++given[most];
+  }
+}
+
+// `zones` has a letter for each node. The counts of the cluster arrive after every 50 repositories. If the import
+// `is_slow`, they arrive after each, and the balancer has evened them out by then.
+CreatedThroughOne CreateThroughFirst(std::string_view zones, int count, bool is_slow = false) {
   constexpr NodeId kSelf{1};
   NodesForReplicas nodes;
   for (const char zone : zones) {
@@ -30,7 +49,8 @@ CreatedThroughOne CreateThroughFirst(std::string_view zones, int count) {
   Creators creators(kSelf);
   CreatedThroughOne created;
   for (int i = 0; i < count; ++i) {
-    if (i % 50 == 0) {
+    created.moved += is_slow ? EvenOut(nodes.usable, created.counts)[kSelf] : 0;
+    if (is_slow || i % 50 == 0) {
       creators.SetCounts(created.counts);
     }
     const NodeId creator = creators.ChooseOther(nodes, {}, prng.Next()).value_or(kSelf);
@@ -56,6 +76,12 @@ TEST(CreatorsTest, RepositoriesThatComeThroughOneNodeLandOnAll) {
       EXPECT_NEAR(static_cast<double>(count), 500, 60) << zones << " " << node.value;
     }
   }
+}
+
+TEST(CreatorsTest, ASlowImportIsNotLeftToTheBalancer) {
+  const CreatedThroughOne created = CreateThroughFirst("aaaaaaaaa", 300, /*is_slow=*/true);
+  EXPECT_GT(created.passed_on, 100);
+  EXPECT_LT(created.moved, 100U);
 }
 
 TEST(CreatorsTest, ANodeCreatesWhatItWouldGetAnyway) {

@@ -164,16 +164,17 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
   return view;
 }
 
-// The nodes on which a repository can have members. Five voters can repair themselves while one of them is away.
+// The nodes on which a repository can have members. A full node keeps its vote. Five voters can also repair themselves while
+// one of them is away.
 std::size_t CountPlaces(const GroupState& group, const NodesForReplicas& nodes) {
-  const auto is_away = [&nodes](ReplicaId voter) {
-    return !Has(nodes.usable, voter) && !Has(nodes.leaving, voter) && !Has(nodes.gone, voter);
-  };
   const std::vector<ReplicaId>& voters = group.members.voters;
+  const auto stays_elsewhere = [&](ReplicaId voter) {
+    const bool is_away =
+        !Has(nodes.usable, voter) && !Has(nodes.leaving, voter) && !Has(nodes.gone, voter);
+    return is_away && (voters.size() >= kReplicasMax || Has(nodes.full, voter));
+  };
   return nodes.usable.size() +
-         (voters.size() < kReplicasMax
-              ? 0
-              : static_cast<std::size_t>(std::ranges::count_if(voters, is_away)));
+         static_cast<std::size_t>(std::ranges::count_if(voters, stays_elsewhere));
 }
 
 class Planner {

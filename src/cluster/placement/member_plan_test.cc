@@ -382,6 +382,15 @@ TEST_F(MemberPlanTest, FullNodesDropSurplusReplicasUnlessANodeIsAway) {
   EXPECT_EQ(Voters().size(), 3U);
 }
 
+TEST_F(MemberPlanTest, OneNewNodeReplacesALostOneBesideFullOnes) {
+  Settle(3);
+  NodesForReplicas nodes{.usable = {NodeId{4}}, .leaving = {}, .gone = {NodeId{3}}, .others = true};
+  nodes.full = {NodeId{1}, NodeId{2}};
+
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{4}}));
+}
+
 TEST_F(MemberPlanTest, AFullVoterThatLagsIsSurplusWhateverItsZone) {
   NodesForReplicas nodes = Nodes(5);
   nodes.replicas = 5;

@@ -164,13 +164,14 @@ Status NodeCommands::Replace(NodeId node) {
   return Ok();
 }
 
-// A group of five that has lost two voters can use a single free node.
+// A group can use a single free node if it has a full voter, or has lost two of five.
 bool NodeCommands::CanReplaceSome(NodeId node) const {
-  const std::vector<NodeId> usable = deps_.roles.Sort(NodeRoles::Silent::kLeftOut).usable;
+  const NodesForReplicas nodes = deps_.roles.Sort(NodeRoles::Silent::kLeftOut);
   return std::ranges::any_of(deps_.survey.Ask(), [&](const auto& one) {
     const SurveyedGroup& group = one.second;
-    return group.voters.size() >= kReplicasMax && group.HasMember(node) &&
-           !std::ranges::all_of(usable, [&group](NodeId other) { return group.HasMember(other); });
+    const auto is_member = [&group](NodeId other) { return group.HasMember(other); };
+    return (group.voters.size() >= kReplicasMax || std::ranges::any_of(nodes.full, is_member)) &&
+           group.HasMember(node) && !std::ranges::all_of(nodes.usable, is_member);
   });
 }
 

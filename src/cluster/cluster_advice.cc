@@ -224,17 +224,14 @@ void AdviseOnFullDisks(const ClusterDescription& cluster, std::vector<std::strin
   const auto is_full = [](const NodeDescription& node) {
     return node.spare_bytes == 0U && !node.read_replica;
   };
-  const auto full = static_cast<std::size_t>(std::ranges::count_if(cluster.nodes, is_full));
-  if (full == 0) {
+  if (std::ranges::none_of(cluster.nodes, is_full)) {
     return;
   }
-  // A full node stores no deletion of a branch while the other voters are a majority.
   const std::size_t nodes = CountNodesThatMayVote(cluster.nodes);
-  const bool takes_deletions =
-      nodes < kDefaultReplicas || full > std::min(nodes, cluster.replicas) / 2;
   advice.push_back(fmt::format(
-      "To get space, {}{}{}delete a repository, or enlarge the disk.",
-      takes_deletions ? "delete a branch and run `quorate repo gc NAME --prune now`, " : "",
+      "To get space, delete a branch and run `quorate repo gc NAME --prune now`, {}{}delete a "
+      "repository, or enlarge the disk. If forks have the branch too, prune it in each with "
+      "`--unshare`.",
       nodes >= cluster.replicas ? "add a node, " : "",
       cluster.replicas > kDefaultReplicas ? "run `quorate cluster replicas 3`, " : ""));
 }

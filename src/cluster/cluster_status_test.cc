@@ -272,7 +272,7 @@ TEST_F(ClusterStatusTest, ALostMajorityComesFirst) {
   EXPECT_THAT(Advice(), ElementsAre(testing::AllOf(HasSubstr("Most replicas of partition 7"),
                                                    HasSubstr("start nodes 2 and 3 again")),
                                     HasSubstr("Node 1 refuses pushes"),
-                                    HasSubstr("To get space, add a node, delete a repository")));
+                                    HasSubstr("--prune now`, add a node, delete a repository")));
   EXPECT_FALSE(partition().available);
 }
 

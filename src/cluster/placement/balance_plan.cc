@@ -30,10 +30,19 @@ constexpr double kShareMin = 0.001;
 // Replicas below this size count as empty. Relief must not pass them from one full node to the next.
 constexpr std::uint64_t kSmallBytes = 1 << 20;
 
+// Only relief may use this part of a node's room. Otherwise balance would fill a node that relief has just freed.
+constexpr std::uint64_t kMarginPart = 10;
+
 // A node gets no further large replica while so much is on its way to it, or this part of its free space. Its
 // repairs wait in the same line.
 constexpr std::uint64_t kArrivingBytesMax = 512 << 20;
 constexpr std::uint64_t kArrivingPart = 10;
+
+// Small replicas count with the most that they can have. With less, a node that gives them away would seem to grow, and
+// would get them back.
+std::uint64_t BytesAtMost(const NodeLoads::Sum& load) {
+  return load.bytes + load.small * kSmallBytes;
+}
 
 // Weighs the loads of the nodes against each other, by the sums at its construction.
 class Scales {
@@ -45,7 +54,7 @@ class Scales {
     double bytes = 0;
     for (const BalancedNode& node : nodes) {
       const Sum sum = loads.Of(node.node);
-      rooms_.emplace(node.node, NodeSpace{.held = sum.bytes, .spare = node.spare});
+      rooms_.emplace(node.node, NodeSpace{.held = BytesAtMost(sum), .spare = node.spare});
       replicas += static_cast<double>(sum.replicas);
       bytes += static_cast<double>(sum.bytes);
     }
@@ -58,7 +67,7 @@ class Scales {
     }
   }
 
-  // The node's part of replicas and data, 1 on average. It is the same before and after a move: what a node gives away
+  // The node's part of replicas and data, 1 on average. A move does not raise that of its source: what a node gives away
   // becomes spare.
   double ShareOf(NodeId node) const {
     return std::max(kShareMin, SizeOf(node) / std::max(1.0, mean_size_));
@@ -96,10 +105,13 @@ class ReplicaPlanner {
       : table_(table), loads_(table.loads()), round_(round), scales_(loads_, round.nodes) {
     for (const BalancedNode& node : round.nodes) {
       const auto first = std::ranges::find(round.nodes, node.zone, &BalancedNode::zone);
-      nodes_.emplace(node.node, Place{.node = &node,
-                                      .zone = first - round.nodes.begin(),
-                                      .share = scales_.ShareOf(node.node),
-                                      .load = loads_.Of(node.node)});
+      nodes_.emplace(node.node,
+                     Place{.node = &node,
+                           .zone = first - round.nodes.begin(),
+                           .share = scales_.ShareOf(node.node),
+                           .margin = (BytesAtMost(loads_.Of(node.node)) + node.spare.value_or(0)) /
+                                     kMarginPart,
+                           .load = loads_.Of(node.node)});
     }
   }
   ~ReplicaPlanner() {
@@ -154,6 +166,7 @@ class ReplicaPlanner {
     const BalancedNode* node;
     std::ptrdiff_t zone = 0;
     double share = 1;
+    std::uint64_t margin = 0;
     NodeLoads::Sum load{};
     std::size_t moves = 0;
     std::uint64_t arriving = 0;  // Bytes.
@@ -241,10 +254,14 @@ class ReplicaPlanner {
     const Place& to = nodes_.at(choice.move.to);
     const std::uint64_t arriving_max =
         std::min(kArrivingBytesMax, to.node->spare.value_or(~std::uint64_t{0}) / kArrivingPart);
+    // On a tight disk many small replicas are like a large one: the source frees their space late, and would give too many.
+    const bool is_tight = arriving_max < round_.moves_max * kSmallBytes;
     const bool is_large = choice.cost >= kSmallBytes;
+    const bool balances_tight = is_tight && !choice.gain.relieves;
     if (std::max(to.moves, nodes_.at(choice.move.from).moves) >= round_.moves_max ||
         (is_large && to.arriving > arriving_max) ||
-        (!round_.knows_space && (is_large || choice.gain.relieves))) {
+        (balances_tight && to.reserved > arriving_max) ||
+        (!round_.knows_space && (is_large || is_tight || choice.gain.relieves))) {
       plan_.has_more = true;
     } else {
       Take(bundle, choice.move);
@@ -354,7 +371,8 @@ class ReplicaPlanner {
     const auto full =
         std::ranges::count_if(voters, [](auto& one) { return one.place->node->is_full; });
     const std::uint64_t cost = loads_.Costs(cargo, to.node->node);
-    const std::uint64_t room = to.reserved + cost + (full > 0 ? kSmallBytes : 0);
+    const std::uint64_t room =
+        to.reserved + (full > 0 ? cost + kSmallBytes : std::max(cost, kSmallBytes) + to.margin);
     if (group.too_large_for == to.node->node ||
         (!begun && room >= to.node->spare.value_or(~std::uint64_t{0}))) {
       return;

@@ -6,7 +6,8 @@
 // more than copying its data is worth.
 //
 // Relief comes before all that: a replica on a full node moves to any node on which it fits. That never fills its target,
-// so these steps end too. They spread a group less evenly only if it cannot take pushes otherwise.
+// so these steps end too. They spread a group less evenly only if it cannot take pushes otherwise. All other moves leave a
+// tenth of their target's room free.
 //
 // A single fork frees little, so the replicas of a family that have the same voters may also move together.
 //

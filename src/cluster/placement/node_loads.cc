@@ -42,6 +42,7 @@ void NodeLoads::Add(const SurveyedGroup& group, NodeId node) {
   }
   Sum& sum = sums_[node];
   ++sum.replicas;
+  sum.small += group.bytes == 0 ? 1 : 0;
   sum.bytes += Costs(Cargo(group), node);
   if (group.shared > 0) {
     ++families_[{group.family, node}][group.shared];
@@ -54,6 +55,7 @@ void NodeLoads::Remove(const SurveyedGroup& group, NodeId node) {
   }
   Sum& sum = sums_.at(node);
   --sum.replicas;
+  sum.small -= group.bytes == 0 ? 1 : 0;
   sum.bytes -= Frees(Cargo(group), node);
   if (group.shared == 0) {
     return;

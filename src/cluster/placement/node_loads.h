@@ -42,6 +42,7 @@ class NodeLoads {
   struct Sum {
     std::size_t replicas = 0;
     std::uint64_t bytes = 0;
+    std::size_t small = 0;  // Those of the replicas whose bytes are too few to be recorded.
 
     friend bool operator==(const Sum&, const Sum&) = default;
   };

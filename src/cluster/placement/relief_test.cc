@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/prng.h"
@@ -122,6 +123,76 @@ TEST(ReliefTest, OneNodeWithAnEqualDiskBringsPushesBack) {
     cluster.Balance();
     ASSERT_TRUE(cluster.TakesPushes());
   }
+}
+
+// Four nodes with repositories that are too small for a record of their size.
+class SmallRepositories {
+ public:
+  static constexpr std::uint64_t kMiB = 1 << 20;
+
+  // Each node has three quarters of them, and so many MiB spare.
+  SmallRepositories(std::uint64_t count, std::uint64_t bytes,
+                    const std::vector<std::uint64_t>& spare)
+      : bytes_(bytes) {
+    for (std::uint64_t id = 2; id < 2 + count; ++id) {
+      std::vector<NodeId> voters = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}};
+      std::erase(voters, NodeId{1 + id % 4});
+      groups_[PartitionId{id}] = {.partition = PartitionId{id}, .voters = voters};
+    }
+    for (const std::uint64_t mebibytes : spare) {
+      nodes_.push_back({.node = NodeId{nodes_.size() + 1}, .spare = mebibytes * kMiB});
+    }
+  }
+
+  // Returns the number of moves. A source gets its space back one round late.
+  std::size_t Balance() {
+    std::size_t count = 0;
+    std::vector<ReplicaMove> moves;
+    for (int round = 0; round < 200; ++round) {
+      for (const ReplicaMove& earlier : std::exchange(moves, PlanForAll(groups_, nodes_, 3))) {
+        SpareOf(earlier.move.from) += bytes_;
+      }
+      for (const ReplicaMove& next : moves) {
+        std::ranges::replace(groups_.at(next.partition).voters, next.move.from, next.move.to);
+        SpareOf(next.move.to) -= bytes_;
+        ++count;
+      }
+    }
+    return count;
+  }
+  std::uint64_t& SpareOf(NodeId node) { return nodes_.at(node.value - 1).spare.value(); }
+  void AddLarge(const std::vector<NodeId>& voters, std::uint64_t bytes) {
+    const PartitionId id = groups_.rbegin()->first.Next();
+    groups_[id] = {.partition = id, .voters = voters, .bytes = bytes};
+  }
+
+ private:
+  const std::uint64_t bytes_;
+  Groups groups_;
+  std::vector<BalancedNode> nodes_;
+};
+
+TEST(ReliefTest, SmallRepositoriesOnTightDisksComeToRest) {
+  for (const std::uint64_t count : {60U, 600U}) {
+    for (const std::uint64_t kibibytes : {50U, 500U, 1000U}) {
+      const std::uint64_t unit = count / 60;
+      SmallRepositories cluster(count, kibibytes << 10,
+                                {10 * unit, 14 * unit, 14 * unit, 18 * unit});
+
+      EXPECT_LT(cluster.Balance(), count / 2) << count << " of " << kibibytes << " KiB";
+      EXPECT_EQ(cluster.Balance(), 0U) << count << " of " << kibibytes << " KiB";
+    }
+  }
+}
+
+TEST(ReliefTest, BalanceDoesNotFillANodeThatWasJustRelieved) {
+  SmallRepositories cluster(32, 600 << 10, {4, 30, 47, 4});
+  cluster.AddLarge({NodeId{1}, NodeId{2}, NodeId{4}}, 600 * SmallRepositories::kMiB);
+
+  cluster.Balance();
+
+  EXPECT_GE(std::min(cluster.SpareOf(NodeId{1}), cluster.SpareOf(NodeId{4})),
+            4 * SmallRepositories::kMiB);
 }
 
 }  // namespace

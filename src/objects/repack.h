@@ -29,6 +29,8 @@ struct RepackRequest {
   std::vector<git::ObjectId> tips{};
   // Objects that were dropped leave packs that other stores share, too. With `everything`, no pack stays shared.
   bool unshares = false;
+  // A pack that loses dropped objects also loses those that an intact shared pack has. Reads all shared packs.
+  bool omits_shared = false;
   // Joins all packs into one, however large they are, except those that other stores share.
   bool everything = false;
   // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.

@@ -612,6 +612,7 @@ TEST_F(RestoredFamilyTest, APurgeRewritesOnlyTheSharedPacksThatHaveItsObjects) {
   const git::ObjectId common = PushNoise();
   const git::ObjectId secret = Push(*repository_, "password", {common});
   const Handle fork = Fork("a", "fork", secret);
+  ArchiveAll();
   const git::ObjectId clean = Push(*fork, "clean", {common});
   const git::ObjectId later = Push(*repository_, "later", {common});
   ArchiveAll();
@@ -627,6 +628,7 @@ TEST_F(RestoredFamilyTest, APurgeRewritesOnlyTheSharedPacksThatHaveItsObjects) {
     EXPECT_FALSE(RestoredShares("fork", secret));
     EXPECT_FALSE(Restoration().Find("fork").value()->objects().HasDroppedInOwnPacks().value());
     EXPECT_EQ(RestoredShares("fork", common), purged == repository_);
+    EXPECT_LT(Restoration().Find("fork").value()->objects().Measure()->bytes, 300U << 10);
   }
 }
 

@@ -27,8 +27,9 @@ struct StorageDescription {
 };
 
 struct RepackOptions {
-  bool everything = false;  // objects::RepackRequest::everything
-  bool unshares = false;    // objects::RepackRequest::unshares
+  bool everything = false;    // objects::RepackRequest::everything
+  bool unshares = false;      // objects::RepackRequest::unshares
+  bool omits_shared = false;  // objects::RepackRequest::omits_shared
   // Ends the work early, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step.
@@ -38,7 +39,7 @@ struct RepackOptions {
 // Which packs lose the bytes of removed objects.
 enum class Erasure : std::uint8_t {
   kAllPacks,
-  kOwnPacks,  // For a caller that knows that the shared packs have nothing secret.
+  kOwnPacks,  // They also lose what shared packs have. The caller knows that those have no secret.
 };
 
 struct PruneOptions {

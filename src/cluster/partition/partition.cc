@@ -387,6 +387,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .durable = std::min(durable, in_no_log),
       .durable_here = durable,
       .unshares = options.unshares,
+      .omits_shared = options.omits_shared,
       .everything = options.everything,
       .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
       .relatives = options.unshares ? std::vector<std::string>() : options_.list_relatives(),

@@ -337,8 +337,8 @@ Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {
   for (;;) {
     QUORATE_TRY(transactions_->SyncObjects());
     transactions_->ForgetLog();
-    const Result<objects::RepackReport> swept =
-        RepackObjects({.unshares = erasure == Erasure::kAllPacks});
+    const Result<objects::RepackReport> swept = RepackObjects(
+        {.unshares = erasure == Erasure::kAllPacks, .omits_shared = erasure == Erasure::kOwnPacks});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
     const bool has_bytes =

@@ -384,8 +384,12 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
   const std::string alone = ScratchPath("-alone");
   const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
-  const std::string input =
-      without_dropped ? QUORATE_TRY(NamesWithoutDropped(packs)) : JoinLines(names);
+  const std::vector<git::ObjectId> also_shared = without_dropped && request.omits_shared
+                                                     ? QUORATE_TRY(FindAlsoShared(packs))
+                                                     : std::vector<git::ObjectId>();
+  const std::string input = without_dropped
+                                ? QUORATE_TRY(NamesWithout(packs, NamesOfDroppedAnd(also_shared)))
+                                : JoinLines(names);
   if (without_dropped && !IsDropDurable(request)) {
     // The list may lack objects that a start needs for its redo.
     return Error(Code::kUnavailable, "more objects were removed during the repack; try again");
@@ -408,7 +412,7 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
     written = QUORATE_TRY(LayOut(written, request));
   }
   QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + "-" + written + ".idx", old,
-                            without_dropped ? context_.dropped.Names() : std::string()));
+                            without_dropped ? NamesOfDroppedAnd(also_shared) : std::string()));
   const std::string name = "pack-" + written;
   QUORATE_FAULT("git.upkeep_joined");
   QUORATE_TRY(Publish(scratch + "-" + written, name));

@@ -77,7 +77,9 @@ class Repacker {
                                             const RepackRequest& request);
   Result<std::vector<PackFile>> ChooseErasable(const std::vector<PackFile>& with_dropped,
                                                const RepackRequest& request);
-  Result<std::string> NamesWithoutDropped(const std::vector<PackFile>& packs);
+  Result<std::vector<git::ObjectId>> FindAlsoShared(const std::vector<PackFile>& packs);
+  std::string NamesOfDroppedAnd(std::vector<git::ObjectId> others) const;
+  Result<std::string> NamesWithout(const std::vector<PackFile>& packs, std::string omitted);
   bool IsDropDurable(const RepackRequest& request) const;
   Status ForgetDropped(Lsn newest, const RepackRequest& request);
   Status Publish(const std::string& scratch, const std::string& name);

@@ -183,12 +183,60 @@ Result<std::vector<PackFile>> Repacker::ChooseErasable(const std::vector<PackFil
   return chosen;
 }
 
-// As `git pack-objects` reads them.
-Result<std::string> Repacker::NamesWithoutDropped(const std::vector<PackFile>& packs) {
+// The objects of `packs` that a shared pack beside them has too. A damaged one does not count.
+Result<std::vector<git::ObjectId>> Repacker::FindAlsoShared(const std::vector<PackFile>& packs) {
+  std::vector<git::ObjectId> found;
+  const auto add_common = [&](const git::PackIndex& shared, const git::PackIndex& own) {
+    for (std::uint32_t i = 0; i < own.names().count(); ++i) {
+      if (const git::ObjectId id = own.names().At(i); shared.names().Find(id)) {
+        found.push_back(id);
+      }
+    }
+    return true;
+  };
+  for (const PackFile& other : QUORATE_TRY(List())) {
+    const std::string path = context_.packs() + "/" + other.name;
+    if (!other.is_shared || std::ranges::count(packs, other.name, &PackFile::name) > 0 ||
+        !VerifyChecksum(context_.files, context_.format, path + ".idx") ||
+        !VerifyChecksum(context_.files, context_.format, path + ".pack")) {
+      continue;
+    }
+    for (const PackFile& pack : packs) {
+      Result<bool> compared = false;
+      QUORATE_TRY(WithIndexOf(context_, other, [&](const git::PackIndex& shared) {
+        compared = WithIndexOf(context_, pack,
+                               [&](const git::PackIndex& own) { return add_common(shared, own); });
+        return true;
+      }));
+      QUORATE_TRY(compared);
+    }
+  }
+  return found;
+}
+
+// Raw, and in order.
+std::string Repacker::NamesOfDroppedAnd(std::vector<git::ObjectId> others) const {
   const NameSet dropped(context_.format, context_.dropped.Names());
+  std::ranges::sort(others, {}, &git::ObjectId::raw);
+  others.erase(std::unique(others.begin(), others.end()), others.end());
+  std::string names;
+  std::size_t next = 0;
+  for (const git::ObjectId& id : others) {
+    for (; next < dropped.count() && dropped.At(next) <= id.raw(); ++next) {
+      names += dropped.At(next) == id.raw() ? std::string_view() : dropped.At(next);
+    }
+    names += id.raw();
+  }
+  return names.append(dropped.names(), next * git::RawSize(context_.format));
+}
+
+// As `git pack-objects` reads them.
+Result<std::string> Repacker::NamesWithout(const std::vector<PackFile>& packs,
+                                           std::string omitted) {
+  const NameSet except(context_.format, std::move(omitted));
   PackLayout layout(context_.format);
   for (const PackFile& pack : packs) {
-    QUORATE_TRY(layout.AddPack(context_.packs() + "/" + pack.name, dropped));
+    QUORATE_TRY(layout.AddPack(context_.packs() + "/" + pack.name, except));
   }
   return layout.ListNames();
 }

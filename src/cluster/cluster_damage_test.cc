@@ -306,6 +306,24 @@ TEST_F(ClusterDamageTest, ADamagedLeaderGivesWayWhileAVoterIsDown) {
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "it still votes"));
 }
 
+TEST_F(ClusterDamageTest, ALateOrderDoesNotFenceTheCopyOfADamagedReplica) {
+  ReplicatePack();
+  std::shared_ptr<Repository> damaged = Open(*nodes_[2], "a");
+  Rot(ListPacks(Data(2)).at(0));
+  const auto repair_first = [&](std::string_view step) {
+    if (step.ends_with("is being replaced by a copy")) {
+      nodes_[2]->node->ReplaceReplica(*std::exchange(damaged, nullptr));
+      EXPECT_TRUE(HasLogged(2, "damaged replica deleted"));
+    }
+  };
+
+  const CheckReport report =
+      nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {.on_step = repair_first}).value();
+
+  EXPECT_TRUE(report.replicas.back().replaced);
+  EXPECT_EQ(nodes_[2]->logger.Count("replica fenced"), 1U);
+}
+
 TEST_F(ClusterDamageTest, AMissingPackIsReported) {
   ScrubEvery(std::chrono::seconds(1));
   const PartitionId partition = Start(0).Create("a").value()->partition();

@@ -308,25 +308,34 @@ Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
   return Error(Code::kUnavailable, "the copy is not complete yet");
 }
 
-Result<std::string> ReplicaChecks::Answer(std::string_view method, const std::string& request) {
-  const auto call = DecodeFields<internal::CheckReplicaRequest>(request);
-  if (!call) {
+Result<std::string> ReplicaChecks::Answer(const Call& call) {
+  const auto request = DecodeFields<internal::CheckReplicaRequest>(call.request);
+  if (!request) {
     return Error(Code::kInvalidArgument, "the call cannot be read");
   }
-  if (method == internal::kStopCheck) {
+  if (call.method == internal::kStopCheck) {
     const MutexLock lock(mutex_);
-    if (const auto running = running_.find(call->partition); running != running_.end()) {
+    if (const auto running = running_.find(request->partition); running != running_.end()) {
       running->second.request_stop();
     }
     return std::string();
   }
   const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenAndHold(deps_.repositories, call->partition));
-  if (method == internal::kGiveUpReplica) {
-    GiveUp(*repository);
-    return std::string();
+      QUORATE_TRY(internal::OpenAndHold(deps_.repositories, request->partition));
+  if (call.method != internal::kGiveUpReplica) {
+    return CheckForOthers(*repository, call.from);
   }
-  return CheckForOthers(*repository);
+  if (!WasReplacedSinceCheck(request->partition, call.from)) {
+    GiveUp(*repository);
+  }
+  return std::string();
+}
+
+// This node repairs its own damage too, and may be faster than the caller's check of all replicas.
+bool ReplicaChecks::WasReplacedSinceCheck(PartitionId partition, NodeId caller) {
+  const bool is_damaged = deps_.verdict_on(partition).needs_copy();
+  const MutexLock lock(mutex_);
+  return reported_.erase({partition, caller}) > 0 && !is_damaged;
 }
 
 void ReplicaChecks::GiveUp(Repository& repository) {
@@ -376,7 +385,7 @@ bool ReplicaChecks::HandOver(PartitionId partition, const std::vector<NodeId>& b
   return false;
 }
 
-Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {
+Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository, NodeId caller) {
   std::stop_source stop;
   {
     const MutexLock lock(mutex_);
@@ -388,6 +397,11 @@ Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository) {
   const Result<Checked> checked = CheckHere(repository, {.cancelled = stop.get_token()});
   const MutexLock lock(mutex_);
   running_.erase(repository.partition());
+  if (checked && NeedsCopyOfReplica(checked->objects)) {
+    reported_.emplace(repository.partition(), caller);
+  } else {
+    reported_.erase({repository.partition(), caller});
+  }
   return checked ? EncodeFields(*checked) : Result<std::string>(checked.error());
 }
 
@@ -440,7 +454,7 @@ void ReplicaChecks::Judge(Repository& repository, objects::FsckReport& found) {
 
 void ReplicaChecks::Register(RpcServer& rpc) {
   rpc.Handle({internal::kCheckReplica, internal::kStopCheck, internal::kGiveUpReplica},
-             Pool::kRemote, [this](const Call& call) { return Answer(call.method, call.request); });
+             Pool::kRemote, [this](const Call& call) { return Answer(call); });
 }
 
 }  // namespace quorate::cluster

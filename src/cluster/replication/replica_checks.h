@@ -16,9 +16,11 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
@@ -75,7 +77,7 @@ class ReplicaChecks {
   void Register(RpcServer& rpc);
 
  private:
-  Result<std::string> Answer(std::string_view method, const std::string& request);
+  Result<std::string> Answer(const Call& call);
   using Checked = internal::CheckReplicaResponse;
 
   Result<Checked> CheckHere(Repository& repository, const CheckOptions& options);
@@ -91,12 +93,15 @@ class ReplicaChecks {
   void Replace(PartitionId partition, const CheckOptions& options, CheckedReplica& replica);
 
   void StopOthers(const internal::Answers& others, const std::string& request);
-  Result<std::string> CheckForOthers(Repository& repository);
+  Result<std::string> CheckForOthers(Repository& repository, NodeId caller);
+  bool WasReplacedSinceCheck(PartitionId partition, NodeId caller);
 
   const Deps deps_;
   Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, std::stop_source> running_
       QUORATE_GUARDED_BY(mutex_);  // Checks for other nodes.
+  // The last check for that node has found damage here, so it may ask for a replacement.
+  std::set<std::pair<PartitionId, NodeId>> reported_ QUORATE_GUARDED_BY(mutex_);
 };
 
 // Adds a damage to replicas whose references are not those that most have. `replicas` and `answers` go together.

@@ -183,7 +183,8 @@ class Scale:
 def scale_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], many: int) -> None:
     archive = folder.resolve() / "archive"
     archive.mkdir(parents=True)
-    cluster = Cluster(binary, folder, config=f'[backup]\ntarget = "{archive}"\n[repositories]\ncreate_on_push = true\n')
+    # Rehearsals begin after an hour, at a pace of their own, and would count for the larger size alone.
+    cluster = Cluster(binary, folder, config=f'[backup]\ntarget = "{archive}"\nrehearsal_interval_ms = 0\n[repositories]\ncreate_on_push = true\n')
     servers.append(cluster)
     cluster.start()
     scale, few = Scale(bench, cluster, archive), min(FEW, many // 2)

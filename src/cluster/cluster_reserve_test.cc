@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "base/prng.h"
 #include "cluster/testing/cluster_fixture.h"
@@ -60,6 +62,22 @@ class ClusterReserveTest : public ClusterTest {
     EXPECT_TRUE(Eventually([&] { return nodes_[2]->logger.Count("partition not copied") > 0; }));
   }
 };
+
+TEST_F(ClusterReserveTest, PacksThatWereReplacedDuringACloneGoAfterIt) {
+  Resume("choose_repack");
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  const std::shared_ptr<Repository> repository = Start(0).Create("a").value();
+  const std::string data = nodes_[0]->options.data_directory;
+  objects::ObjectStore::GitHold clone = repository->objects().PrepareForGit().value();
+  ASSERT_TRUE(Push(*nodes_[0], "a", "first") && Push(*nodes_[0], "a", "second"));
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->logger.Count("packs joined") > 0; }));
+  std::this_thread::sleep_for(std::chrono::seconds(10));
+  ASSERT_EQ(ListPacks(data).size(), 3U);
+
+  clone.reset();
+
+  EXPECT_TRUE(Eventually([&] { return ListPacks(data).size() == 1; }));
+}
 
 TEST_F(ClusterReserveTest, ErasuresTakeTurnsOnOneNodeOnly) {
   configure_ = [](NodeOptions& options) { options.join.clear(); };

@@ -292,6 +292,10 @@ Result<bool> ObjectStore::HasDroppedInOwnPacks() {
   return impl_->repack.HasAnyOf(impl_->dropped.Names(), /*shared=*/false);
 }
 
+ReplacedPacks ObjectStore::replaced_packs() const {
+  return impl_->git_readers.DescribeRetired();
+}
+
 Result<RepackNeed> ObjectStore::NeedsRepack() {
   return impl_->repack.Need();
 }

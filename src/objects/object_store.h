@@ -260,6 +260,7 @@ class ObjectStore final : public PackInstaller {
   Result<RepackReport> Repack(const RepackRequest& request);
   // Whether Repack() would gain anything. Reads a directory.
   Result<RepackNeed> NeedsRepack();
+  ReplacedPacks replaced_packs() const;
   // Of earlier releases, which housekeeping moves into a pack. Blocks.
   Result<bool> HasLooseObjects() const;
   // Looks at every file.

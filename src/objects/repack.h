@@ -20,6 +20,9 @@ enum class RepackNeed : std::uint8_t {
   kSoon,      // The packs are so many that look-ups become slower.
 };
 
+// Packs that a repack has replaced while a `git` process could read them. A later repack removes them.
+enum class ReplacedPacks : std::uint8_t { kNone, kStillRead, kUnused };
+
 struct RepackRequest {
   // The objects of entries up to here are durable: the log will not bring them again.
   Lsn durable;

@@ -30,6 +30,11 @@ constexpr nanoseconds kAwakeForLeader = seconds(30);
 constexpr std::size_t kAwakeForUpkeepMax = 64;
 constexpr int kPollsMax = 100;  // Stores whose directory or history is read in one call.
 
+objects::ReplacedPacks ReplacedPacksOf(Partition& partition) {
+  return partition.has_objects() ? partition.objects().replaced_packs()
+                                 : objects::ReplacedPacks::kNone;
+}
+
 }  // namespace
 
 Housekeeping::Housekeeping(Deps deps)
@@ -132,9 +137,12 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
   const bool awaits_pruning = seen.prune_due && (partition.transactions().status().leading ||
                                                  now - *seen.prune_due < kAwakeForLeader);
   const bool has_failed = seen.failures > 0 && now < seen.not_before;
-  const bool stays_awake =
-      (running_ && last_ == partition.id()) || new_forks_.HasJob(partition.id()) ||
-      (!has_failed && awake_ < kAwakeForUpkeepMax && (awaits_pruning || seen.repacks_left > 0));
+  // After a sleep, the store would not know that it can do without them.
+  const bool has_replaced = ReplacedPacksOf(partition) != objects::ReplacedPacks::kNone;
+  const bool stays_awake = (running_ && last_ == partition.id()) ||
+                           new_forks_.HasJob(partition.id()) ||
+                           (!has_failed && awake_ < kAwakeForUpkeepMax &&
+                            (awaits_pruning || has_replaced || seen.repacks_left > 0));
   partition.AnswerUpkeepRequests(requests, stays_awake);
   awake_ += stays_awake ? 1 : 0;
 }
@@ -165,7 +173,8 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
       continue;
     }
     const bool prunes = MayPrune(*partition, seen);
-    if (prunes || (!seen.done && ++looks <= kPollsMax && IsRepackDue(*partition, seen, now))) {
+    if (prunes || ReplacedPacksOf(*partition) == objects::ReplacedPacks::kUnused ||
+        (!seen.done && ++looks <= kPollsMax && IsRepackDue(*partition, seen, now))) {
       Start(partition, prunes);
       return;
     }

@@ -17,6 +17,14 @@ void GitReaders::Retire(std::vector<std::string> packs) {
   retired_.push_back({.readers = before, .packs = std::move(packs)});
 }
 
+ReplacedPacks GitReaders::DescribeRetired() const {
+  const MutexLock lock(mutex_);
+  if (retired_.empty()) {
+    return ReplacedPacks::kNone;
+  }
+  return retired_.front().readers.expired() ? ReplacedPacks::kUnused : ReplacedPacks::kStillRead;
+}
+
 std::vector<std::string> GitReaders::TakeUnused() {
   const MutexLock lock(mutex_);
   std::vector<std::string> unused;

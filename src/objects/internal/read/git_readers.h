@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "objects/repack.h"
 
 namespace quorate::objects::internal {
 
@@ -24,6 +25,8 @@ class GitReaders {
   void Retire(std::vector<std::string> packs);
   // The retired packs that no process can need any more, each once.
   std::vector<std::string> TakeUnused();
+  // Of the oldest ones.
+  ReplacedPacks DescribeRetired() const;
 
  private:
   struct Retired {

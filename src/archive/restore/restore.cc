@@ -551,8 +551,9 @@ class Restorer {
   Status RemoveObjects() {
     // The packs of its origin have objects that no reader of the fork may fetch. All that its own history names stays.
     if (HasOthersPacks()) {
-      QUORATE_TRY(
-          node_.Prune(repository_, {.grace = std::chrono::years(50), .without_archive = true}));
+      QUORATE_TRY(node_.Prune(
+          repository_,
+          {.grace = std::chrono::years(50), .without_archive = true, .fork_is_complete = true}));
     }
     for (std::vector<git::ObjectId> purged = archived_.purged; !purged.empty();) {
       // The packs of an origin that has purged the same objects stay shared.

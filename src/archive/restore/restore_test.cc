@@ -652,6 +652,23 @@ TEST_F(RestoredFamilyTest, ForksOfDeletedOriginsShareWithEachOther) {
   }
 }
 
+TEST_F(RestoredFamilyTest, AForkWithoutReferencesKeepsNoInheritedObjects) {
+  const git::ObjectId secret = Push(*repository_, "private");
+  const auto configure = [](const txn::Snapshot&, const Handle& fork,
+                            txn::Transaction& transaction) {
+    return transaction.StageHead(fork->id(),
+                                 {.id = {}, .peeled = std::nullopt, .symref = "refs/heads/other"});
+  };
+  ASSERT_TRUE(
+      world_.node->Fork({.from = "a", .to = "fork", .actor = "ann", .stage_refs = configure}));
+  ArchiveAll();
+
+  EXPECT_TRUE(Restore()["fork"].end);
+
+  EXPECT_EQ(Restoration().node->FindOrigin("fork"), "a");
+  EXPECT_FALSE(RestoredHas("fork", secret));
+}
+
 // Releases without manifests: a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
 TEST_F(RestoreTest, SegmentsOfAnEarlierReleaseThatDisagreeAreRestored) {
   const git::ObjectId first = Push(*repository_, "first");

@@ -562,7 +562,10 @@ class Restorer {
                                            : cluster::Erasure::kOwnPacks;
       const cluster::PurgeReport report = QUORATE_TRY(node_.Purge(
           repository_, purged, {}, [](std::string_view) {}, erasure));
-      if (report.removed.still_reached.empty()) {
+      // A fork or a copy may have linked a pack meanwhile.
+      if (report.removed.still_reached.empty() &&
+          (erasure == cluster::Erasure::kAllPacks ||
+           !QUORATE_TRY(repository_.objects().SharesAnyOf(purged)))) {
         break;
       }
       for (const git::ObjectId& id : report.removed.still_reached) {

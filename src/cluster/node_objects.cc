@@ -338,7 +338,7 @@ Result<objects::RepackReport> Node::Repack(Repository& repository, const RepackO
   Result<objects::RepackReport> report = objects::RepackReport();
   const auto here = [&] { report = repository.Repack(options); };
   if (options.unshares) {
-    missed = impl_->object_tasks().Unshare(repository, here);
+    missed = impl_->object_tasks().Unshare(repository, here, options.cancelled);
   } else {
     here();
   }

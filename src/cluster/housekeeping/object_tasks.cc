@@ -58,16 +58,19 @@ void ObjectTasks::ShareLfsFiles(Repository& origin, const std::vector<Sha256Dige
         EncodeFields(call), CountDispensable(group), [&] { return LinkLfsFilesHere(call); });
 }
 
-std::vector<NodeId> ObjectTasks::Unshare(Repository& repository,
-                                         const std::function<void()>& here) {
+std::vector<NodeId> ObjectTasks::Unshare(Repository& repository, const std::function<void()>& here,
+                                         const std::stop_token& cancelled) {
   proto::PartitionRequest request;
   request.set_partition(repository.partition().value);
   const txn::TransactionManager::Members group = repository.transactions().members();
-  return OnAll(repository, NodesBut(deps_.self, group.voters, group.learners),
-               internal::kUnshareObjects, request.SerializeAsString(), /*dispensable=*/0, [&here] {
-                 here();
-                 return Ok();
-               });
+  return OnAll(
+      repository, NodesBut(deps_.self, group.voters, group.learners), internal::kUnshareObjects,
+      request.SerializeAsString(), /*dispensable=*/0,
+      [&here] {
+        here();
+        return Ok();
+      },
+      cancelled);
 }
 
 std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry, Erasure here,
@@ -86,8 +89,8 @@ std::vector<NodeId> ObjectTasks::Erase(Repository& repository, Lsn entry, Erasur
 
 std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector<NodeId>& others,
                                        std::string_view method, const std::string& request,
-                                       std::size_t dispensable,
-                                       const std::function<Status()>& here) {
+                                       std::size_t dispensable, const std::function<Status()>& here,
+                                       const std::stop_token& cancelled) {
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   internal::Answers answers;
   if (deps_.links != nullptr) {
@@ -113,7 +116,7 @@ std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector
   const auto is_late = [&](const auto& one) {
     return deps_.env.clock.Monotonic() > late_at || deps_.has_slow_disk(one.first);
   };
-  while (!answers.empty()) {
+  while (!answers.empty() && !cancelled.stop_requested()) {
     for (auto one = answers.begin(); one != answers.end();) {
       const auto result = one->second.get({.timeout = std::chrono::milliseconds(100)});
       if (result) {
@@ -126,7 +129,9 @@ std::vector<NodeId> ObjectTasks::OnAll(Repository& repository, const std::vector
     }
   }
   for (const auto& [node, answer] : answers) {
-    note(node, Error(Code::kDeadlineExceeded, "it is much slower than the others"));
+    note(node, cancelled.stop_requested()
+                   ? Error(Code::kCancelled, "the caller no longer waits for it")
+                   : Error(Code::kDeadlineExceeded, "it is much slower than the others"));
   }
   return failed;
 }

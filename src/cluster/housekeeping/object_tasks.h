@@ -8,6 +8,7 @@
 #pragma once
 
 #include <functional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,8 +43,10 @@ class ObjectTasks {
   Status Share(Repository& origin, Lsn lsn, Repository& fork);
   // The members link these LFS files of the origin. A member that fails copies them when an entry names them.
   void ShareLfsFiles(Repository& origin, const std::vector<Sha256Digest>& ids, Repository& fork);
-  // The other members repack with RepackOptions::unshares, while this node does `here`. Returns those that failed.
-  std::vector<NodeId> Unshare(Repository& repository, const std::function<void()>& here);
+  // The other members repack with RepackOptions::unshares, while this node does `here`. Returns those that failed, or were still
+  // at work when `cancelled` ended the wait.
+  std::vector<NodeId> Unshare(Repository& repository, const std::function<void()>& here,
+                              const std::stop_token& cancelled);
   // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
   // The other nodes erase in all packs.
   std::vector<NodeId> Erase(Repository& repository, Lsn entry, Erasure here,
@@ -69,7 +72,8 @@ class ObjectTasks {
   // `dispensable`, nodes that are late count as failed.
   std::vector<NodeId> OnAll(Repository& repository, const std::vector<NodeId>& others,
                             std::string_view method, const std::string& request,
-                            std::size_t dispensable, const std::function<Status()>& here);
+                            std::size_t dispensable, const std::function<Status()>& here,
+                            const std::stop_token& cancelled = {});
 
   const Deps deps_;
   Mutex mutex_;  // Guards forget_, and its calls.

@@ -16,6 +16,7 @@
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "objects/lfs_store.h"
+#include "txn/blocking.h"
 #include "txn/commit_lfs_files.h"
 #include "txn/run_transaction.h"
 
@@ -170,6 +171,7 @@ TEST_F(ClusterFamilyTest, PrunedObjectsLeaveAPackWhenItsLastForkIsDeleted) {
   }));
   for (const auto& node : nodes_) {
     const std::shared_ptr<Repository> replica = Open(*node, "a");
+    ASSERT_TRUE(txn::AwaitSnapshot(replica->transactions()));
     ASSERT_TRUE(Eventually([&] {
       replica->transactions().ForgetLog();
       return replica->transactions().SyncObjects() && replica->Repack({.everything = true}) &&

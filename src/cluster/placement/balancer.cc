@@ -28,7 +28,8 @@ void Balancer::Continue() {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   if (NoteChanges()) {
     state_.planner.ReconsiderAll();
-    state_.rests_until = now;
+    // Between two rounds the table may still take a repository that has just grown for a small one.
+    state_.rests_until = state_.next_round = now;
   }
   const bool has_work = state_.planner.HasWork();
   if (state_.nodes.size() < 2 || (!has_work && now < state_.rests_until)) {

@@ -70,7 +70,7 @@ Status HttpServer::Impl::Open() {
         net::CertificateWatch::Start({.ca = "",
                                       .cert = options_.certificate,
                                       .key = options_.key,
-                                      .on_use = options_.on_certificate},
+                                      .events = options_.certificate_events},
                                      {.files = node_deps_.files,
                                       .pool = node_deps_.git,
                                       .timers = node_deps_.timers,

@@ -18,6 +18,7 @@
 
 #include "base/network_range.h"
 #include "base/result.h"
+#include "peer/tls_options.h"
 #include "service/layer.h"
 
 namespace quorate::archive {
@@ -41,8 +42,7 @@ struct HttpOptions {
   // PEM files; both or none. With them the port speaks HTTPS. They are read again when they change.
   std::string certificate;
   std::string key;
-  std::function<void(std::chrono::sys_seconds expiry)>
-      on_certificate;  // peer::CertificateFiles::on_use
+  peer::CertificateEvents certificate_events;
   // Requests from these addresses name their user in this header: a proxy has authenticated him. A token in the same
   // request counts more. Empty: no header is believed.
   std::string proxy_header;

@@ -11,6 +11,7 @@
 #include "http/transport/connection.h"
 #include "http/transport_options.h"
 #include "net/hop.h"
+#include "peer/certificates.h"
 
 namespace quorate::http {
 

@@ -14,7 +14,7 @@
 
 #include "base/result.h"
 #include "net/asio.h"
-#include "peer/certificates.h"
+#include "peer/tls_context.h"
 
 namespace quorate::net {
 
@@ -33,7 +33,7 @@ class Stream {
 
   // Begins TLS with a client that has connected. Fails if the client sends something else.
   Awaitable<error_code> Accept(peer::TlsContext context);
-  // Begins TLS with a server that has a certificate with this fingerprint (peer/certificates.h).
+  // Begins TLS with a server that has a certificate with this fingerprint (peer/tls_context.h).
   Awaitable<Status> Secure(const std::string& fingerprint);
   // The same with a certificate for `host` from an authority that the system trusts.
   Awaitable<Status> SecureByName(const std::string& host);

@@ -21,6 +21,7 @@ quorate_module(peer
     make_certificates.h
     refusal.h
     tcp_links.h
+    tls_context.h
     tls_options.h
   SOURCES
     certificates.cc

@@ -89,8 +89,8 @@ Result<bool> Certificates::Load() {
   }
   TlsContext context = QUORATE_TRY(MakeContext(files_, ca, cert, key));
   loaded_ = std::move(contents);
-  if (files_.on_use) {
-    files_.on_use(ExpiryOf(context->native_handle()));
+  if (files_.events.on_use) {
+    files_.events.on_use({.expiry = ExpiryOf(context->native_handle())});
   }
   const MutexLock lock(mutex_);
   context_ = std::move(context);

@@ -1,18 +1,15 @@
 // Certificates holds what some PEM files say, as a context for TLS connections.
 #pragma once
 
-#include <boost/asio/ssl/context.hpp>
-#include <memory>
 #include <string>
 
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "peer/tls_context.h"
 #include "peer/tls_options.h"
 
 namespace quorate::peer {
-
-using TlsContext = std::shared_ptr<boost::asio::ssl::context>;
 
 // Safe from any thread.
 class Certificates {
@@ -36,8 +33,5 @@ class Certificates {
   mutable Mutex mutex_;  // Guards context_.
   TlsContext context_ QUORATE_GUARDED_BY(mutex_);
 };
-
-// The SHA-256 of a certificate, in hexadecimal. REQUIRES: it is not null.
-std::string FingerprintOf(const X509* certificate);
 
 }  // namespace quorate::peer

@@ -7,6 +7,20 @@
 
 namespace quorate::peer {
 
+// When the files of a certificate are valid.
+struct CertificateTimes {
+  std::chrono::sys_seconds begin{};
+  std::chrono::sys_seconds expiry{};
+};
+
+// Each may be null, runs on any thread, and must not block.
+struct CertificateEvents {
+  // New files come into use.
+  std::function<void(const CertificateTimes&)> on_use{};
+  // The files on disk differ from those in use, for this reason. Empty: they do not any more.
+  std::function<void(const std::string& reason)> on_refusal{};
+};
+
 // PEM files.
 struct CertificateFiles {
   // Whoever connects, or is connected to, must show a certificate that this authority signed. Empty: a
@@ -14,8 +28,7 @@ struct CertificateFiles {
   std::string ca;
   std::string cert;  // With the intermediate certificates, if there are any.
   std::string key;   // Not encrypted.
-  // Gets the moment at which the files that come into use stop being valid. Any thread; must not block.
-  std::function<void(std::chrono::sys_seconds expiry)> on_use{};
+  CertificateEvents events{};
 };
 
 // For the connections between nodes. Every certificate that the authority signed counts as a node of the

@@ -7,6 +7,10 @@
 
 namespace quorate::server {
 
+peer::CertificateEvents CertificateExpiry::EventsFor(const std::string& use) {
+  return {.on_use = [this, use](const peer::CertificateTimes& times) { Set(use, times.expiry); }};
+}
+
 void CertificateExpiry::Set(const std::string& use, std::chrono::sys_seconds expiry) {
   metrics_
       .GetGauge("quorate_certificate_expiry_timestamp_seconds",

@@ -13,6 +13,7 @@
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
+#include "peer/tls_options.h"
 
 namespace quorate::server {
 
@@ -22,13 +23,14 @@ class CertificateExpiry {
   CertificateExpiry(const env::Clock& clock, env::Logger& logger, env::Metrics& metrics)
       : clock_(clock), logger_(logger), metrics_(metrics) {}
 
-  // `use` is "https" or "peer".
-  void Set(const std::string& use, std::chrono::sys_seconds expiry);
+  // `use` is "https" or "peer". The result refers to this object.
+  peer::CertificateEvents EventsFor(const std::string& use);
 
   // For each certificate that has expired, or will within two weeks: a sentence without its subject, the node.
   std::vector<std::string> Warnings() const;
 
  private:
+  void Set(const std::string& use, std::chrono::sys_seconds expiry);
   std::optional<std::string> WarningFor(const std::string& use,
                                         std::chrono::sys_seconds expiry) const;
 

@@ -78,7 +78,7 @@ cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer:
       options.tls = peer::TlsOptions{.files = {.ca = config.peer_ca,
                                                .cert = config.peer_cert,
                                                .key = config.peer_key,
-                                               .on_use = events.on_certificate}};
+                                               .events = events.certificate}};
     }
     Result<std::unique_ptr<peer::TcpLinks>> links =
         peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers));

@@ -19,8 +19,7 @@ namespace quorate::server {
 
 struct LinkEvents {
   std::function<void(const std::string& member)> on_mistaken;  // peer::TcpOptions
-  std::function<void(std::chrono::sys_seconds expiry)>
-      on_certificate;  // peer::CertificateFiles::on_use
+  peer::CertificateEvents certificate;
 };
 
 // Sets `config.peer` if it names no port, so that a node that opens again keeps its port. `config`

@@ -179,16 +179,14 @@ Status Server::StartNode(const Options& options) {
   };
   node_options.describe_process = [this] { return DescribeProcess(); };
   node_options.probe_port = std::bind_front(&net::PortProber::Probe, &prober_);
-  const LinkEvents events{
-      .on_mistaken =
-          [this, report = options.on_mistaken](const std::string& member) {
-            init_.NoteCaller(member);
-            if (MayBeMistake()) {
-              report(member);
-            }
-          },
-      .on_certificate =
-          [this](std::chrono::sys_seconds expiry) { certificates_.Set("peer", expiry); }};
+  const LinkEvents events{.on_mistaken =
+                              [this, report = options.on_mistaken](const std::string& member) {
+                                init_.NoteCaller(member);
+                                if (MayBeMistake()) {
+                                  report(member);
+                                }
+                              },
+                          .certificate = certificates_.EventsFor("peer")};
   node_options.links =
       LinksOf(config_, events, {.files = files_, .logger = deps_.logger, .metrics = metrics_});
   node_ = QUORATE_TRY(
@@ -319,9 +317,7 @@ Status Server::StartServices() {
 }
 
 Status Server::StartHttp() {
-  http_options_.on_certificate = [this](std::chrono::sys_seconds expiry) {
-    certificates_.Set("https", expiry);
-  };
+  http_options_.certificate_events = certificates_.EventsFor("https");
   http_ = QUORATE_TRY(http::HttpServer::Start(
       http_options_, {.layer = *layer_,
                       .ready = [this] { return CheckReady(); },

@@ -16,7 +16,7 @@ namespace quorate::grpc {
 
 struct Endpoint {
   std::string address;        // HOST:PORT, or the absolute path of a Unix socket.
-  std::string certificate{};  // Its fingerprint (peer/certificates.h). Empty: none is known.
+  std::string certificate{};  // Its fingerprint (peer/tls_context.h). Empty: none is known.
   bool checks_name = false;   // TLS with a certificate of an authority that the system trusts.
 
   bool has_tls() const { return checks_name || !certificate.empty(); }

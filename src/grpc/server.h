@@ -10,7 +10,7 @@
 #include "grpc/call.h"
 #include "grpc/client_pool.h"
 #include "net/listener.h"
-#include "peer/certificates.h"
+#include "peer/tls_context.h"
 
 namespace quorate::grpc {
 

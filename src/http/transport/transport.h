@@ -11,7 +11,7 @@
 #include "env/logger.h"
 #include "env/metrics.h"
 #include "net/listener.h"
-#include "peer/certificates.h"
+#include "peer/tls_context.h"
 
 namespace quorate::http {
 

@@ -39,7 +39,7 @@ install(CODE "quorate_copy_changelog(\"${PROJECT_SOURCE_DIR}/CHANGELOG.md\" \"${
 install(FILES ${made}/CHANGELOG.md ${PROJECT_SOURCE_DIR}/docs/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 # The examples have the layout of packaging/, because the pages link to them.
 install(DIRECTORY ${packaging}/container ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
-install(FILES ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
+install(FILES ${packaging}/haproxy.cfg ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES ${packaging}/ssh/sshd_config.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/ssh COMPONENT server)
 
 # The build collects the licences, because `sudo cmake --install` does not see the crates of the user.

@@ -118,9 +118,9 @@ unpack_servers() (
   export QUORATE=$PWD/build/$1/src/server/quorate
   # shellcheck source=test/e2e/unpacked.sh
   source test/e2e/unpacked.sh
-  unpack sshd && unpack nginx && unpack promtool && return
+  unpack sshd && unpack nginx && unpack haproxy && unpack promtool && return
   may_be_root && as_root apt-get update --quiet=2 || return
-  unpack sshd && unpack nginx && unpack promtool
+  unpack sshd && unpack nginx && unpack haproxy && unpack promtool
 )
 
 # say_duration WORK PROCESSOR_MINUTES LEAST_MINUTES: how long the work takes on this machine.

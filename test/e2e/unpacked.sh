@@ -5,8 +5,9 @@
 # is_offered PACKAGE: this release of the system has it.
 is_offered() { [[ -n $(apt-cache madison "$1") ]]; }
 
-# unpack PROGRAM: unpacks the packages of sshd, nginx or promtool into the build folder, once.
+# unpack PROGRAM: unpacks the packages of sshd, nginx, haproxy or promtool into the build folder, once.
 # The program is $unpacked/usr/sbin/PROGRAM, or $unpacked/usr/bin/promtool.
+# sshd and haproxy need LD_LIBRARY_PATH=$unpacked/usr/lib/$(uname -m)-linux-gnu.
 unpack() {
   local package packages=("$1") program=usr/sbin/$1
   [[ $1 != promtool ]] || program=usr/bin/promtool
@@ -16,6 +17,9 @@ unpack() {
   sshd)
     packages=(openssh-server libwrap0)
     ! is_offered libwtmpdb0 || packages+=(libwtmpdb0)  # From Debian 13 on.
+    ;;
+  haproxy)  # Its libraries differ between releases.
+    mapfile -t -O 1 packages < <(apt-cache depends --recurse --important haproxy | grep -E '^lib(lua|opentracing|jemalloc)' | sort --unique)
     ;;
   promtool) is_offered promtool || packages=(prometheus) ;;  # A package of its own from Debian 13 on.
   esac

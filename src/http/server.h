@@ -49,7 +49,9 @@ struct HttpOptions {
   std::vector<NetworkRange> proxies;
   std::vector<NetworkRange>
       forwarding_proxies;  // Their X-Forwarded-For tells anonymous callers apart.
-  int threads = 0;         // 0: one per core.
+  // Connections from these addresses may begin with a header of the PROXY protocol, which names the client.
+  std::vector<NetworkRange> proxy_protocol_from;
+  int threads = 0;  // 0: one per core.
   std::size_t connections_max = 1024;
   std::chrono::milliseconds idle_timeout{75'000};
   std::chrono::milliseconds header_timeout{20'000};

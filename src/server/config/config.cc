@@ -43,9 +43,9 @@ constexpr auto kFormerKeys = std::to_array<std::string_view>(
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
-constexpr auto kListKeys =
-    std::to_array<std::string_view>({"server.join", "server.proxies", "auth.proxy_from",
-                                     "webhooks.allow", "webhooks.no_proxy", "unsafe.paused_tasks"});
+constexpr auto kListKeys = std::to_array<std::string_view>(
+    {"server.join", "server.proxies", "server.proxy_protocol_from", "auth.proxy_from",
+     "webhooks.allow", "webhooks.no_proxy", "unsafe.paused_tasks"});
 
 const std::vector<Key>& Keys() {
   static const std::vector<Key> keys = {
@@ -53,6 +53,7 @@ const std::vector<Key>& Keys() {
       {"server.http", &Config::http},
       {"server.url", &Config::url},
       {"server.proxies", &Config::proxies},
+      {"server.proxy_protocol_from", &Config::proxy_protocol_from},
       {"server.peer", &Config::peer},
       {"server.join", &Config::join},
       {"server.advertise", &Config::advertise},
@@ -67,6 +68,8 @@ const std::vector<Key>& Keys() {
       {"server.threads", &Config::threads, 0, 1024},
       {"tls.certificate", &Config::tls_certificate},
       {"tls.key", &Config::tls_key},
+      {"auth.admin_token_file", &Config::admin_token_file},
+      {"auth.admin_user", &Config::admin_user},
       {"auth.proxy_header", &Config::proxy_header},
       {"auth.proxy_from", &Config::proxy_from},
       {"auth.session_lifetime", &Config::session_lifetime},
@@ -460,6 +463,10 @@ Status CheckConfig(const Config& config) {
   QUORATE_TRY(CheckPeer(config));
   QUORATE_TRY(CheckSshUrl(config.ssh_url));
   QUORATE_TRY(ForwardingProxiesOf(config));
+  QUORATE_TRY(ProxyProtocolSendersOf(config));
+  if (Result<std::string> name = access::ParseName(config.admin_user); !name) {
+    return std::move(name).error().Wrap("auth.admin_user");
+  }
   if (config.memory_bytes > 0 && config.memory_bytes < kMemoryBudgetMin) {
     return Error(Code::kInvalidArgument,
                  fmt::format("limits.memory_bytes must be 0, or at least {}", kMemoryBudgetMin));
@@ -483,6 +490,10 @@ Status CheckConfig(const Config& config) {
 
 Result<std::vector<NetworkRange>> ForwardingProxiesOf(const Config& config) {
   return AddRanges(QUORATE_TRY(ProxiesOf(config)), config.proxies, "server.proxies");
+}
+
+Result<std::vector<NetworkRange>> ProxyProtocolSendersOf(const Config& config) {
+  return AddRanges({}, config.proxy_protocol_from, "server.proxy_protocol_from");
 }
 
 Result<std::vector<NetworkRange>> ProxiesOf(const Config& config) {

@@ -63,7 +63,10 @@ struct Config {
   std::string proxies;  // ADDRESS[/BITS][,...]
   std::string session_lifetime = "14d";
   std::string proxy_header;
-  std::string proxy_from;  // ADDRESS[/BITS][,...]
+  std::string proxy_from;           // ADDRESS[/BITS][,...]
+  std::string proxy_protocol_from;  // The same.
+  std::string admin_user = "admin";
+  std::string admin_token_file;
 
   // [ssh]
   std::string ssh_socket;
@@ -188,6 +191,9 @@ Status CheckConfig(const Config& config);
 Result<std::vector<NetworkRange>> ProxiesOf(const Config& config);
 // These, and the others whose X-Forwarded-For counts.
 Result<std::vector<NetworkRange>> ForwardingProxiesOf(const Config& config);
+
+// Those that may send the header of the PROXY protocol.
+Result<std::vector<NetworkRange>> ProxyProtocolSendersOf(const Config& config);
 
 // The parts of a list with commas. Blanks around them do not count.
 std::vector<std::string> SplitList(const std::string& list);

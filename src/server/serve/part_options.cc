@@ -152,6 +152,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.proxy_header = config.proxy_header;
   options.proxies = QUORATE_TRY(ProxiesOf(config));
   options.forwarding_proxies = QUORATE_TRY(ForwardingProxiesOf(config));
+  options.proxy_protocol_from = QUORATE_TRY(ProxyProtocolSendersOf(config));
   options.certificate = config.tls_certificate;
   options.key = config.tls_key;
   options.threads = Threads(config);

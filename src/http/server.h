@@ -65,8 +65,9 @@ struct HttpOptions {
   std::size_t negotiation_bytes_max = 256 << 20;      // For one fetch request.
 
   std::string peer_address;  // Shown by the cluster status.
-  std::string url;      // For absolute links, without a final slash. Empty: the request says it.
-  std::string lfs_url;  // The same for the links of Git LFS.
+  std::string advertised;  // The same: HOST:PORT of this server. Empty: `public_host` and the port.
+  std::string url;         // For absolute links, without a final slash. Empty: the request says it.
+  std::string lfs_url;     // The same for the links of Git LFS.
   // Where other machines reach this one, if `host` is a wildcard. For links that go to clients of SSH.
   std::string public_host;
 };

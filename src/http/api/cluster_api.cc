@@ -21,7 +21,9 @@ namespace {
 constexpr std::size_t kListedInSummary = 200;
 
 std::string OwnAddress(const Frontend& frontend) {
-  return JoinHostPort(frontend.options.host, frontend.port.load());
+  const HttpOptions& options = frontend.options;
+  const std::string& host = options.public_host.empty() ? options.host : options.public_host;
+  return options.advertised.empty() ? JoinHostPort(host, frontend.port.load()) : options.advertised;
 }
 
 template <class T>

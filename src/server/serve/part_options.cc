@@ -163,6 +163,7 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.write_timeout = milliseconds(config.body_ms);
   options.slow_client_grace = milliseconds(config.slow_client_ms);
   options.peer_address = config.peer;
+  options.advertised = config.advertise_http;
   options.url = config.url.substr(0, config.url.find_last_not_of('/') + 1);
   const std::string& lfs_url = config.url.empty() ? config.webhook_url : config.url;
   options.lfs_url = lfs_url.substr(0, lfs_url.find_last_not_of('/') + 1);

@@ -184,8 +184,11 @@ void AdviseOnNode(const NodeDescription& node, bool has_others, std::vector<std:
           fmt::format("Check the disks of node {}: {}.", node.id.value, handicap.what));
     }
   }
-  for (const std::string& warning : node.process.value_or(ProcessDescription()).warnings) {
-    advice.push_back(fmt::format("Node {} {}.", node.id.value, warning));
+  const ProcessDescription process = node.process.value_or(ProcessDescription());
+  for (const std::vector<std::string>* sentences : {&process.troubles, &process.warnings}) {
+    for (const std::string& sentence : *sentences) {
+      advice.push_back(fmt::format("Node {} {}.", node.id.value, sentence));
+    }
   }
   if (!node.fenced.empty()) {
     advice.push_back(

@@ -353,6 +353,7 @@ std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answe
   return ProcessDescription{
       .release = message->release(),
       .warnings = {message->warnings().begin(), message->warnings().end()},
+      .troubles = {message->troubles().begin(), message->troubles().end()},
       .stopping = message->stopping(),
       .gitlab_address = message->gitlab_address(),
       .gitlab_writes = {message->gitlab_writes().begin(), message->gitlab_writes().end()}};
@@ -365,6 +366,7 @@ std::string EncodeProcess(const ProcessDescription& process) {
   message.set_gitlab_address(process.gitlab_address);
   message.mutable_gitlab_writes()->Add(process.gitlab_writes.begin(), process.gitlab_writes.end());
   message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
+  message.mutable_troubles()->Add(process.troubles.begin(), process.troubles.end());
   return message.SerializeAsString();
 }
 

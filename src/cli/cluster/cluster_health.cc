@@ -148,6 +148,9 @@ std::vector<std::string> FindTroubles(const Json& status) {
     for (const Json& problem : MemberOf(node, "problems")) {
       troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
     }
+    for (const Json& trouble : MemberOf(node, "troubles")) {
+      troubles.push_back(fmt::format("{} {}", name, trouble.get<std::string>()));
+    }
     AddBadLinks(node, troubles);
   }
   if (const Json& failing = MemberOf(MemberOf(status, "archive"), "failing"); !failing.empty()) {

@@ -86,6 +86,7 @@ struct ReplicaFindings {
 struct ProcessDescription {
   std::string release{};
   std::vector<std::string> warnings{};  // Sentences without their subject, the node.
+  std::vector<std::string> troubles{};  // The same, but the cluster is not healthy.
   bool stopping = false;                // It has announced its stop, and still serves.
   std::string
       gitlab_address{};  // Where it takes gRPC calls: tcp://HOST:PORT or tls://HOST:PORT; empty: nowhere.

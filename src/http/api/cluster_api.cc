@@ -73,6 +73,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"read_replica", node.read_replica},
           {"hold", node.hold},
           {"problems", node.problems},
+          {"troubles", node.process.value_or(cluster::ProcessDescription()).troubles},
           {"unanswered", node.unanswered},
           {"handicaps", std::move(handicaps)},
           {"sync_micros", node.sync_time ? Json(node.sync_time->count()) : Json()},

@@ -287,6 +287,28 @@ Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
   return created ? Result<std::string>(std::move(token)) : created.error();
 }
 
+// The last administrator cannot be deleted, so this succeeds once in the life of a cluster.
+Result<bool> AccessChanges::CreateFirstAdministrator(std::string_view user,
+                                                     std::string_view token) {
+  const std::string name = QUORATE_TRY(ParseName(user));
+  QUORATE_CHECK(MayBeChosenToken(token));
+  bool is_first = false;
+  QUORATE_TRY(Run([&](txn::Transaction& transaction) -> Status {
+    is_first = QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kUser), [](const Key&) {
+                 return true;
+               })).empty();
+    if (!is_first) {
+      return transaction.Abort();
+    }
+    QUORATE_TRY(CheckNameIsFree(transaction, name));
+    QUORATE_TRY(
+        Put(transaction, UserKey(name),
+            Encode(User{.administrator = true, .created_unix_micros = clock_.Now().count()})));
+    return StageToken(transaction, {.user = name, .name = "first", .created_unix = Now()}, token);
+  }));
+  return is_first;
+}
+
 Status AccessChanges::SetAdministrator(std::string_view user, bool administrator) {
   const std::string name = QUORATE_TRY(ParseName(user));
   return Run([&](txn::Transaction& transaction) -> Status {

@@ -68,6 +68,8 @@ class AccessChanges {
   };
   // Returns the token, or nothing. The first user must be an administrator with a token.
   Result<std::string> CreateUser(const NewUser& user);
+  // Creates an administrator with a token that the operator has chosen, unless there is a user. Returns whether it has.
+  Result<bool> CreateFirstAdministrator(std::string_view user, std::string_view token);
   Status SetAdministrator(std::string_view user, bool administrator);
   // With its tokens, keys, grants and memberships. Its webhooks continue without an owner.
   Status DeleteUser(std::string_view user);

@@ -73,18 +73,22 @@ Result<Caller> AccessTable::FindRobot(std::string_view name, std::string job) co
 }
 
 Result<Caller> AccessTable::Authenticate(std::string_view token) {
-  if (IsToken(token)) {
+  if (MayBeChosenToken(token)) {
     QUORATE_TRY(CheckUsable());
   }
   return AuthenticateUnconfirmed(token);
 }
 
 Result<Caller> AccessTable::AuthenticateUnconfirmed(std::string_view token) {
-  if (!IsToken(token)) {
+  const std::string record = MayBeChosenToken(token) ? KeyOfToken(token).Encode() : "";
+  MutexLock lock(mutex_);
+  const bool is_stored = tokens_.contains(record);
+  lock.Unlock();
+  if (!is_stored && !IsToken(token)) {
     return Error(Code::kInvalidArgument,
                  "invalid token: give a token of this server as the password");
   }
-  return OwnerOfToken(KeyOfToken(token).Encode());
+  return OwnerOfToken(record);
 }
 
 Result<Caller> AccessTable::AuthenticateRecord(const std::string& record) {

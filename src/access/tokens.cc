@@ -43,4 +43,13 @@ bool IsToken(std::string_view text) {
          CheckOf(text.substr(0, checked)) == text.substr(checked);
 }
 
+bool MayBeChosenToken(std::string_view text) {
+  constexpr std::size_t kChosenBytesMax = 256;
+  if (text.starts_with(kPrefix) || text.starts_with("qlfs_")) {
+    return IsToken(text);
+  }
+  return text.size() >= kRandomDigits && text.size() <= kChosenBytesMax &&
+         text.find_first_not_of(std::string(kDigits) + "_-+/=") == std::string_view::npos;
+}
+
 }  // namespace quorate::access

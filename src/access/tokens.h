@@ -18,5 +18,8 @@ std::string MakeSecret(env::Random& random);
 std::string MakeToken(env::Random& random);
 // Whether it has the form of a token, and its CRC.
 bool IsToken(std::string_view text);
+// Whether an operator may choose it as the first administrator's token. Tools that generate secrets cannot add the CRC, so
+// it may also be 32 to 256 letters, digits and "_-+/=" that begin like no credential of the server.
+bool MayBeChosenToken(std::string_view text);
 
 }  // namespace quorate::access

@@ -23,6 +23,18 @@ TEST(TokensTest, AMistypedTokenIsRecognised) {
   EXPECT_FALSE(IsToken(""));
 }
 
+TEST(TokensTest, AnOperatorMayChooseALongRandomOne) {
+  for (const std::string& good : {std::string(32, 'a'), std::string(255, '0') + "=",
+                                  std::string("qrt_0000000000000000000000000000000027ALCc")}) {
+    EXPECT_TRUE(MayBeChosenToken(good)) << good;
+  }
+  const std::string tail(38, 'a');
+  for (const std::string& bad : {std::string(31, 'a'), std::string(257, 'a'), "qrt_" + tail,
+                                 "qlfs_" + tail, "a.b." + tail, "a:" + tail, "a " + tail}) {
+    EXPECT_FALSE(MayBeChosenToken(bad)) << bad;
+  }
+}
+
 // A scanner that knows the form must find the tokens of later releases, too.
 TEST(TokensTest, TheFormStays) {
   EXPECT_TRUE(IsToken("qrt_0000000000000000000000000000000027ALCc"));

@@ -47,6 +47,7 @@ quorate_module(server COLD
     process/stop_notice.h
     process/stop_signals.h
     serve/certificate_expiry.h
+    serve/first_administrator.h
     serve/join_addresses.h
     serve/joining.h
     serve/listen_check.h
@@ -86,6 +87,7 @@ quorate_module(server COLD
     process/restart.cc
     process/stop_signals.cc
     serve/certificate_expiry.cc
+    serve/first_administrator.cc
     serve/join_addresses.cc
     serve/joining.cc
     serve/listen_check.cc

@@ -61,7 +61,11 @@ Result<access::Caller> FindCaller(const Services& services, const Credential& cr
     return table.AuthenticateKey(credential.value);
   }
   if (!table.has_users()) {
-    if (services.options.users_required && !credential.from_this_machine) {
+    using Guests = ServiceOptions::Guests;
+    if (services.options.guests == Guests::kNone) {
+      return Error(Code::kUnavailable, "this server has yet to create its first administrator");
+    }
+    if (services.options.guests == Guests::kOfThisMachine && !credential.from_this_machine) {
       return Error(Code::kUnauthenticated,
                    "this server has no users yet. Its administrator creates the first one there, "
                    "with `quorate user create NAME --admin`");

@@ -32,7 +32,9 @@ namespace quorate::service {
 struct Services;
 
 struct ServiceOptions {
-  bool users_required = false;  // Until there is a user, only clients on this machine are served.
+  // The clients that are served, with all rights, until there is a user. The admin socket always is.
+  enum class Guests : std::uint8_t { kAll, kOfThisMachine, kNone };
+  Guests guests = Guests::kAll;
   bool create_on_push = false;
   std::chrono::seconds session_lifetime = std::chrono::days(14);  // After a sign-in with a token.
   // The most that is read of the pack of a refused push, so that its client gets the reason.

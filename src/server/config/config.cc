@@ -478,12 +478,15 @@ Status CheckConfig(const Config& config) {
                  "TLS needs both --tls-cert and --tls-key (tls.certificate and tls.key in the "
                  "configuration)");
   }
-  if (!http.IsLoopback() && !config.insecure && config.tls_certificate.empty()) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("refusing to listen on {} without TLS: tokens and repositories could "
-                             "be read in transit; give --tls-cert and --tls-key, or listen on "
-                             "loopback behind a proxy that speaks HTTPS, or give --insecure",
-                             config.http));
+  if (!http.IsLoopback() && !config.insecure && config.tls_certificate.empty() &&
+      config.admin_token_file.empty()) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("refusing to listen on {} without TLS: tokens and repositories could "
+                    "be read in transit; give --tls-cert and --tls-key. Behind a proxy that "
+                    "speaks HTTPS, listen on loopback or give --admin-token-file. On a "
+                    "trusted network, give --insecure",
+                    config.http));
   }
   return Ok();
 }

@@ -11,6 +11,7 @@
 #include "server/config/gitlab_options.h"
 #include "server/data/restore_mark.h"
 #include "server/data/unused_directory.h"
+#include "server/serve/first_administrator.h"
 #include "server/serve/join_addresses.h"
 #include "server/serve/listen_check.h"
 #include "server/serve/part_options.h"
@@ -22,6 +23,11 @@ Status CheckBeforeJoining(const Config& config, env::FileSystem& files,
   QUORATE_TRY(CheckIsNotHalfRestored(config.data));
   if (const archive::ArchivePlace place = ArchivePlaceOf(config); !place.target.empty()) {
     QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
+  }
+  // A node that joins or resumes may find users, and the operator may have removed the file by then.
+  if (!config.admin_token_file.empty() && config.join.empty() &&
+      !files.Exists(config.data + "/VERSION")) {
+    QUORATE_TRY(ReadAdminToken(config, files));
   }
   QUORATE_TRY(CheckCanListen(QUORATE_TRY(AddressOf(config))));
   if (ServesGitLab(config)) {

@@ -52,6 +52,14 @@ Status CheckArchiveIsElsewhere(const std::string& target, const std::string& dat
              : Ok();
 }
 
+service::ServiceOptions::Guests GuestsOf(const Config& config) {
+  using enum service::ServiceOptions::Guests;
+  if (!config.admin_token_file.empty()) {
+    return kNone;
+  }
+  return config.tls_certificate.empty() || config.insecure ? kAll : kOfThisMachine;
+}
+
 // A server that listens everywhere is reached where other nodes reach it.
 std::string HostForOthers(const Config& config, const std::string& host) {
   const Result<HostPort> peer =
@@ -118,7 +126,7 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.archive = ArchivePlaceOf(config);
   options.archive_keep = QUORATE_TRY(archive::ParseKeep(config.backup_keep));
   QUORATE_TRY(CheckArchiveIsElsewhere(options.archive.target, config.data));
-  options.users_required = !config.tls_certificate.empty() && !config.insecure;
+  options.guests = GuestsOf(config);
   options.session_lifetime = QUORATE_TRY(ParseShortTimeSpan(config.session_lifetime));
   options.create_on_push = config.create_on_push;
   const MemoryPlan memory = PlanMemory(config, env::UsableMemoryBytes());

@@ -83,6 +83,12 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   if (given("--tls-key")) {
     config.tls_key = override.tls_key;
   }
+  if (given("--admin-token-file")) {
+    config.admin_token_file = override.admin_token_file;
+  }
+  if (given("--admin-user")) {
+    config.admin_user = override.admin_user;
+  }
   if (given("--socket")) {
     config.socket = override.socket;
   }
@@ -101,8 +107,9 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   config.peer_given = config.peer != defaults.peer || !config.join.empty() || given("--peer");
   QUORATE_TRY(CheckConfig(config));
   if (!config.create_on_push_given) {
-    // With TLS, users need a grant to create repositories.
-    const bool needs_grant = !config.tls_certificate.empty() && !config.insecure;
+    // Such a server is never open to other machines, so they need a grant to create repositories.
+    const bool needs_grant =
+        (!config.tls_certificate.empty() && !config.insecure) || !config.admin_token_file.empty();
     config.create_on_push = needs_grant || ParseHostPort(config.http).value().IsLoopback();
   }
   return config;
@@ -153,6 +160,12 @@ void AddServe(cli::CommandLine& line) {
   serve->add_option("--tls-cert", overrides.tls_certificate,
                     "PEM file: the certificate for HTTPS, with its intermediate ones.");
   serve->add_option("--tls-key", overrides.tls_key, "PEM file: its key, not encrypted.");
+  serve->add_option(
+      "--admin-token-file", overrides.admin_token_file,
+      "File with the token of the first administrator, who is created if there are no "
+      "users. Also allows plain HTTP beyond this machine, behind a proxy.");
+  serve->add_option("--admin-user", overrides.admin_user,
+                    "The name of that administrator (default: admin).");
   serve->add_option("--socket", overrides.socket,
                     "Unix socket with full access for root and this account (default: admin.sock "
                     "in the data directory), or none.");
@@ -168,7 +181,8 @@ void AddServe(cli::CommandLine& line) {
       ->check(CLI::IsMember({"raft", "local"}));
   serve->add_option(
       "--create-on-push", overrides.create_on_push,
-      "true or false: a first push creates its repository (default: on loopback, and with TLS).");
+      "true or false: a first push creates its repository (default: on loopback, with TLS, and "
+      "with --admin-token-file).");
   serve->add_flag("--insecure", overrides.insecure,
                   "Listen beyond this machine without TLS for clients, and without certificates "
                   "for other nodes.");

@@ -104,6 +104,7 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   server->http_options_.peer_address = config.peer;  // Its port may have been chosen just now.
   QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
+  server->StartFirstAdministrator();
   QUORATE_TRY(server->StartIssuers());
   QUORATE_TRY(server->StartServices());
   QUORATE_TRY(server->StartHttp());
@@ -125,7 +126,8 @@ milliseconds Server::AnnounceStop() {
 
 Status Server::CheckReady() const {
   QUORATE_TRY(stop_notice_.Check());
-  return CheckServes(*node_);
+  QUORATE_TRY(CheckServes(*node_));
+  return administrator_ ? administrator_->Check() : Ok();
 }
 
 void Server::Stop() {
@@ -251,6 +253,17 @@ void Server::StartWorkers() {
     executor_.Stop({Tasks::kLfsWaits, Tasks::kLfsBytes, Tasks::kQueries, Tasks::kCommands,
                     Tasks::kStatus, Tasks::kScripts, Tasks::kGit, Tasks::kCache});
   });
+}
+
+void Server::StartFirstAdministrator() {
+  if (config_.admin_token_file.empty()) {
+    return;
+  }
+  const cluster::PeriodicTasks::Deps tasks{executor_[Tasks::kCommands], timers_, deps_.clock,
+                                           deps_.logger, metrics_};
+  FirstAdministrator& administrator = administrator_.emplace(config_, *node_, files_, tasks);
+  administrator.Start();
+  OnStop("administrator", [&administrator] { administrator.Stop(); });
 }
 
 Status Server::StartIssuers() {

@@ -45,6 +45,7 @@
 #include "server/process/executor.h"
 #include "server/process/stop_notice.h"
 #include "server/serve/certificate_expiry.h"
+#include "server/serve/first_administrator.h"
 #include "server/serve/scrape_metrics.h"
 #include "service/layer.h"
 
@@ -104,6 +105,7 @@ class Server {
   void StopWaiting();
   bool MayBeMistake() const;
   void StartWorkers();
+  void StartFirstAdministrator();
   Status StartIssuers();
   Status StartProvider(const oidc::Issuers::Deps& keys);
   Status StartServices();
@@ -153,6 +155,7 @@ class Server {
   std::optional<archive::Archiver> archiver_;
   std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;
+  std::optional<FirstAdministrator> administrator_;
   std::stop_source oidc_cancelled_;
   std::optional<oidc::Issuers> issuers_;
   std::optional<oidc::Provider> provider_;

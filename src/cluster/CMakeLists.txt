@@ -171,6 +171,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/repositories.h
     repositories/unfinished_names.h
     rpc/calls.h
+    rpc/init_call.h
     rpc/proto_calls.h
     rpc/refer_call.h
     rpc/rpc_server.h

@@ -24,11 +24,17 @@ void JoinRound::Add(const std::string& entry, const std::string& address, const 
 }
 
 // A name may have addresses of both families, although its nodes listen on one.
-Status JoinRound::MayFound() const {
+Status JoinRound::MayFound(std::size_t nodes) const {
   for (const auto& [entry, families] : entries_) {
     if (std::ranges::none_of(families, [](const auto& one) { return one.second.has_value(); })) {
       return families.begin()->second;
     }
+  }
+  // A name in DNS may lack the very node that has the data.
+  if (const std::size_t waiting = 1 + CountWaiting(); waiting < nodes) {
+    return Error(Code::kUnavailable,
+                 fmt::format("no cluster was founded, because only {} of {} nodes have answered",
+                             waiting, nodes));
   }
   return Ok();
 }

@@ -23,8 +23,8 @@ class JoinRound {
   // `address` is one of those that `entry` of the list resolves to.
   void Add(const std::string& entry, const std::string& address, const Error& refusal);
 
-  // kUnavailable names a node that does not wait.
-  Status MayFound() const;
+  // kUnavailable names a node that does not wait, or reports that fewer than `nodes` do, with this one.
+  Status MayFound(std::size_t nodes = 1) const;
   // The other nodes that wait. One that listens on both families counts once.
   std::size_t CountWaiting() const;
 

@@ -70,11 +70,15 @@ Error NotAdmitted(const std::string& address, const Error& refusal, const NodeOp
                                       : refusal.message()));
 }
 
-Status CheckMayFound(const JoinRound& round, const NodeOptions& options) {
-  return options.read_replica ? Status(Error(Code::kInvalidArgument,
-                                             "a read replica cannot found a cluster: run `quorate "
-                                             "cluster init` on another node"))
-                              : round.MayFound();
+Status CheckMayFound(const JoinRound& round, const InitRequest::Terms& terms,
+                     const NodeOptions& options) {
+  if (options.read_replica) {
+    return Error(
+        Code::kInvalidArgument,
+        "a read replica cannot found a cluster: run `quorate cluster init` on another node");
+  }
+  QUORATE_TRY(round.MayFound(terms.nodes));
+  return terms.unattended ? options.check_no_former_cluster() : Ok();
 }
 
 }  // namespace
@@ -119,7 +123,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   for (;;) {
     // Before the round: of two nodes that found at once, at least one hears of the other.
-    const bool bootstraps = init != nullptr && init->Begin();
+    const std::optional<InitRequest::Terms> terms = init == nullptr ? std::nullopt : init->Begin();
     std::vector<std::string> entries = addresses;
     if (std::string caller = init == nullptr ? "" : init->caller(); !caller.empty()) {
       entries.push_back(std::move(caller));
@@ -128,8 +132,8 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
     if (const bool joined = QUORATE_TRY(AskAll(entries, incarnation, round)); joined) {
       return Ok();
     }
-    if (bootstraps) {
-      const Status allowed = CheckMayFound(round, deps_.options);
+    if (terms) {
+      const Status allowed = CheckMayFound(round, *terms, deps_.options);
       if (allowed) {
         QUORATE_TRY(BootstrapCluster(incarnation));
         bootstrapped_for_ = 1 + round.CountWaiting();

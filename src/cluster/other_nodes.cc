@@ -13,6 +13,7 @@
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/detour_call.h"
+#include "cluster/rpc/init_call.h"
 #include "cluster/rpc/proto_calls.h"
 #include "env/wait.h"
 #include "peer/refusal.h"
@@ -289,6 +290,8 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     detours_->OnDetour(from.node, std::move(request), std::move(respond));
   } else if (method == internal::kJoin && waiting_incarnation_ != 0) {
     std::move(respond)(RefuseJoinWhileWaiting(from));
+  } else if (method == internal::kInit) {
+    AnswerInit(request, std::move(respond));
   } else if (method == internal::kWritten) {
     std::move(respond)(rollback_.Answer(from.node, request));
   } else if (method == internal::kOverrule && joined_) {
@@ -298,6 +301,27 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
                       });
   } else {
     rpc_.OnCall(from.node, method, std::move(request), std::move(respond));
+  }
+}
+
+// A caller on the peer port may do whatever a node may, so it needs no further proof.
+void OtherNodes::AnswerInit(const std::string& request, Respond respond) {
+  const auto nodes = DecodeFields<std::uint64_t>(request);
+  if (!nodes) {
+    std::move(respond)(MalformedCall(internal::kInit));
+  } else if (rpc_.is_open()) {
+    std::move(respond)(EncodeFields(internal::InitResponse{
+        .founded = false, .nodes = std::max<std::size_t>(services_->ListNodes().size(), 1)}));
+  } else if (waiting_incarnation_ == 0 || base_.options.init == nullptr) {
+    std::move(respond)(Error(Code::kUnavailable, "the node is starting or stopping"));
+  } else {
+    base_.options.init->Make(
+        {.nodes = *nodes, .unattended = true},
+        [respond = std::move(respond)](const Result<std::size_t>& founded_for) mutable {
+          std::move(respond)(founded_for ? Result<std::string>(EncodeFields(internal::InitResponse{
+                                               .founded = *founded_for > 0, .nodes = 0}))
+                                         : founded_for.error());
+        });
   }
 }
 

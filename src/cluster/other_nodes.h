@@ -97,6 +97,7 @@ class OtherNodes {
   void NoteReach(NodeId node, bool alive, bool refused);
   void ReportWrites();
   void Heed(NodeId node, RollbackDetector::Verdict verdict);
+  void AnswerInit(const std::string& request, Respond respond);
   Error RefuseJoinWhileWaiting(const peer::Identity& from) const;
 
   const ClusterServices::Base base_;

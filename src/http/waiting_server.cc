@@ -48,7 +48,7 @@ Awaitable<void> WaitingServer::Impl::Initialize(Exchange& exchange) {
                        "run `quorate cluster init` on the machine of a node");
     co_return co_await SendJsonError(exchange, remote);
   }
-  auto request = [this](cluster::InitRequest::Done done) { deps.init.Make(std::move(done)); };
+  auto request = [this](cluster::InitRequest::Done done) { deps.init.Make({}, std::move(done)); };
   const Result<std::size_t> bootstrapped =
       co_await net::AwaitCallback<Result<std::size_t>>(std::move(request));
   if (!bootstrapped) {

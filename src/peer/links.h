@@ -95,8 +95,9 @@ struct PeerState {
   Refusal refusal = Refusal::kNone;         // Why it refused the last attempt to connect.
 };
 
-// The only call that a node may make before it belongs to a cluster.
+// The only calls that a caller may make that belongs to no cluster.
 inline constexpr std::string_view kJoinMethod = "join";
+inline constexpr std::string_view kInitMethod = "init/1";
 
 class Links {
  public:

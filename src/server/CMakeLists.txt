@@ -16,6 +16,7 @@ quorate_module(server COLD
     command_line.h
     commands/archive_arguments.h
     commands/backup_commands.h
+    commands/cluster_bootstrap.h
     commands/cluster_certificates.h
     commands/data_command_line.h
     commands/export_command.h
@@ -60,6 +61,7 @@ quorate_module(server COLD
     command_line.cc
     commands/archive_arguments.cc
     commands/backup_commands.cc
+    commands/cluster_bootstrap.cc
     commands/cluster_certificates.cc
     commands/data_command_line.cc
     commands/export_command.cc

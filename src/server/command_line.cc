@@ -29,7 +29,9 @@ int Main(int argc, const char* const* argv) {
   cli::AddQuotaCommands(line);
   AddRestore(line);
   AddExport(line);
-  AddClusterCertificates(line, cli::AddClusterCommands(line));
+  CLI::App& cluster = cli::AddClusterCommands(line);
+  AddClusterBootstrap(line, cluster);
+  AddClusterCertificates(line, cluster);
   cli::AddGitLabCommands(line);
   AddInspect(line);
   AddRepair(line);

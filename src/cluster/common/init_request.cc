@@ -4,9 +4,10 @@
 
 namespace quorate::cluster {
 
-void InitRequest::Make(Done done) {
+void InitRequest::Make(Terms terms, Done done) {
   MutexLock lock(mutex_);
   if (!done_ && !closed_) {
+    terms_ = terms;
     done_.emplace(std::move(done));
     return;
   }
@@ -16,10 +17,10 @@ void InitRequest::Make(Done done) {
   std::move(done)(std::move(outcome));
 }
 
-bool InitRequest::Begin() {
+std::optional<InitRequest::Terms> InitRequest::Begin() {
   const MutexLock lock(mutex_);
   begun_ = done_.has_value();
-  return begun_;
+  return begun_ ? std::optional(terms_) : std::nullopt;
 }
 
 bool InitRequest::is_begun() const {

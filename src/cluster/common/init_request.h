@@ -1,4 +1,4 @@
-// InitRequest carries `quorate cluster init` to a node that waits to join.
+// InitRequest carries `quorate cluster init` or `quorate cluster bootstrap` to a node that waits to join.
 //
 // Safe from any thread.
 #pragma once
@@ -18,11 +18,19 @@ class InitRequest {
   // Gets the number of nodes that the new cluster will have, or 0 if this node has joined one that existed.
   using Done = Callback<Result<std::size_t>>;
 
-  // `done` runs once, on any thread. kConflict: another request is under way.
-  void Make(Done done);
+  struct Terms {
+    // So many nodes must be waiting, with this one.
+    std::size_t nodes = 1;
+    // A program asks, which cannot know whether a cluster was lost here.
+    bool unattended = false;
+  };
 
-  // From the first call that returns true until Answer(), other nodes must be told that this one is bootstrapping.
-  bool Begin();
+  // `done` runs once, on any thread. kConflict: another request is under way.
+  void Make(Terms terms, Done done);
+
+  // Returns the terms of the request, if there is one. From then until Answer(), other nodes must be told that this one is
+  // bootstrapping.
+  std::optional<Terms> Begin();
   bool is_begun() const;
   // Answers the request, if there is one.
   void Answer(Result<std::size_t> outcome);
@@ -36,6 +44,7 @@ class InitRequest {
  private:
   mutable Mutex mutex_;
   std::optional<Done> done_ QUORATE_GUARDED_BY(mutex_);
+  Terms terms_ QUORATE_GUARDED_BY(mutex_);
   bool begun_ QUORATE_GUARDED_BY(mutex_) = false;
   std::string caller_ QUORATE_GUARDED_BY(mutex_);
   std::optional<Result<std::size_t>> closed_ QUORATE_GUARDED_BY(mutex_);

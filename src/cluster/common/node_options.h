@@ -57,6 +57,8 @@ struct NodeOptions {
   std::function<Status()> on_waiting = [] { return Ok(); };
   // Lets a new node found the cluster while it waits to join. May be null. Outlives the node.
   InitRequest* init = nullptr;
+  // Whether a request without an operator behind it may found the cluster. May block.
+  std::function<Status()> check_no_former_cluster = [] { return Ok(); };
   // Joining waits for other nodes until this says otherwise.
   std::function<bool()> cancelled = [] { return false; };
   // The survivors of the cluster have decided to continue in a new one: the node is to be stopped, recovered

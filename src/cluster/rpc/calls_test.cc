@@ -23,6 +23,7 @@
 #include "cluster/recovery/recovery_file.h"
 #include "cluster/recovery/recovery_report.h"
 #include "cluster/rpc/detour_call.h"
+#include "cluster/rpc/init_call.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "cluster/rpc/transfer_calls.h"
@@ -82,6 +83,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"give-up-replica/1", kGiveUpReplica},
       {"health/1", kHealth},
       {"health/2", kReportHealth},
+      {"init/1", kInit},
       {"join", kJoin},
       {"list-changed-groups/1", kListChangedGroups},
       {"list-groups/1", kListGroups},
@@ -167,6 +169,7 @@ TEST(CallBytesTest, Joining) {
   Pin(addresses, "02 02 01'a' 03 01'b'");
   Pin(JoinResponse{.cluster = "id", .node = NodeId{4}, .addresses = addresses},
       "02'id' 04 02 02 01'a' 03 01'b'");
+  Pin(InitResponse{.founded = true, .nodes = 3}, "01 03");
   Pin(WrittenRequest{.run = UINT64_MAX, .begun_at = 2, .synced = 3}, "ff*9 01 02 03");
 }
 

@@ -203,7 +203,8 @@ void Listener::Handle(const Guest& guest, Frame frame) {
   const bool is_member = !from.cluster.empty();
   if (frame.kind == FrameKind::kMessage && is_member) {
     core_.handlers.on_message(from.node, std::move(frame.body));
-  } else if (frame.kind == FrameKind::kCall && (is_member || frame.head == kJoinMethod)) {
+  } else if (frame.kind == FrameKind::kCall &&
+             (is_member || frame.head == kJoinMethod || frame.head == kInitMethod)) {
     core_.handlers.on_call(from, frame.head, std::move(frame.body), AnswerTo(guest, frame.call));
   } else {
     guest.connection->Close("an unexpected frame arrived");

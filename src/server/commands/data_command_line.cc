@@ -5,6 +5,7 @@
 #include "cli/repo/repo_command_line.h"
 #include "cluster/recovery/recovery.h"
 #include "server/commands/backup_commands.h"
+#include "server/commands/cluster_bootstrap.h"
 #include "server/commands/cluster_certificates.h"
 #include "server/commands/export_command.h"
 #include "server/commands/inspect.h"
@@ -220,6 +221,31 @@ void AddRecover(cli::CommandLine& line) {
                       kRecoverTimeout);
   });
   AddRecoverStopped(line, *recover);
+}
+
+void AddClusterBootstrap(cli::CommandLine& line, CLI::App& cluster) {
+  auto& arguments = line.NewArguments<BootstrapArguments>();
+  CLI::App* bootstrap = line.AddCommand(
+      cluster, "bootstrap",
+      "Bootstrap a new cluster from another machine, such as a Job. Run it only at the first "
+      "installation. It refuses if the nodes' archive has a cluster.",
+      [&arguments] { return ClusterBootstrap(arguments); });
+  bootstrap->add_option("--join", arguments.join, "The nodes' peer addresses, separated by commas.")
+      ->required();
+  bootstrap->add_option("--nodes", arguments.nodes, "So many nodes must answer, and all be empty.")
+      ->required()
+      ->check(CLI::Range(1, 1000));
+  bootstrap->add_option("--wait", arguments.wait_seconds, "Keep trying for so long. Default: 300.")
+      ->type_name("SECONDS");
+  CLI::Option* ca = bootstrap->add_option("--peer-ca", arguments.certificate.ca,
+                                          "PEM file: the authority of the nodes, as for `serve`.");
+  CLI::Option* cert = bootstrap->add_option("--peer-cert", arguments.certificate.cert,
+                                            "PEM file: a certificate that the nodes accept.");
+  CLI::Option* key = bootstrap->add_option("--peer-key", arguments.certificate.key,
+                                           "PEM file: its key, not encrypted.");
+  ca->needs(cert);
+  cert->needs(key);
+  key->needs(ca);
 }
 
 void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {

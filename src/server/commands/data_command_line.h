@@ -11,6 +11,7 @@ void AddExport(cli::CommandLine& line);
 void AddInspect(cli::CommandLine& line);
 void AddRepair(cli::CommandLine& line);
 void AddRecover(cli::CommandLine& line);
+void AddClusterBootstrap(cli::CommandLine& line, CLI::App& cluster);
 void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster);
 
 }  // namespace quorate::server

@@ -43,6 +43,27 @@ Status CheckBeforeJoining(const Config& config, env::FileSystem& files,
   return Ok();
 }
 
+Status CheckArchiveHasNoCluster(const Config& config, env::FileSystem& files) {
+  const archive::ArchivePlace place = ArchivePlaceOf(config);
+  if (place.target.empty()) {
+    return Ok();
+  }
+  const archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
+  const Result<std::string> id = archived.ReadId();
+  if (!id) {
+    return Error(
+        Code::kUnavailable,
+        "no cluster was founded, because the archive cannot be checked: " + id.error().message());
+  }
+  return id->empty()
+             ? Ok()
+             : Status(Error(Code::kAlreadyExists,
+                            fmt::format("no cluster was founded, because the archive {} has one. "
+                                        "Bring it back with `quorate restore`, or give the new "
+                                        "cluster another backup.target",
+                                        archived.address())));
+}
+
 Status FindOwnAddress(Config& config) {
   const HostPort peer = QUORATE_TRY(ParseHostPort(config.peer));
   if (peer.IsWildcard() && config.advertise.empty() && !config.join.empty()) {

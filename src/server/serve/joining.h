@@ -19,6 +19,9 @@ Status CheckBeforeJoining(const Config& config, env::FileSystem& files,
 // Sets `advertise` from `join` if the node listens on all interfaces.
 Status FindOwnAddress(Config& config);
 
+// NodeOptions::check_no_former_cluster. kAlreadyExists: a cluster has written to `backup.target`. Blocks.
+Status CheckArchiveHasNoCluster(const Config& config, env::FileSystem& files);
+
 // A node that has lost its disk and starts without --join bootstraps a cluster without users, at the address of the real one.
 // Empties an unused data directory if the node is to join, or if `member` of another cluster expects a node here.
 // Returns a reason if the node must not serve, because that directory is in use.

@@ -171,6 +171,9 @@ Status Server::StartNode(const Options& options) {
   node_options.on_fatal = EndAtOnce;
   node_options.resolve = ResolveAll;
   node_options.init = &init_;
+  node_options.check_no_former_cluster = [this] {
+    return CheckArchiveHasNoCluster(config_, files_);
+  };
   node_options.on_waiting = [this] {
     return StartWaiting(
         "this node waits for the nodes of `join`. For a new cluster, run `quorate cluster init` on "

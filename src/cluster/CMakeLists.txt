@@ -73,6 +73,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/handicap_judge.h
     liveness/health_report.h
     liveness/leader_contact.h
+    liveness/mutual_reach.h
     liveness/node_addresses.h
     liveness/node_capacity.h
     liveness/node_health.h
@@ -110,6 +111,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_times.h
     partition/reached_lfs_files.h
     partition/removal_witness.h
+    placement/arrival.h
     placement/balance_plan.h
     placement/balancer.h
     placement/catch_up.h
@@ -118,6 +120,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
+    placement/group_debt.h
     placement/group_plan.h
     placement/group_table.h
     placement/group_waker.h
@@ -134,6 +137,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/replica_release.h
     placement/replica_sizes.h
     placement/room_forecast.h
+    placement/takeover.h
     process_probe.h
     raft_router.h
     recovery/damaged_log.h
@@ -233,6 +237,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/handicap_judge.cc
     liveness/health_report.cc
     liveness/leader_contact.cc
+    liveness/mutual_reach.cc
     liveness/node_addresses.cc
     liveness/node_capacity.cc
     liveness/node_health.cc
@@ -279,6 +284,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_usage.cc
     partition/reached_lfs_files.cc
     partition/removal_witness.cc
+    placement/arrival.cc
     placement/balance_plan.cc
     placement/balancer.cc
     placement/catch_up.cc
@@ -287,6 +293,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
+    placement/group_debt.cc
     placement/group_plan.cc
     placement/group_table.cc
     placement/group_waker.cc
@@ -303,6 +310,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/replica_release.cc
     placement/replica_sizes.cc
     placement/room_forecast.cc
+    placement/takeover.cc
     process_probe.cc
     raft_router.cc
     recovery/damaged_log.cc
@@ -347,6 +355,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer.cc
     transfer/transfer_windows.cc
   TESTS
+    cluster_arrival_test.cc
     cluster_balance_test.cc
     cluster_clock_test.cc
     cluster_damage_test.cc
@@ -389,6 +398,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     join_round_test.cc
     liveness/absence_watch_test.cc
     liveness/leader_contact_test.cc
+    liveness/mutual_reach_test.cc
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
     liveness/peer_table_test.cc
@@ -409,6 +419,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
     placement/creators_test.cc
+    placement/group_debt_test.cc
     placement/group_plan_test.cc
     placement/learner_rounds_test.cc
     placement/member_plan_test.cc

@@ -200,6 +200,32 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .health = health_,
                  .repositories = local_.repositories,
                  .links = network_.links}),
+      takeover_({.self = self_,
+                 .address = network_.identity.peer_address(),
+                 .env = base_.env,
+                 .events = base_.events,
+                 .nodes = network_.nodes,
+                 .meta = local_.meta,
+                 .peers = health_.table(),
+                 .survey = survey_,
+                 .links = network_.links}),
+      arrival_({.self = self_,
+                .has_joined = network_.joiner.has_joined(),
+                .env = base_.env,
+                .registry = base_.registry,
+                .catalog = local_.catalog,
+                .nodes = network_.nodes,
+                .meta = local_.meta,
+                .repositories = local_.repositories,
+                .health = health_,
+                .reach = network_.reach,
+                .survey = survey_,
+                .catch_up = catch_up_,
+                .takeover = takeover_,
+                .links = network_.links,
+                .woken_max =
+                    static_cast<std::size_t>(CountUnfinishedMax(base_.options.open_partitions_max)),
+                .ask_troubles = std::bind_front(&ClusterServices::AskForTroubles, this)}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -326,6 +352,8 @@ void ClusterServices::AddTasks() {
         [this](PartitionId id) { return local_.catalog.FindName(id).has_value(); });
   });
   placing_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
+  arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { arrival_.Poll(); });
+  arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(arrival_.is_complete()); });
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
@@ -589,10 +617,60 @@ Status ClusterServices::CheckContact() const {
   return contact_.Check();
 }
 
-// Of the catalog. A learner does not notice by itself that its leader is lost.
+// LeaderContact allows a node that has just started some seconds, and a leader does not prove that entries are applied here.
+Status ClusterServices::CheckReady() const {
+  constexpr std::chrono::seconds kConfirmationMax(30);
+  QUORATE_TRY(CheckContact());
+  if (local_.meta.members().voters.size() > 1 && ReachesMostVoters() &&
+      !network_.reach.HasAnyCaller()) {
+    return Error(Code::kUnavailable,
+                 "no other node has reached this one yet; check its advertised address and DNS");
+  }
+  // Until then a request asks for a confirmation itself, which a far read replica often does.
+  const std::chrono::nanoseconds unconfirmed =
+      base_.env.clock.Monotonic() - local_.access.confirmed_at().value_or(begun_);
+  const bool is_overdue =
+      !local_.access.CheckCurrent() && unconfirmed > local_.meta.pace().Extend(kConfirmationMax);
+  return is_overdue ? Error(Code::kUnavailable,
+                            "this node cannot confirm that its catalog is current, so it refuses "
+                            "all tokens; its log has the reason")
+                    : Ok();
+}
+
+// Of the catalog. A learner does not notice by itself that its leader is lost, or has lost its majority.
 bool ClusterServices::ReachesLeader() const {
-  const NodeId leader = NodeOf(local_.meta.members().leader);
-  return leader.value != 0 && (leader == self_ || network_.links.Reaches(leader));
+  const txn::TransactionManager::Members members = local_.meta.members();
+  const NodeId leader = NodeOf(members.leader);
+  const bool votes = std::ranges::count(members.voters, self_, NodeOf) > 0;
+  return leader.value != 0 &&
+         (leader == self_ || (network_.links.Reaches(leader) && (votes || ReachesMostVoters())));
+}
+
+bool ClusterServices::ReachesMostVoters() const {
+  const std::vector<NodeId> voters = NodesOf(local_.meta.members().voters);
+  const auto is_reached = [this](NodeId node) {
+    return node == self_ || network_.links.Reaches(node);
+  };
+  return std::ranges::count_if(voters, is_reached) > std::ssize(voters) / 2;
+}
+
+Arrival::Troubles ClusterServices::AskForTroubles(const std::vector<NodeId>& others) const {
+  NodeReports reports = AskForReports(network_.links, others);
+  reports.emplace(self_, local_.report({}));
+  Arrival::Troubles troubles;
+  for (const auto& [node, report] : reports) {
+    for (const PartitionId partition : report.fenced) {
+      troubles.damaged[partition].insert(node);
+    }
+    const ReplicaFindings findings = report.findings.value_or(ReplicaFindings());
+    for (const PartitionId partition : findings.damaged) {
+      troubles.damaged[partition].insert(node);
+    }
+    for (const TransferDescription& copy : report.copies) {
+      troubles.copying.insert(copy.partition);
+    }
+  }
+  return troubles;
 }
 
 }  // namespace quorate::cluster

@@ -20,10 +20,12 @@
 #include "cluster/joiner.h"
 #include "cluster/liveness/absence_watch.h"
 #include "cluster/liveness/leader_contact.h"
+#include "cluster/liveness/mutual_reach.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/partition/lagging_replicas.h"
+#include "cluster/placement/arrival.h"
 #include "cluster/placement/balancer.h"
 #include "cluster/placement/catch_up.h"
 #include "cluster/placement/creators.h"
@@ -34,6 +36,7 @@
 #include "cluster/placement/placement.h"
 #include "cluster/placement/removal_waits.h"
 #include "cluster/placement/replica_sizes.h"
+#include "cluster/placement/takeover.h"
 #include "cluster/process_probe.h"
 #include "cluster/raft_router.h"
 #include "cluster/recovery/recovery_result.h"
@@ -76,6 +79,7 @@ class ClusterServices {
     OwnIdentity& identity;
     Joiner& joiner;
     RollbackDetector& rollback;
+    const MutualReach& reach;
     txn::Pace& pace;
     const DiskStallDetector& disk_stalls;
     std::function<bool(NodeId)> has_ended;  // NodeRoles::HasEnded()
@@ -132,6 +136,8 @@ class ClusterServices {
   ReplicaFindings Findings() const;
   // Whether this node can serve clients: ReplicaLocator::CheckStall() and LeaderContact::Check().
   Status CheckContact() const;
+  Status CheckReady() const;  // As in Node.
+  Status CheckCaughtUp() const { return arrival_.Check(); }
   std::vector<ReplicaId> ChooseFirstMembers();
   Status CheckWithinShare(const std::string& name);  // As in Node.
   // OwnIdentity has changed.
@@ -146,12 +152,15 @@ class ClusterServices {
   void PublishPorts();
   void GiveUpIfRemoved();
   bool ReachesLeader() const;
+  bool ReachesMostVoters() const;
+  Arrival::Troubles AskForTroubles(const std::vector<NodeId>& others) const;
   Status Announce();
 
   const Base base_;
   const Network network_;
   const Local local_;
   const NodeId self_ = base_.records.identity()->node;
+  const std::chrono::nanoseconds begun_ = base_.env.clock.Monotonic();
   const bool is_read_replica_ = network_.nodes.IsReadReplica(self_);
 
   CheckpointSource checkpoints_;
@@ -184,6 +193,8 @@ class ClusterServices {
   Hibernation hibernation_;
   SweepPace forgetting_;  // Used by one task.
   CatchUp catch_up_;
+  Takeover takeover_;
+  Arrival arrival_;
   ReplicaLocator locator_;
   ReplicaGc gc_;
   CatalogNotices notices_;
@@ -202,9 +213,10 @@ class ClusterServices {
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
   PeriodicTasks maintaining_{base_.env.TasksOn(base_.env.remote)};
-  const std::array<PeriodicTasks*, 8> all_tasks_ = {&watching_,   &polling_,    &placing_,
-                                                    &evicting_,   &announcing_, &repairing_,
-                                                    &discarding_, &maintaining_};
+  PeriodicTasks arriving_{base_.env.TasksOn(base_.env.remote)};
+  const std::array<PeriodicTasks*, 9> all_tasks_ = {&watching_,   &polling_,     &placing_,
+                                                    &evicting_,   &announcing_,  &repairing_,
+                                                    &discarding_, &maintaining_, &arriving_};
 };
 
 }  // namespace quorate::cluster

@@ -206,6 +206,7 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
   QUORATE_FAULT("cluster.join_before_identity");
   QUORATE_TRY(
       NoteJoined({.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
+  has_joined_ = true;
   deps_.links.SetIdentity(deps_.identity.ForPeers());
   for (const auto& [node, its_address] : answer->addresses) {
     deps_.links.SetAddress(node, its_address);

@@ -182,6 +182,10 @@ class Node {
   // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
   // of its disk, for some seconds. Cheap.
   Status CheckContact() const;
+  // Whether a load balancer should send clients here. It also fails if they would be refused for another reason.
+  Status CheckReady() const;
+  // kUnavailable, with what it waits for, until the node has caught up once since its start (placement/arrival.h).
+  Status CheckCaughtUp() const;
   enum class Membership : std::uint8_t { kStays, kLeaves, kRemoved };
   Membership FindMembership() const;
   // For how long this node has lacked a majority of the group, if it may still serve reads. Reads memory only.
@@ -193,7 +197,7 @@ class Node {
   Status AwaitArchived(const std::string& name);
   // Clients reach this node at HOST:PORT, which other nodes report from now on.
   void Announce(std::string http_address);
-  // This node's server shows a certificate with this fingerprint there (peer/certificates.h).
+  // This node's server shows a certificate with this fingerprint there (peer/tls_context.h).
   void AnnounceCertificate(std::string fingerprint);
 
   // The commands of administrators (cluster_admin.h).

@@ -435,6 +435,16 @@ Status Node::CheckContact() const {
   return others == nullptr ? Ok() : others->services().CheckContact();
 }
 
+Status Node::CheckReady() const {
+  OtherNodes* const others = impl_->others();
+  return others == nullptr ? Ok() : others->services().CheckReady();
+}
+
+Status Node::CheckCaughtUp() const {
+  OtherNodes* const others = impl_->others();
+  return others == nullptr ? Ok() : others->services().CheckCaughtUp();
+}
+
 void Node::SetArchive(ArchiveHooks hooks) {
   impl_->archive().Set(std::move(hooks));
 }

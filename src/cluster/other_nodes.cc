@@ -108,12 +108,8 @@ Status OtherNodes::Open() {
     base_.options.init->Close(joiner_->bootstrapped_for());
   }
   descriptors_.SetCluster(base_.records.identity()->cluster);
-  // All nodes may have the same list. A node that called itself would report two nodes with one id.
   std::vector<std::string> join = base_.options.join;
-  std::erase_if(join, [&](const std::string& entry) {
-    return entry == self.peer_address ||
-           base_.options.resolve(entry) == base_.options.resolve(self.peer_address);
-  });
+  std::erase(join, self.peer_address);  // All nodes may have the same list.
   addresses_.emplace(base_.records.identity()->node, std::move(join), *links_, env_.logger);
   joined_ = true;
   StartTasks();
@@ -142,7 +138,17 @@ Status OtherNodes::Connect(peer::Identity& self) {
                  Respond respond) { OnCall(from, method, std::move(request), std::move(respond)); },
       .on_change = [this](NodeId node, bool alive,
                           bool refused) { OnChange(node, alive, refused); }};
-  std::unique_ptr<peer::Links> made = QUORATE_TRY(base_.options.links(self, handlers));
+  peer::Handlers direct = handlers;
+  direct.on_call = [this](const peer::Identity& from, std::string_view method, std::string request,
+                          Respond respond) {
+    // A single call, as through `join`, does not show that the caller can connect to this node's address.
+    if (method == internal::kWritten || method == internal::kHealth ||
+        method == internal::kReportHealth) {
+      reach_.NoteCall(from.node);
+    }
+    OnCall(from, method, std::move(request), std::move(respond));
+  };
+  std::unique_ptr<peer::Links> made = QUORATE_TRY(base_.options.links(self, std::move(direct)));
   if (made == nullptr) {
     return Ok();
   }
@@ -269,6 +275,7 @@ void OtherNodes::Serve(ClusterServices::Local local) {
       .identity = identity_,
       .joiner = *joiner_,
       .rollback = rollback_,
+      .reach = reach_,
       .pace = *pace_,
       .disk_stalls = disk_stalls_,
       .has_ended = [this](NodeId node) { return HasEnded(node); }};

@@ -109,6 +109,7 @@ class OtherNodes {
   NodeTable nodes_;
   Descriptors descriptors_;
   RollbackDetector rollback_;
+  MutualReach reach_;
   OwnIdentity identity_{{.options = base_.options,
                          .records = base_.records,
                          .version = base_.version,

@@ -73,10 +73,11 @@ struct HttpOptions {
 };
 
 struct HttpDeps {
-  service::ServiceLayer& layer;       // Outlives the server.
-  std::function<Status()> ready;      // For /readyz; null: ready while not stopping.
-  std::function<void()> on_probe{};   // A client has asked for /readyz, and not through a socket.
-  std::function<void()> on_scrape{};  // Before the metrics are rendered. May block.
+  service::ServiceLayer& layer;         // Outlives the server.
+  std::function<Status()> ready;        // For /readyz; null: ready while not stopping.
+  std::function<Status()> caught_up{};  // For /readyz?replicas=true; null: it has.
+  std::function<void()> on_probe{};     // A client has asked for /readyz, and not through a socket.
+  std::function<void()> on_scrape{};    // Before the metrics are rendered. May block.
   // For metrics and Runs::kWithoutMajority. Null: the git pool, whose threads a hung disk can hold.
   env::StrandPool* status = nullptr;
   archive::TrialIndex* trials = nullptr;  // Required if any node writes an archive.

@@ -46,6 +46,7 @@ struct UnsafeOptions {
   bool answer_behind_syncs =
       false;                    // A follower's heartbeat answers and questions wait for its disk.
   bool fixed_timeouts = false;  // Elections and requests do not wait longer for slow nodes.
+  bool owe_nothing = false;     // A node that has started does not wait for its votes and replicas.
 #endif
 };
 

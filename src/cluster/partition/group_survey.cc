@@ -168,16 +168,27 @@ std::vector<SizedGroup> GroupSurvey::ListSizedHere(
 }
 
 Groups GroupSurvey::Ask() const {
-  return AskInPieces(ListAll());
+  return AskInPieces(ListOthers(), ListAll()).groups;
 }
 
 Groups GroupSurvey::AskAbout(const std::set<PartitionId>& partitions) const {
-  return AskInPieces({partitions.begin(), partitions.end()});
+  return AskInPieces(ListOthers(), {partitions.begin(), partitions.end()}).groups;
 }
 
-Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const {
+Result<Groups> GroupSurvey::AskEach(const std::vector<NodeId>& nodes,
+                                    const std::vector<PartitionId>& ascending) const {
+  Survey survey = AskInPieces(nodes, ascending);
+  if (survey.silent != NodeId{}) {
+    return Error(Code::kUnavailable,
+                 fmt::format("node {} has not reported its replicas", survey.silent.value));
+  }
+  return std::move(survey.groups);
+}
+
+GroupSurvey::Survey GroupSurvey::AskInPieces(std::vector<NodeId> others,
+                                             const std::vector<PartitionId>& ascending) const {
   Groups groups;
-  std::vector<NodeId> others = ListOthers();
+  NodeId silent;
   for (auto next = ascending.begin(); next != ascending.end();) {
     const std::vector piece(next, next + std::min(kSurveyedInOneCall, ascending.end() - next));
     next += std::ssize(piece);
@@ -193,8 +204,11 @@ Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const
         continue;
       }
       std::erase(others, node);  // It must not cost a timeout for each piece.
-      if (internal::IsUnknownCall(answer)) {
-        MergeReports(AskEarlierRelease(node, ascending), groups);
+      if (auto reports =
+              internal::IsUnknownCall(answer) ? AskEarlierRelease(node, ascending) : std::nullopt) {
+        MergeReports(*std::move(reports), groups);
+      } else {
+        silent = node;
       }
     }
   }
@@ -204,22 +218,26 @@ Groups GroupSurvey::AskInPieces(const std::vector<PartitionId>& ascending) const
   for (auto& [partition, group] : groups) {
     group.family = group.shared > 0 ? deps_.catalog.FindFirstOrigin(partition) : PartitionId{};
   }
-  return groups;
+  return {.groups = std::move(groups), .silent = silent};
 }
 
-std::vector<SurveyedGroup> GroupSurvey::AskEarlierRelease(
+std::optional<std::vector<SurveyedGroup>> GroupSurvey::AskEarlierRelease(
     NodeId node, const std::vector<PartitionId>& ascending) const {
-  const auto ask = [this, node]<class Answer>(std::string_view method, Answer none) {
+  const auto ask = [this, node](std::string_view method) {
     const Result<std::string> answer = internal::WaitForCall(
         deps_.links, node, peer::Channel::kCalls, method, "", kGroupSurveyTimeout);
-    return answer ? DecodeFields<Answer>(*answer).value_or(none) : std::move(none);
+    return answer ? *answer : std::string();  // That cannot be decoded.
   };
-  std::vector<SurveyedGroup> reports = ask(internal::kListGroups, std::vector<SurveyedGroup>());
-  LocalRecords::Sizes sizes = ask(internal::kListSizes, LocalRecords::Sizes());
-  std::erase_if(reports, [&ascending](const SurveyedGroup& report) {
+  auto reports = DecodeFields<std::vector<SurveyedGroup>>(ask(internal::kListGroups));
+  if (!reports) {
+    return std::nullopt;
+  }
+  LocalRecords::Sizes sizes =
+      DecodeFields<LocalRecords::Sizes>(ask(internal::kListSizes)).value_or(LocalRecords::Sizes());
+  std::erase_if(*reports, [&ascending](const SurveyedGroup& report) {
     return !std::ranges::binary_search(ascending, report.partition);
   });
-  for (SurveyedGroup& report : reports) {
+  for (SurveyedGroup& report : *reports) {
     report.bytes = sizes[report.partition];
   }
   return reports;

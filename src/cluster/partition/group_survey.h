@@ -86,6 +86,9 @@ class GroupSurvey {
   // A group is missing if none of its replicas can be reached.
   Groups Ask() const;
   Groups AskAbout(const std::set<PartitionId>& partitions) const;
+  // Asks this node and `nodes`. kUnavailable: one of them has not answered.
+  Result<Groups> AskEach(const std::vector<NodeId>& nodes,
+                         const std::vector<PartitionId>& ascending) const;
 
   // The groups that are open anywhere, or have changed since the last call with these cursors. Nothing: any may have.
   using Cursors = std::map<NodeId, ChangeCursor>;
@@ -106,9 +109,13 @@ class GroupSurvey {
   std::vector<SurveyedGroup> ListHere(const std::vector<PartitionId>& partitions) const;
   std::vector<SizedGroup> ListSizedHere(const std::vector<PartitionId>& partitions) const;
   ChangedGroups ListChangedHere(const ChangeCursor& cursor) const;
-  Groups AskInPieces(const std::vector<PartitionId>& ascending) const;
-  std::vector<SurveyedGroup> AskEarlierRelease(NodeId node,
-                                               const std::vector<PartitionId>& ascending) const;
+  struct Survey {
+    Groups groups{};
+    NodeId silent{};  // One of the nodes that have not answered.
+  };
+  Survey AskInPieces(std::vector<NodeId> others, const std::vector<PartitionId>& ascending) const;
+  std::optional<std::vector<SurveyedGroup>> AskEarlierRelease(
+      NodeId node, const std::vector<PartitionId>& ascending) const;
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;

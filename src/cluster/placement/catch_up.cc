@@ -48,7 +48,7 @@ Status CatchUp::Poll() {
     if (!shared) {
       shared = ListSharedLogs();
     }
-    if (Status compared = Compare(peer.node, (*shared)[peer.node]); compared) {
+    if (Status compared = Compare(peer.node, (*shared)[peer.node], to_wake_); compared) {
       compared_.insert(peer.node);
     } else {
       failure = std::move(compared);
@@ -85,7 +85,30 @@ std::map<NodeId, CatchUp::Logs> CatchUp::ListSharedLogs() const {
   return shared;
 }
 
-Status CatchUp::Compare(NodeId node, const Logs& logs) {
+Result<std::set<PartitionId>> CatchUp::ListDifferent(const std::vector<NodeId>& nodes,
+                                                     const Groups& groups) const {
+  std::set<PartitionId> different;
+  std::map<NodeId, Logs> shared;
+  for (const auto& [partition, group] : groups) {
+    const Result<log::Member> stored =
+        deps_.stores.logs->FindMember(deps_.records.StoredAs(partition));
+    const Result<Lsn> last = FindLast(partition);
+    // An unapplied entry may be of another term than the one at its place elsewhere.
+    if (!stored || !last || stored->conf_state_lsn < *last) {
+      different.insert(partition);
+      continue;
+    }
+    for (const NodeId voter : group.voters) {
+      shared[voter].emplace(partition, *last);
+    }
+  }
+  for (const NodeId node : nodes) {
+    QUORATE_TRY(Compare(node, shared[node], different));
+  }
+  return different;
+}
+
+Status CatchUp::Compare(NodeId node, const Logs& logs, std::set<PartitionId>& different) const {
   for (auto next = logs.begin(); next != logs.end();) {
     proto::CompareLogsRequest request;
     for (; next != logs.end() && request.logs().size() < kLogsPerCall; ++next) {
@@ -98,13 +121,13 @@ Status CatchUp::Compare(NodeId node, const Logs& logs) {
                               request.SerializeAsString(), kCompareTimeout);
     if (internal::IsUnknownCall(answer)) {  // Then only the groups themselves can tell.
       for (const auto& log : request.logs()) {
-        to_wake_.insert(PartitionId{log.partition()});
+        different.insert(PartitionId{log.partition()});
       }
       continue;
     }
     const auto response = QUORATE_TRY(internal::ParseResponse<proto::CompareLogsResponse>(answer));
     for (const std::uint64_t partition : response.different()) {
-      to_wake_.insert(PartitionId{partition});
+      different.insert(PartitionId{partition});
     }
   }
   return Ok();

@@ -6,10 +6,12 @@
 
 #include <map>
 #include <set>
+#include <vector>
 
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/node_health.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/partition/group_survey.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
@@ -35,12 +37,16 @@ class CatchUp {
   void Register(RpcServer& rpc);
 
   Status Poll();
+  // The groups whose closed replica here is missing, has unapplied entries, or ends elsewhere than that of a voter among
+  // `nodes`. Any thread; blocks.
+  Result<std::set<PartitionId>> ListDifferent(const std::vector<NodeId>& nodes,
+                                              const Groups& groups) const;
 
  private:
   using Logs = std::map<PartitionId, Lsn>;
 
   std::map<NodeId, Logs> ListSharedLogs() const;
-  Status Compare(NodeId node, const Logs& logs);
+  Status Compare(NodeId node, const Logs& logs, std::set<PartitionId>& different) const;
   Result<Lsn> FindLast(PartitionId partition) const;
 
   const Deps deps_;

@@ -17,6 +17,11 @@ bool OffersStaleReads(const Request& request) {
          request.node().FindStaleAge(request.node().meta());
 }
 
+// A mistyped value must not let an orchestrator stop the next node.
+bool AsksForReplicas(const Request& request) {
+  return FindQueryValue(request.query, "replicas").value_or("false") != "false";
+}
+
 }  // namespace
 
 Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
@@ -28,6 +33,9 @@ Awaitable<void> ShowReady(Request& request, Exchange& exchange) {
     ready = Error(Code::kUnavailable, "stopping");
   } else if (request.frontend.deps.ready && !OffersStaleReads(request)) {
     ready = request.frontend.deps.ready();
+  }
+  if (ready && request.frontend.deps.caught_up && AsksForReplicas(request)) {
+    ready = request.frontend.deps.caught_up();
   }
   if (ready) {
     co_await SendText(exchange, 200, "ready");

@@ -45,7 +45,7 @@ constexpr std::chrono::minutes kNewFor(10);
 Status CheckServes(const cluster::Node& node) {
   const cluster::Node::Membership membership = node.FindMembership();
   if (membership == cluster::Node::Membership::kStays) {
-    return node.CheckContact();
+    return node.CheckReady();
   }
   return Error(Code::kUnavailable,
                membership == cluster::Node::Membership::kLeaves
@@ -337,6 +337,7 @@ Status Server::StartHttp() {
   http_ = QUORATE_TRY(http::HttpServer::Start(
       http_options_, {.layer = *layer_,
                       .ready = [this] { return CheckReady(); },
+                      .caught_up = [this] { return node_->CheckCaughtUp(); },
                       .on_probe = [this] { stop_notice_.NoteProbe(); },
                       .on_scrape =
                           [this] {

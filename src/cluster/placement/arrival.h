@@ -1,0 +1,114 @@
+// Arrival decides when a node that has started has caught up, so that an orchestrator may stop the next one
+// (docs/decisions/0076). In this order:
+//
+//   1. Its catalog passes a read barrier.
+//   2. It calls each working node, and each has called it (MutualReach).
+//   3. Its former ids are being replaced (Takeover).
+//   4. It owes no group anything (group_debt.h). A sleeping replica compares the end of its log with those of the other
+//      members, and wakes only if they differ. An open one passes a read barrier.
+//
+// The answer is yes from then on. A group that cannot recover is left out with a warning, because it would otherwise keep
+// all its nodes out of service.
+//
+// Poll() is for one thread at a time, and blocks on other nodes. Check() is safe from any thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/liveness/mutual_reach.h"
+#include "cluster/placement/catch_up.h"
+#include "cluster/placement/group_debt.h"
+#include "cluster/placement/takeover.h"
+#include "env/wait.h"
+
+namespace quorate::cluster {
+
+class Arrival {
+ public:
+  // What the nodes report of their replicas.
+  struct Troubles {
+    std::map<PartitionId, std::set<NodeId>> damaged{};  // Or fenced.
+    std::set<PartitionId> copying{};
+  };
+  // All references outlive it.
+  struct Deps {
+    NodeId self;
+    bool has_joined;  // Since its process began.
+    const NodeEnv& env;
+    const PartitionRegistry& registry;
+    const Catalog& catalog;
+    const NodeTable& nodes;
+    txn::TransactionManager& meta;
+    Repositories& repositories;
+    const NodeHealth& health;
+    const MutualReach& reach;
+    const GroupSurvey& survey;
+    const CatchUp& catch_up;
+    const Takeover& takeover;
+    const peer::Links& links;
+    std::size_t woken_max;
+    // Asks this node and these others. Blocks.
+    std::function<Troubles(const std::vector<NodeId>&)> ask_troubles;
+  };
+  explicit Arrival(Deps deps);
+
+  // Every tenth of a second.
+  void Poll();
+
+  // kUnavailable, with what it waits for. The message names no repository, because any client may read it.
+  Status Check() const;
+  bool is_complete() const { return is_complete_; }
+
+ private:
+  // A read barrier that is asked for again until it passes.
+  class Barrier {
+   public:
+    bool HasPassed(txn::TransactionManager& group);
+
+   private:
+    std::optional<env::Future<Status>> asked_;
+    bool passed_ = false;
+  };
+  struct Pending {
+    Barrier barrier{};
+    bool is_woken = false;
+    std::optional<std::chrono::nanoseconds> leaderless_since{};
+  };
+
+  Status Advance();
+  Result<std::vector<NodeId>> FindWitnesses() const;
+  Result<Debtor> DescribeSelf(const std::vector<NodeId>& witnesses) const;
+  void TakeNextGroups();
+  Status Examine(const std::vector<NodeId>& witnesses, const Debtor& self);
+  Status ExamineSleeping(const std::vector<NodeId>& witnesses, const Groups& sleeping);
+  void LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debtor& self,
+                        const Groups& groups);
+  std::string WhyHopeless(const SurveyedGroup& group, const Debtor& self, const Troubles& troubles);
+
+  const Deps deps_;
+  const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
+  Barrier catalog_barrier_;
+  PartitionId taken_up_to_ = kMetaPartition;  // In the order of ids.
+  bool has_taken_all_ = false;
+  std::size_t taken_ = 1;
+  std::map<PartitionId, Pending> pending_;
+  std::chrono::nanoseconds examines_at_{0};
+  std::chrono::nanoseconds asks_troubles_at_{0};
+
+  std::atomic<bool> is_complete_{false};
+  mutable Mutex mutex_;
+  std::string waits_for_ QUORATE_GUARDED_BY(mutex_) = "it has just started";
+};
+
+}  // namespace quorate::cluster

@@ -1,0 +1,51 @@
+#include "cluster/placement/group_debt.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace quorate::cluster {
+namespace {
+
+std::size_t CountAmong(const std::vector<NodeId>& members, const std::set<NodeId>& nodes) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(members, [&nodes](NodeId member) { return nodes.contains(member); }));
+}
+
+// With too few nodes for all voters, the spare node of an even number keeps a copy.
+Debt FindDebtOfSpare(const SurveyedGroup& group, const Debtor& node, std::size_t voters) {
+  if (voters >= std::min(node.places, node.replicas)) {
+    return Debt::kNone;
+  }
+  if (group.HasMember(node.self)) {
+    return Debt::kEntries;
+  }
+  const bool has_copy = std::ranges::any_of(group.learners, [&node](NodeId learner) {
+    return !node.replaces.contains(learner) && !node.read_replicas.contains(learner);
+  });
+  return has_copy ? Debt::kNone : Debt::kMembers;
+}
+
+}  // namespace
+
+Debt FindDebt(const SurveyedGroup& group, const Debtor& node) {
+  if (CountAmong(group.voters, node.alive) <= group.voters.size() / 2) {
+    return Debt::kNone;
+  }
+  const std::size_t lost = CountAmong(group.voters, node.replaces);
+  const std::size_t voters = group.voters.size() - lost;
+  if (std::ranges::count(group.voters, node.self) > 0) {
+    // An even number shows a change under way, during which the lost voter still counts.
+    return lost > 0 && group.voters.size() % 2 == 0 ? Debt::kMembers : Debt::kEntries;
+  }
+  if (node.read_replicas.contains(node.self)) {
+    return group.HasMember(node.self) ? Debt::kEntries : Debt::kNone;
+  }
+  if (!node.is_new && lost == 0) {
+    const bool is_second_of_two = node.places == 2 && voters == 1 && group.HasMember(node.self);
+    return is_second_of_two ? Debt::kEntries : Debt::kNone;
+  }
+  return voters < VotersFor(node.places, node.replicas) ? Debt::kMembers
+                                                        : FindDebtOfSpare(group, node, voters);
+}
+
+}  // namespace quorate::cluster

@@ -1,0 +1,107 @@
+#include "cluster/placement/takeover.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "base/host_port.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/liveness/mutual_reach.h"
+
+namespace quorate::cluster {
+namespace {
+
+// A node that has just started reports no link at all. It has measured its links after that time.
+constexpr std::chrono::seconds kMissedAtLeast(3);
+constexpr std::chrono::minutes kTakeoverPauseMax(1);
+
+}  // namespace
+
+bool IsNameOfNode(std::string_view address) {
+  const Result<HostPort> parsed = ParseHostPort(address);
+  return parsed && !parsed->IsLoopback() && parsed->host.find(':') == std::string::npos &&
+         parsed->host.find_first_not_of("0123456789.") != std::string::npos;
+}
+
+NodeTable::Nodes Takeover::ListFormerIds() const {
+  NodeTable::Nodes nodes = deps_.nodes.List();
+  // A read replica cannot take the votes of a full node.
+  const bool only_reads = deps_.nodes.IsReadReplica(deps_.self);
+  std::erase_if(nodes, [&](const auto& one) {
+    const auto& [node, record] = one;
+    return node == deps_.self || record.peer_address != deps_.address || !has_name() ||
+           (only_reads && !record.is_read_replica()) || deps_.links.Reaches(node);
+  });
+  return nodes;
+}
+
+bool Takeover::IsMissedByMost(NodeId former) const {
+  const auto reaches_it = [former](const HealthReport& report) {
+    return ReportsLinkTo(report, former);
+  };
+  const auto is_witness = [this](NodeId voter) {
+    const std::optional<HealthReport> report = deps_.peers.FindReport(voter);
+    return voter == deps_.self || (report && report->run != 0);  // Otherwise it lists no links.
+  };
+  const std::vector<NodeId> voters = NodesOf(deps_.meta.members().voters);
+  return std::ranges::none_of(deps_.peers.ListReports(), reaches_it) &&
+         !deps_.links.Reaches(former) &&
+         std::ranges::count_if(voters, is_witness) > std::ssize(voters) / 2;
+}
+
+Status Takeover::Poll(bool has_caught_up) {
+  NodeTable::Nodes missed = ListFormerIds();
+  std::erase_if(missed, [this](const auto& one) {
+    return one.second.state == NodeRecord::State::kRemoved || !IsMissedByMost(one.first);
+  });
+  std::erase_if(absences_, [&missed](const auto& one) { return !missed.contains(one.first); });
+  Status failure = Ok();
+  for (const auto& [former, record] : missed) {
+    const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+    const Absence first{.due = now + deps_.meta.pace().ExtendCall(kMissedAtLeast)};
+    Absence& absence = absences_.try_emplace(former, first).first->second;
+    const bool is_replaced =
+        record.state == NodeRecord::State::kReplaced || record.is_read_replica();
+    if (now < absence.due || (is_replaced && !has_caught_up)) {
+      continue;
+    }
+    if (Status stepped = is_replaced ? RemoveIfEmptied(former) : Replace(former); !stepped) {
+      deps_.env.logger.Info("former node not removed yet",
+                            {{"node", former.value}, {"reason", stepped.error().ToString()}});
+      absence.pause = std::min<std::chrono::nanoseconds>(2 * absence.pause, kTakeoverPauseMax);
+      absence.due = deps_.env.clock.Monotonic() + absence.pause;
+      failure = std::move(stepped);
+    }
+  }
+  return failure;
+}
+
+// A group without a majority cannot follow, and keeps its voter. So this needs no check of the groups.
+Status Takeover::Replace(NodeId former) {
+  QUORATE_TRY(deps_.nodes.SetState(former, NodeRecord::State::kReplaced));
+  deps_.env.logger.Info("taking over from a former node with this name",
+                        {{"node", former.value}, {"address", deps_.address}});
+  deps_.events.Add(fmt::format("took over from node {}, which had the same name", former.value));
+  return Ok();
+}
+
+// Its disk may have the only intact replica of a repository that has not moved, and a removal is final.
+Status Takeover::RemoveIfEmptied(NodeId former) {
+  for (const auto& [partition, group] : deps_.survey.Ask()) {
+    if (partition != kMetaPartition && std::ranges::count(group.voters, former) > 0) {
+      return Error(Code::kUnavailable,
+                   fmt::format("partition {} still has a voter there", partition.value));
+    }
+  }
+  QUORATE_TRY(deps_.survey.CheckCanLose(former));
+  if (!IsMissedByMost(former)) {  // The surveys take their time.
+    return Error(Code::kUnavailable, "it may be back");
+  }
+  QUORATE_TRY(deps_.nodes.SetState(former, NodeRecord::State::kRemoved));
+  deps_.env.logger.Info("node removed", {{"node", former.value}});
+  return Ok();
+}
+
+}  // namespace quorate::cluster

@@ -266,6 +266,11 @@ injected_bugs.fixed_timeouts = true;
  options.often = "slow-failover";
 injected_bugs.fixed_timeouts = true;
 }},
+    {"ready-too-early", "a node counts as caught up without its votes and replicas", 20,
+     [](ClusterRunOptions& options) {
+       options.often = "roll";
+       injected_bugs.owe_nothing = true;
+     }},
     {"no-detour", "a node without a link to the leader fails its clients", 40,
  [](ClusterRunOptions& options) {
  options.grey = true;

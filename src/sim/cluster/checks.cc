@@ -106,6 +106,20 @@ std::string FindUnrest(const RunState& place, const RunLog& log) {
   return {};
 }
 
+std::string FindNotCaughtUp(const RunState& place) {
+  for (const auto& node : place.nodes()) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    if (life == nullptr) {
+      return node->name() + " does not run";
+    }
+    const Status ready = life->node().CheckReady();
+    if (const Status both = ready ? life->node().CheckCaughtUp() : ready; !both) {
+      return node->name() + ": " + both.error().message();
+    }
+  }
+  return {};
+}
+
 std::string FindAwakeOrBehind(const RunState& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.nodes()) {

@@ -15,6 +15,8 @@ std::size_t ReplicasOf(const RunState& place);
 
 // Each group has all its members, and each member knows that.
 std::string FindUnrest(const RunState& place, const RunLog& log);
+// Each node is ready, and has caught up since its start.
+std::string FindNotCaughtUp(const RunState& place);
 // All groups sleep, and their replicas have applied the same. Opens nothing.
 std::string FindAwakeOrBehind(const RunState& place);
 // All replicas have the same, and what was acknowledged.

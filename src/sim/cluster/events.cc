@@ -50,6 +50,7 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
       {"failed-join", 2, 1, &SimulationRun::FailToJoin},
       {"leave", 4, 2, &SimulationRun::Leave},
       {"replace", 1, 2, &SimulationRun::ReplaceNode},
+      {"roll", 2, 3, &SimulationRun::RollNodes},
       {"recover", 2, 2, &SimulationRun::LoseMajority},
       {"two-histories", 1, 3, &SimulationRun::SplitHistory},
       {"long-cut", 1, 2, &SimulationRun::CutForLong},

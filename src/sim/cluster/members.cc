@@ -13,7 +13,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::size_t kNodesMax = 5;
-constexpr const char* kWrongAddress = "nowhere";
+constexpr const char* kWrongAddress = "nowhere:7081";
 
 }  // namespace
 
@@ -29,7 +29,7 @@ void SimulationRun::Join() {
 // The others list it, and cannot reach it.
 void SimulationRun::FailToJoin() {
   SimulatedNode stranger(
-      kWrongAddress, fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
+      "nowhere", fmt::format("{}/stranger-{}", options_.folder, ++last_node_),
       SimulatedNode::Store::kMemory, network_, log_,
       [](cluster::NodeOptions& options) { options.cancelled = [] { return true; }; },
       targets_.get());
@@ -156,6 +156,30 @@ void SimulationRun::LoseTwoDisks() {
   Wipe(AnyOther(*node));
   Wipe(*node);
   ExpectReaders();
+}
+
+// An orchestrator gives no command, and stops the next node as soon as all have caught up.
+void SimulationRun::RollNodes() {
+  if (AnyNodeAtRest() == nullptr) {
+    return;
+  }
+  may_harm_ = false;
+  place_.disks_meant = 1;
+  for (std::uint64_t left = 2 + prng_.Below(2); left > 0 && !place_.failure(); --left) {
+    SimulatedNode& node = AnyNode();
+    const bool is_wiped = !prng_.OneIn(3);
+    Tell(fmt::format("{}, node {}, is replaced {} its disk", node.name(), node.id().value,
+                     is_wiped ? "without" : "with"));
+    node.CutPower(prng_);
+    if (is_wiped) {
+      node.LoseDisk();
+    }
+    ExpectReaders();
+    Work(milliseconds(prng_.Below(500)));
+    Start(node);
+    Eventually([this] { return FindNotCaughtUp(place_); });
+  }
+  Eventually([this] { return FindUnrest(place_, log_); });
 }
 
 // The removal comes first, so the cluster is smaller for a while.

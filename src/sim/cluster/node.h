@@ -100,7 +100,7 @@ class SimulatedNode {
   Result<std::string> Summarize();  // Like `quorate recover summary`.
   void CopyDisk();
   void RestoreDisk();  // From the copy.
-  void Move() { address_ += "'"; }
+  void Move() { address_.insert(name_.size(), "'"); }
 
   // These hold for its later processes, too.
   void SetClock(std::chrono::seconds ahead);
@@ -128,7 +128,7 @@ class SimulatedNode {
   RunLog& log_;
   const Configure configure_;
   ClientTargets* const targets_;
-  std::string address_ = name_;
+  std::string address_ = name_ + ":7081";  // A name, so it takes over from its former ids.
   NodeId id_{};
   std::chrono::seconds clock_ahead_{};
   SimulatedChildren::Times git_times_{};

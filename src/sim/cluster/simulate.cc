@@ -375,6 +375,7 @@ void SimulationRun::Calm() {
                ? rotten_->name() + " has a rotten pack"
                : FindUnrest(place_, log_);
   });
+  Eventually([this] { return FindNotCaughtUp(place_); });
   ExpectReadReplicasServe();
   may_harm_ = size() >= 3;
   harmed_ = rotten_ = nullptr;

@@ -195,6 +195,7 @@ class SimulationRun {
   void FailToJoin();
   void Leave();
   void ReplaceNode();
+  void RollNodes();
   void ChangeReplicas();
   void SetReplicas(std::shared_ptr<NodeLife> life, std::size_t replicas);
   void LoseTwoDisks();

@@ -49,6 +49,10 @@ void Core::SetRemoved(NodeId node, bool removed) {
 
 void Core::LogRefusal(std::string_view event, const std::string& address,
                       const std::string& reason) {
+  // A name in `join` may lead to this node, and a former id may have its address.
+  if (SaysAskedItself(reason)) {
+    return;
+  }
   const auto now = std::chrono::steady_clock::now();
   // Each connection comes from another port, which the reason may name, too.
   std::string key = reason;

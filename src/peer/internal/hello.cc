@@ -130,6 +130,9 @@ std::optional<std::string> WhyRefuse(const Identity& mine, const Hello& hello) {
     return "a member of a cluster has a node id";
   }
   if (other.node == mine.node) {
+    if (other.incarnation == mine.incarnation && other.peer_address == mine.peer_address) {
+      return std::string(kAskedItself);
+    }
     return fmt::format("two nodes use the id {}: at {} and at {}", mine.node.value,
                        mine.peer_address, other.peer_address);
   }

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "peer/refusal.h"
+
 namespace quorate::peer::internal {
 namespace {
 
@@ -53,6 +55,17 @@ TEST(HelloTest, AcceptsOnlyOtherNodesOfTheCluster) {
   misled.expected = NodeId{3};
   EXPECT_EQ(Verdict(Mine(), misled), "this is node 1, not node 3");
   EXPECT_THAT(Verdict(Identity{}, From(NodeId{2}, kOwnCluster)), HasSubstr("not joined"));
+}
+
+TEST(HelloTest, TellsItselfFromATwin) {
+  Hello own = From(NodeId{1}, kOwnCluster);
+  own.identity = Mine();
+  EXPECT_EQ(Verdict(Mine(), own), kAskedItself);
+  Hello elsewhere = own;
+  elsewhere.identity.peer_address = "b:1";
+  EXPECT_THAT(Verdict(Mine(), elsewhere), HasSubstr("two nodes use the id 1"));
+  ++own.identity.incarnation;
+  EXPECT_THAT(Verdict(Mine(), own), HasSubstr("two nodes use the id 1"));
 }
 
 TEST(HelloTest, NamesBothClustersWithoutTheirIds) {

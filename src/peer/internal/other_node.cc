@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "peer/refusal.h"
+
 namespace quorate::peer::internal {
 namespace {
 
@@ -140,8 +142,8 @@ void OtherNode::SetState(State state, const std::string& reason) {
 }
 
 void OtherNode::LogUnreachable(const std::string& reason) {
-  // A connection that was replaced at once, as when a node joins, needs no attention.
-  const bool is_expected = may_be_starting_ || reason == kConnectionLost;
+  // A connection that was replaced at once, as when a node joins, needs no attention. Nor does a former id of this node.
+  const bool is_expected = may_be_starting_ || reason == kConnectionLost || SaysAskedItself(reason);
   core_.logger.Log(is_expected ? env::Severity::kInfo : env::Severity::kWarning,
                    "node cannot be reached",
                    {{"node", id_.value},

@@ -15,11 +15,15 @@ quorate_module(peer
     internal/listener.h
     internal/other_node.h
     internal/peer_metrics.h
+    internal/pem_context.h
     internal/single_calls.h
     internal/socket.h
+    internal/trial.h
     links.h
+    listen.h
     make_certificates.h
     refusal.h
+    resolver.h
     tcp_links.h
     tls_context.h
     tls_options.h
@@ -35,9 +39,13 @@ quorate_module(peer
     internal/listener.cc
     internal/other_node.cc
     internal/peer_metrics.cc
+    internal/pem_context.cc
     internal/single_calls.cc
     internal/socket.cc
+    internal/trial.cc
+    listen.cc
     make_certificates.cc
+    resolver.cc
     tcp_links.cc
   TESTS
     certificates_test.cc
@@ -45,6 +53,8 @@ quorate_module(peer
     internal/frame_test.cc
     internal/hello_test.cc
     internal/wire_bytes_test.cc
+    listen_test.cc
+    resolver_test.cc
     tcp_links_test.cc
     testing/memory_links_test.cc
   TEST_DEPS peer_testing env_testing

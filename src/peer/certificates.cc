@@ -1,100 +1,93 @@
 #include "peer/certificates.h"
 
-#include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include <algorithm>
 #include <array>
-#include <boost/asio/buffer.hpp>
-#include <ctime>
-#include <optional>
-#include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/secret_text.h"
+#include "peer/internal/pem_context.h"
 
 namespace quorate::peer {
-namespace {
 
-namespace asio = boost::asio;
-using boost::system::error_code;
-
-Status Check(const error_code& failed, const std::string& path) {
-  return failed ? Error(Code::kInvalidArgument, path + ": " + failed.message()) : Ok();
+Result<bool> Certificates::Load(const Trial& trial) {
+  Result<bool> renewed = Renew(trial);
+  if (!renewed && renewed.error().code() == Code::kCancelled) {
+    return renewed;
+  }
+  const std::string refusal = renewed ? "" : renewed.error().message();
+  if (refusal != std::exchange(refusal_, refusal) && files_.events.on_refusal) {
+    files_.events.on_refusal(refusal);
+  }
+  return renewed;
 }
 
-Result<TlsContext> MakeContext(const CertificateFiles& files, const std::string& ca,
-                               const std::string& cert, const std::string& key) {
-  const bool for_nodes = !files.ca.empty();
-  auto context = std::make_shared<asio::ssl::context>(for_nodes ? asio::ssl::context::tlsv13
-                                                                : asio::ssl::context::tls_server);
-  error_code failed;
-  // OpenSSL would ask the terminal for the password of an encrypted key.
-  context->set_password_callback([](std::size_t, auto) { return std::string(); }, failed);
-  context->use_certificate_chain(asio::buffer(cert), failed);
-  QUORATE_TRY(Check(failed, files.cert));
-  context->use_private_key(asio::buffer(key), asio::ssl::context::pem, failed);
-  QUORATE_TRY(Check(failed, files.key));
-  // OpenSSL keeps one pair for each type of key, so it has not compared a key of another type.
-  if (SSL_CTX_check_private_key(context->native_handle()) != 1) {
-    ERR_clear_error();  // The next TLS operation of this thread would report it as its own.
-    return Error(Code::kInvalidArgument,
-                 files.key + ": the key does not match the certificate " + files.cert);
-  }
-  if (!for_nodes) {
-    SSL_CTX_set_min_proto_version(context->native_handle(), TLS1_2_VERSION);
-    return context;
-  }
-  context->add_certificate_authority(asio::buffer(ca), failed);
-  QUORATE_TRY(Check(failed, files.ca));
-  context->set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert, failed);
-  QUORATE_TRY(Check(failed, files.ca));
-  SSL_CTX_set_num_tickets(context->native_handle(), 0);  // Connections are few and long.
-  return context;
-}
-
-std::chrono::sys_seconds ExpiryOf(const X509* certificate) {
-  std::tm end{};
-  const bool readable = ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1;
-  return std::chrono::sys_seconds(std::chrono::seconds(readable ? ::timegm(&end) : 0));
-}
-
-// An authority that is being replaced may stay in the file, so the newest one counts.
-std::chrono::sys_seconds ExpiryOf(SSL_CTX* context) {
-  const std::chrono::sys_seconds own = ExpiryOf(SSL_CTX_get0_certificate(context));
-  std::optional<std::chrono::sys_seconds> authority;
-  const auto* const trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
-  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
-    if (const X509* const one = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i))) {
-      authority = std::max(authority.value_or(ExpiryOf(one)), ExpiryOf(one));
-    }
-  }
-  return std::min(own, authority.value_or(own));
-}
-
-}  // namespace
-
-Result<bool> Certificates::Load() {
-  std::string ca;
-  if (!files_.ca.empty()) {
-    ca = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.ca)));
-  }
-  const std::string cert = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.cert)));
-  const std::string key = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.key)));
-  std::string contents = ca + '\0' + cert + '\0' + key;
-  if (contents == loaded_) {
+Result<bool> Certificates::Renew(const Trial& trial) {
+  const Texts texts = QUORATE_TRY(Read());
+  if (context() != nullptr && texts == in_use_) {
     return false;
   }
-  TlsContext context = QUORATE_TRY(MakeContext(files_, ca, cert, key));
-  loaded_ = std::move(contents);
+  const TlsContext candidate =
+      QUORATE_TRY(internal::MakeContext(files_, texts.ca, texts.cert, texts.key));
+  if (context() != nullptr && !files_.ca.empty()) {
+    // A certificate that is no good itself, such as an expired one, is not worth keeping.
+    if (CheckInUse()) {
+      QUORATE_TRY(internal::CheckOwnChain(files_, candidate));
+    }
+    if (Status accepted = trial ? trial(candidate) : Ok(); !accepted) {
+      Approach(texts, trial);
+      return std::move(accepted).error();
+    }
+  }
+  Use(texts, candidate);
+  return true;
+}
+
+Result<Certificates::Texts> Certificates::Read() const {
+  Texts texts;
+  if (!files_.ca.empty()) {
+    texts.ca = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.ca)));
+  }
+  texts.cert = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.cert)));
+  texts.key = KeyFileText(QUORATE_TRY(file_system_.ReadFile(files_.key)));
+  return texts;
+}
+
+// Takes as much of `wanted` as the other nodes accept. They can then take their next step, too.
+void Certificates::Approach(const Texts& wanted, const Trial& trial) {
+  const std::string both =
+      in_use_.ca.find(wanted.ca) == std::string::npos ? in_use_.ca + "\n" + wanted.ca : in_use_.ca;
+  const std::array steps = {Texts{both, wanted.cert, wanted.key},
+                            Texts{both, in_use_.cert, in_use_.key}};
+  for (const Texts& step : steps) {
+    if (step == in_use_) {
+      return;
+    }
+    if (step == wanted) {
+      continue;
+    }
+    const Result<TlsContext> candidate =
+        internal::MakeContext(files_, step.ca, step.cert, step.key);
+    if (candidate && trial(*candidate)) {
+      Use(step, *candidate);
+      return;
+    }
+  }
+}
+
+void Certificates::Use(const Texts& texts, const TlsContext& context) {
+  in_use_ = texts;
   if (files_.events.on_use) {
-    files_.events.on_use({.expiry = ExpiryOf(context->native_handle())});
+    files_.events.on_use(internal::TimesOf(context));
   }
   const MutexLock lock(mutex_);
-  context_ = std::move(context);
-  return true;
+  context_ = context;
+}
+
+Status Certificates::CheckInUse() const {
+  return internal::CheckOwnChain(files_, context());
 }
 
 TlsContext Certificates::context() const {

@@ -1,6 +1,8 @@
-// Certificates holds what some PEM files say, as a context for TLS connections.
+// Certificates holds the contents of some PEM files as a context for TLS connections, and decides whether changed files
+// replace them (docs/decisions/0077-a-renewal-is-tried-first.md).
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/mutex.h"
@@ -18,18 +20,39 @@ class Certificates {
   Certificates(CertificateFiles files, env::FileSystem& file_system)
       : files_(std::move(files)), file_system_(file_system) {}
 
-  // Reads the files. Returns whether they changed. After an error, which names the file, the former
-  // certificates stay in use. Blocks; one call at a time.
-  Result<bool> Load();
+  // Returns an error if another node would refuse connections with `candidate`. Blocks.
+  using Trial = std::function<Status(const TlsContext& candidate)>;
+
+  // Reads the files. Returns whether they changed. After an error, which names the file or the node, the former
+  // certificate stays in use. If `trial` refuses the files, the parts of them that it accepts come into use, and a later
+  // call continues. Blocks; one call at a time.
+  Result<bool> Load(const Trial& trial = {});
+
+  // Whether a node with the same authorities would accept the certificate in use. REQUIRES: there is a `ca` file.
+  Status CheckInUse() const;
 
   TlsContext context() const;
   // The SHA-256 of the certificate, in hexadecimal.
   std::string fingerprint() const;
 
  private:
+  struct Texts {
+    std::string ca;
+    std::string cert;
+    std::string key;
+
+    bool operator==(const Texts&) const = default;
+  };
+
+  Result<bool> Renew(const Trial& trial);
+  Result<Texts> Read() const;
+  void Approach(const Texts& wanted, const Trial& trial);
+  void Use(const Texts& texts, const TlsContext& context);
+
   const CertificateFiles files_;
   env::FileSystem& file_system_;
-  std::string loaded_;   // Contents of all files.
+  Texts in_use_;
+  std::string refusal_;  // As last reported.
   mutable Mutex mutex_;  // Guards context_.
   TlsContext context_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -46,9 +46,14 @@ class CertificatesTest : public testing::TestWithParam<bool> {
   const env::TemporaryFolder folder_;
   env::PosixFileSystem disk_;
   const KeyPair authority_ = MakeAuthority("test", std::chrono::hours(1)).value();
-  const CertificateFiles files_{.ca = GetParam() ? folder_.path() + "/ca.crt" : "",
-                                .cert = folder_.path() + "/node.crt",
-                                .key = folder_.path() + "/node.key"};
+  CertificateTimes times_;
+  std::string refusal_;
+  const CertificateFiles files_{
+      .ca = GetParam() ? folder_.path() + "/ca.crt" : "",
+      .cert = folder_.path() + "/node.crt",
+      .key = folder_.path() + "/node.key",
+      .events = {.on_use = [this](const CertificateTimes& times) { times_ = times; },
+                 .on_refusal = [this](const std::string& reason) { refusal_ = reason; }}};
   Certificates certificates_{files_, disk_};
 };
 
@@ -62,10 +67,41 @@ TEST_P(CertificatesTest, KeepsTheFormerPairUntilTheKeyMatches) {
     ASSERT_FALSE(loaded);
     EXPECT_THAT(loaded.error().message(), testing::HasSubstr(files_.key));
     EXPECT_EQ(certificates_.fingerprint(), former);
+    EXPECT_EQ(refusal_, loaded.error().message());
   }
   Install(renewed);
   ASSERT_TRUE(certificates_.Load().value());
   EXPECT_NE(certificates_.fingerprint(), former);
+  EXPECT_EQ(refusal_, "");
+  EXPECT_EQ(std::chrono::round<std::chrono::hours>(times_.expiry - times_.begin).count(), 2);
+}
+
+TEST_P(CertificatesTest, ARefusalEndsWhenTheFormerFilesReturn) {
+  const KeyPair pair = MakePair();
+  Install(pair);
+  ASSERT_TRUE(certificates_.Load().value());
+  ASSERT_TRUE(disk_.RemoveAll(files_.key));
+  EXPECT_FALSE(certificates_.Load());
+  EXPECT_THAT(refusal_, testing::HasSubstr(files_.key));
+  Install(pair);
+  EXPECT_FALSE(certificates_.Load().value());
+  EXPECT_EQ(refusal_, "");
+}
+
+TEST_P(CertificatesTest, ANodeKeepsAValidCertificateButNotAnInvalidOne) {
+  const KeyPair expired = MakeNodeCertificate(authority_, "a", std::chrono::hours(-1)).value();
+  const KeyPair foreign = MakeNodeCertificate(MakeAuthority("other", std::chrono::hours(1)).value(),
+                                              "a", std::chrono::hours(1))
+                              .value();
+  for (const KeyPair& pair : {expired, foreign, MakePair()}) {
+    Install(pair);
+    EXPECT_TRUE(certificates_.Load().value());
+  }
+  for (const KeyPair& pair : {expired, foreign}) {
+    Install(pair);
+    EXPECT_EQ(certificates_.Load().has_value(), !GetParam());
+    EXPECT_EQ(refusal_.empty(), !GetParam());
+  }
 }
 
 TEST_P(CertificatesTest, RefusesAKeyOfAnotherTypeAtTheStart) {

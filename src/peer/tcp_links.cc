@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <map>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "peer/internal/listener.h"
 #include "peer/internal/other_node.h"
 #include "peer/internal/single_calls.h"
+#include "peer/internal/trial.h"
 
 namespace quorate::peer {
 
@@ -44,6 +46,7 @@ class TcpLinks::Impl {
   void RunOneFailure();
   void ScheduleCertificateCheck();
   void CheckCertificates();
+  void WarnOfOwnCertificate();
 
   internal::Core core_;  // First: the others refer to it and to its io_context.
   internal::Listener listener_{core_, [this](NodeId node) {
@@ -62,6 +65,7 @@ class TcpLinks::Impl {
       QUORATE_GUARDED_BY(mutex_);  // Calls that failed at once.
   bool stopped_ QUORATE_GUARDED_BY(mutex_) = false;
 
+  std::atomic<bool> stopping_ = false;  // Ends a trial of certificates.
   std::vector<env::Thread> threads_;
   std::unique_ptr<env::ThreadPool> file_reader_;
 };
@@ -69,6 +73,7 @@ class TcpLinks::Impl {
 Status TcpLinks::Impl::Start() {
   if (core_.certificates) {
     (void)QUORATE_TRY(core_.certificates->Load());
+    WarnOfOwnCertificate();
     file_reader_ = std::make_unique<env::ThreadPool>(
         env::ThreadPoolOptions{.name = "peer-files", .threads = 1});
     ScheduleCertificateCheck();
@@ -88,6 +93,7 @@ void TcpLinks::Impl::Stop() {
   if (threads_.empty()) {
     return;
   }
+  stopping_ = true;
   listener_.DropAnswers();
   core_.contexts.main.stop();
   core_.contexts.bulk.stop();
@@ -244,14 +250,28 @@ void TcpLinks::Impl::ScheduleCertificateCheck() {
 }
 
 void TcpLinks::Impl::CheckCertificates() {
-  const Result<bool> loaded = core_.certificates->Load();
+  const Result<bool> loaded = core_.certificates->Load([this](const TlsContext& candidate) {
+    return internal::TryCertificates(core_, Peers(), candidate,
+                                     [this] { return stopping_.load(); });
+  });
+  if (stopping_) {
+    return;
+  }
   if (!loaded) {
     core_.LogRefusal("certificates not read again", core_.options.tls->files.cert,
                      loaded.error().message());
   } else if (*loaded) {
     core_.logger.Info("certificates read again");
+    WarnOfOwnCertificate();
   }
   ScheduleCertificateCheck();
+}
+
+void TcpLinks::Impl::WarnOfOwnCertificate() {
+  if (const Status valid = core_.certificates->CheckInUse(); !valid) {
+    core_.logger.Warn("other nodes may refuse the certificate of this node",
+                      {{"reason", valid.error().message()}});
+  }
 }
 
 TcpLinks::TcpLinks(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {

@@ -5,13 +5,14 @@
 namespace quorate::peer::internal {
 
 Awaitable<Result<Dialed>> Dial(Core& core, const Strand& strand, std::string address,
-                               std::optional<Channel> channel, NodeId expected, bool patient) {
+                               TlsContext tls, std::optional<Channel> channel, NodeId expected,
+                               bool patient) {
   if (channel && core.identity().cluster.empty()) {
     co_return Error(Code::kUnavailable, "this node has not joined a cluster yet");
   }
   const auto socket = std::make_shared<Socket>(strand);
   socket->SetDeadline(patient ? core.options.connect_step_max : core.options.connect_max);
-  Status done = co_await socket->Connect(address, core.tls());
+  Status done = co_await socket->Connect(address, tls);
   if (done && patient) {
     socket->SetDeadline(core.options.connect_step_max);
   }

@@ -16,12 +16,13 @@ struct Dialed {
   Identity other;
 };
 
-// Within `connect_max`, or two times `connect_step_max` if `patient`, unless the system takes longer to look
-// up a host name. `strand` is the one of the connection that will use the socket.
+// Within `connect_max`, or two times `connect_step_max` if `patient`. `strand` is the one of the connection that will
+// use the socket. `tls` is null for plain TCP.
 //   kNotFound         the port refuses connections
 //   kInvalidArgument  the nodes do not accept each other; both log why
 //   kUnavailable      anything else
 Awaitable<Result<Dialed>> Dial(Core& core, const Strand& strand, std::string address,
-                               std::optional<Channel> channel, NodeId expected, bool patient);
+                               TlsContext tls, std::optional<Channel> channel, NodeId expected,
+                               bool patient);
 
 }  // namespace quorate::peer::internal

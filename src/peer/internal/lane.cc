@@ -104,8 +104,8 @@ Awaitable<bool> Lane::Attempt() {
   if (failures_ == 0) {
     Open();
   }
-  const Result<Dialed> dialed =
-      co_await Dial(core_, strand_, address_, channel_, node_, /*patient=*/failures_ > 0);
+  const Result<Dialed> dialed = co_await Dial(core_, strand_, address_, core_.tls(), channel_,
+                                              node_, /*patient=*/failures_ > 0);
   if (ended_ || outdated_) {
     Drop(Error(Code::kUnavailable, "the connection is being replaced"));
     co_return false;

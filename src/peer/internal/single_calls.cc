@@ -35,7 +35,7 @@ void SingleCalls::Call(std::string address, CallRequest request,
 
 Awaitable<void> SingleCalls::Run(std::shared_ptr<One> one) {
   Result<Dialed> dialed = co_await Dial(core_, one->caller->connection().strand(), one->address,
-                                        std::nullopt, NodeId{}, /*patient=*/true);
+                                        core_.tls(), std::nullopt, NodeId{}, /*patient=*/true);
   if (dialed) {
     one->other = std::move(dialed->other);
     co_await one->caller->Run(dialed->socket, [&one](const Frame& frame) {

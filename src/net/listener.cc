@@ -21,6 +21,7 @@
 #include "base/mutex.h"
 #include "env/thread.h"
 #include "net/context_life.h"
+#include "peer/listen.h"
 
 namespace quorate::net {
 namespace {
@@ -160,20 +161,10 @@ Status Listener::Impl::ListenOnPort() {
   if (failed) {
     return Error(Code::kInvalidArgument, "not a numeric address: " + options_.host);
   }
-  const asio::ip::tcp::endpoint endpoint(address, options_.port);
-  acceptor_.open(endpoint.protocol(), failed);
-  if (!failed) {
-    acceptor_.set_option(asio::socket_base::reuse_address(true), failed);
-  }
-  if (!failed) {
-    acceptor_.bind(endpoint, failed);
-  }
-  if (!failed) {
-    acceptor_.listen(asio::socket_base::max_listen_connections, failed);
-  }
+  failed = peer::ListenOn(acceptor_, {address, options_.port});
   if (failed) {
-    return Error(Code::kUnavailable, "listen on " + options_.host + ":" +
-                                         std::to_string(options_.port) + ": " + failed.message());
+    return Error(Code::kUnavailable, "listen on " + JoinHostPort(options_.host, options_.port) +
+                                         ": " + failed.message());
   }
   port_ = acceptor_.local_endpoint().port();
   return Ok();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "peer/listen.h"
 #include "peer/refusal.h"
 
 namespace quorate::peer::internal {
@@ -34,18 +35,7 @@ Listener::Listener(Core& core, std::function<void(NodeId)> on_arrival)
 
 Status Listener::Open() {
   const Tcp::endpoint endpoint = QUORATE_TRY(EndpointOf(core_.options.listen));
-  error_code failed;
-  acceptor_.open(endpoint.protocol(), failed);
-  if (!failed) {
-    acceptor_.set_option(asio::socket_base::reuse_address(true), failed);
-  }
-  if (!failed) {
-    acceptor_.bind(endpoint, failed);
-  }
-  if (!failed) {
-    acceptor_.listen(asio::socket_base::max_listen_connections, failed);
-  }
-  if (failed) {
+  if (const error_code failed = ListenOn(acceptor_, endpoint)) {
     return Error(Code::kUnavailable,
                  "listen for nodes on " + core_.options.listen + ": " + failed.message());
   }
@@ -139,7 +129,9 @@ Awaitable<Result<Hello>> Listener::Receive(Socket& socket) {
 }
 
 Awaitable<void> Listener::Refuse(Socket& socket, const Hello& hello, const std::string& reason) {
-  core_.metrics.refused.Add();
+  if (!SaysAskedItself(reason)) {
+    core_.metrics.refused.Add();
+  }
   core_.LogRefusal("connection refused", socket.remote(), reason);
   if (core_.options.on_mistaken && hello.expected != NodeId{} &&
       (RefusalIn(reason) == Refusal::kOtherCluster || SaysNotJoined(reason))) {

@@ -18,7 +18,9 @@
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
 #include "env/testing/temporary_folder.h"
+#include "env/wait.h"
 #include "peer/make_certificates.h"
+#include "peer/refusal.h"
 
 namespace quorate::peer {
 namespace {
@@ -507,6 +509,19 @@ TEST(TcpLinksTest, OfTwoNodesWithOneIdTheOneThatAnswersStays) {
   EXPECT_EQ(b.Call(kA, Channel::kControl, "greet", "still"), "still");
 }
 
+TEST(TcpLinksTest, ANodeThatCallsItselfCausesNoWarning) {
+  TcpOptions options = Plain();
+  options.first_contact_max = milliseconds(0);
+  Host a(kA, kCluster, options);
+  a.links().SetAddress(kB, "localhost:" + std::to_string(a.port()));
+  a.Await("silent 2");
+  const auto answer = a.CallAddress(a.address(), "greet");
+  ASSERT_FALSE(answer);
+  EXPECT_TRUE(SaysAskedItself(answer.error().message()));
+  EXPECT_EQ(a.logger().Count("warn"), 0);
+  EXPECT_EQ(a.Metric("quorate_peer_connections_refused_total", {}), 0);
+}
+
 TEST(TcpLinksTest, AnotherNodeAtAnAddressIsNotMistaken) {
   Host a(kA);
   Host c(kC);
@@ -545,6 +560,16 @@ class TcpLinksTlsTest : public testing::Test {
         TlsOptions{.files = {.ca = path + ".ca", .cert = path + ".crt", .key = path + ".key"},
                    .check_period = milliseconds(10)};
     return options;
+  }
+
+  static void AwaitLog(Host& host, const std::string& text) {
+    ASSERT_TRUE(env::RetryUntil({.pause = milliseconds(1), .timeout = kTimeout}, [&] {
+      return host.logger().Count(text) > 0;
+    })) << text;
+  }
+  static void ExpectNewConnections(Host& one, Host& other) {
+    EXPECT_TRUE(one.CallAddress(other.address(), "greet"));
+    EXPECT_TRUE(other.CallAddress(one.address(), "greet"));
   }
 
   env::TemporaryFolder folder_;
@@ -598,6 +623,42 @@ TEST_F(TcpLinksTlsTest, ReadsRenewedFilesWithoutARestart) {
   b.Await("silent 1");
   With("b", authority_, Certify(authority_));
   b.Await("alive 1");
+}
+
+TEST_F(TcpLinksTlsTest, ANewAuthorityWaitsForTheOtherNodes) {
+  Host b(kB, kCluster, With("b", authority_, Certify(authority_)));
+  Connect(a_, b);
+  With("b", other_authority_, Certify(other_authority_));
+  AwaitLog(b, "a trial connection to node 1 fails");
+  ExpectNewConnections(a_, b);
+  EXPECT_EQ(b.logger().Count("certificates read again"), 0);
+
+  With("a", other_authority_, Certify(other_authority_));
+  AwaitLog(a_, "certificates read again");
+  AwaitLog(b, "certificates read again");
+  ExpectNewConnections(a_, b);
+  Host former(kC, kCluster, With("c", authority_, Certify(authority_)));
+  EXPECT_FALSE(a_.CallAddress(former.address(), "greet"));
+}
+
+TEST_F(TcpLinksTlsTest, StopsDuringATrial) {
+  TcpOptions options = With("b", authority_, Certify(authority_));
+  options.connect_step_max = hours(1);
+  Host b(kB, kCluster, options);
+  Connect(a_, b);
+  a_.Hold();
+  b.links().Send(kA, Channel::kLog, "m");
+  a_.Await("message of 1 from 2");
+  With("b", authority_, Certify(authority_));
+  std::this_thread::sleep_for(milliseconds(100));  // The trial begins, and gets no answer.
+  b.links().Stop();
+  a_.Go();
+  EXPECT_EQ(b.logger().Count("certificates read again"), 0);
+}
+
+TEST_F(TcpLinksTlsTest, StartsWithAnExpiredCertificateAndWarns) {
+  Host expired(kB, kCluster, With("e", authority_, Certify(authority_, hours(0))));
+  EXPECT_EQ(expired.logger().Count("other nodes may refuse the certificate"), 1);
 }
 
 TEST_F(TcpLinksTlsTest, NamesAFileThatIsNoGood) {

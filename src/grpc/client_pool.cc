@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "peer/resolver.h"
 
 namespace quorate::grpc {
 namespace {
@@ -37,15 +38,16 @@ Awaitable<Status> ConnectHost(Link& link, const Endpoint& endpoint) {
   if (!address) {
     co_return address.error();
   }
-  error_code failed;
-  asio::ip::tcp::resolver resolver(link.stream().get_executor());
-  const std::string port = std::to_string(address->port);
-  const auto found = co_await resolver.async_resolve(
-      address->host, port, asio::redirect_error(asio::use_awaitable, failed));
-  failed = asio::error::host_not_found;
-  for (auto next = found.begin(); failed && next != found.end() && !link.is_closed(); ++next) {
+  const std::function<bool()> expired = [&link] { return link.is_closed(); };
+  const Result<peer::Endpoints> found =
+      co_await peer::Resolver::OfProcess().Resolve(*address, expired);
+  if (!found) {
+    co_return found.error();
+  }
+  error_code failed = asio::error::host_not_found;
+  for (auto next = found->begin(); failed && next != found->end() && !link.is_closed(); ++next) {
     link.stream().socket().close(failed);
-    const asio::generic::stream_protocol::endpoint place(next->endpoint());
+    const asio::generic::stream_protocol::endpoint place(*next);
     co_await link.stream().socket().async_connect(
         place, asio::redirect_error(asio::use_awaitable, failed));
   }

@@ -8,6 +8,7 @@
 #include "base/host_port.h"
 #include "env/thread.h"
 #include "net/asio.h"
+#include "peer/resolver.h"
 
 namespace quorate::net {
 namespace {
@@ -17,19 +18,20 @@ Awaitable<bool> PortAnswers(std::string address, std::chrono::milliseconds timeo
   if (!target) {
     co_return false;
   }
+  const auto end = std::chrono::steady_clock::now() + timeout;
+  const std::function<bool()> expired = [end] { return std::chrono::steady_clock::now() >= end; };
+  const Result<peer::Endpoints> endpoints =
+      co_await peer::Resolver::OfProcess().Resolve(*target, expired);
+  if (!endpoints) {
+    co_return false;
+  }
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   error_code failed;
   auto token = asio::redirect_error(asio::use_awaitable, failed);
-  asio::ip::tcp::resolver resolver(executor);
-  const std::string port = std::to_string(target->port);
-  const auto endpoints = co_await resolver.async_resolve(target->host, port, token);
-  if (failed) {
-    co_return false;
-  }
   const auto socket = std::make_shared<asio::ip::tcp::socket>(executor);
-  asio::steady_timer deadline(executor, timeout);
+  asio::steady_timer deadline(executor, end);
   deadline.async_wait([socket](error_code ignored) { socket->close(ignored); });
-  co_await asio::async_connect(*socket, endpoints, token);
+  co_await asio::async_connect(*socket, *endpoints, token);
   if (!failed) {
     socket->shutdown(asio::socket_base::shutdown_send, failed);
   }

@@ -8,11 +8,13 @@
 #include <limits>
 #include <utility>
 
+#include "base/api_path.h"
 #include "base/host_port.h"
 #include "base/percent.h"
 #include "http/common/forward.h"
 #include "http/transport/uri.h"
 #include "net/side_tasks.h"
+#include "peer/resolver.h"
 #include "service/channel.h"
 
 namespace quorate::http {
@@ -56,16 +58,17 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
   if (!target) {
     co_return Error(Code::kUnavailable, target.error().message());
   }
+  const auto end = std::chrono::steady_clock::now() + timeout;
+  const std::function<bool()> expired = [end] { return std::chrono::steady_clock::now() >= end; };
+  const Result<peer::Endpoints> endpoints =
+      co_await peer::Resolver::OfProcess().Resolve(*target, expired);
+  if (!endpoints) {
+    co_return endpoints.error();
+  }
   error_code failed;
   beast::tcp_stream connecting(server_.get_executor());
-  asio::ip::tcp::resolver resolver(connecting.get_executor());
-  const auto endpoints =
-      co_await resolver.async_resolve(target->host, std::to_string(target->port),
-                                      asio::redirect_error(asio::use_awaitable, failed));
-  if (!failed) {
-    connecting.expires_after(timeout);
-    co_await connecting.async_connect(endpoints, asio::redirect_error(asio::use_awaitable, failed));
-  }
+  connecting.expires_after(timeout);
+  co_await connecting.async_connect(*endpoints, asio::redirect_error(asio::use_awaitable, failed));
   if (failed) {
     co_return Error(Code::kUnavailable, "connect to " + address + ": " + failed.message());
   }
@@ -85,7 +88,9 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
 
 std::string Relay::RenderHead(const std::vector<Header>& added) const {
   const RequestHead& request = exchange_.head();
-  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.sent_method(), request.target());
+  // Nodes of earlier releases know only the former spelling of a path.
+  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.sent_method(),
+                                 InFormerSpelling(request.sent_method(), request.target()));
   for (const std::string_view name : kRequestHeaders) {
     const std::string_view value = request.Find(name);
     if (!value.empty() || name == "Host") {  // HTTP/1.1 needs one, even if it is empty.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "peer/resolver.h"
 
 namespace quorate::peer::internal {
 namespace {
@@ -51,14 +52,14 @@ Awaitable<Status> Socket::Connect(std::string address, TlsContext tls) {
   if (!target) {
     co_return target.error();
   }
-  error_code failed;
-  Tcp::resolver resolver(tcp_.get_executor());
-  const auto endpoints =
-      co_await resolver.async_resolve(target->host, std::to_string(target->port), Into(failed));
-  if (failed) {
-    co_return Failure("look up " + target->host, failed);
+  // Connecting would open the socket again, so it must not begin after the deadline.
+  const std::function<bool()> expired = [this] { return closed_; };
+  const Result<Endpoints> endpoints = co_await Resolver::OfProcess().Resolve(*target, expired);
+  if (!endpoints) {
+    co_return endpoints.error();
   }
-  co_await asio::async_connect(tcp_, endpoints, Into(failed));
+  error_code failed;
+  co_await asio::async_connect(tcp_, *endpoints, Into(failed));
   if (failed) {
     co_return Failure("connect to " + address, failed);
   }
@@ -135,6 +136,7 @@ void Socket::Write(const Buffers& bytes, Callback<error_code> done) {
 
 void Socket::Close() {
   error_code ignored;  // It is closed in any case.
+  closed_ = true;
   deadline_.cancel();
   tcp_.close(ignored);
 }

@@ -58,6 +58,7 @@ class Socket : public std::enable_shared_from_this<Socket> {
   std::optional<asio::ssl::stream<Tcp::socket&>> tls_;
   asio::steady_timer deadline_;
   std::string remote_ = "unknown";
+  bool closed_ = false;
 };
 
 }  // namespace quorate::peer::internal

@@ -1,35 +1,52 @@
 #include "server/serve/join_addresses.h"
 
-#include <netdb.h>
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <array>
-#include <memory>
+#include <chrono>
 #include <set>
 
 #include "base/host_port.h"
+#include "peer/resolver.h"
 
 namespace quorate::server {
+namespace {
+
+constexpr std::chrono::seconds kJoinLookUpMax{5};
+
+// All nodes ask in the same order.
+std::vector<std::string> SortedWithPort(const peer::IpAddresses& hosts, std::uint16_t port) {
+  std::set<std::string> addresses;
+  for (const auto& host : hosts) {
+    addresses.insert(JoinHostPort(host.to_string(), port));
+  }
+  return {addresses.begin(), addresses.end()};
+}
+
+}  // namespace
 
 std::vector<std::string> ResolveAll(const std::string& address) {
   const Result<HostPort> target = ParseHostPort(address);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (!target || ::getaddrinfo(target->host.c_str(), nullptr, &hints, &found) != 0) {
+  if (!target) {
     return {address};
   }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> first(found, &::freeaddrinfo);
-  std::set<std::string> addresses;  // All nodes ask in the same order.
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    std::array<char, NI_MAXHOST> host{};
-    if (::getnameinfo(one->ai_addr, one->ai_addrlen, host.data(), host.size(), nullptr, 0,
-                      NI_NUMERICHOST) == 0) {
-      addresses.insert(JoinHostPort(host.data(), target->port));
-    }
+  const Result<peer::Endpoints> found =
+      peer::Resolver::OfProcess().ResolveWithin(*target, kJoinLookUpMax);
+  if (!found) {
+    return {address};
   }
-  return addresses.empty() ? std::vector{address} : std::vector(addresses.begin(), addresses.end());
+  peer::IpAddresses hosts;
+  for (const auto& endpoint : *found) {
+    hosts.push_back(endpoint.address());
+  }
+  return SortedWithPort(hosts, target->port);
+}
+
+std::vector<std::string> ResolveAllNow(const std::string& address) {
+  const Result<HostPort> target = ParseHostPort(address);
+  if (!target) {
+    return {address};
+  }
+  const Result<peer::IpAddresses> found = peer::LookUpHost(target->host);
+  return found ? SortedWithPort(*found, target->port) : std::vector{address};
 }
 
 std::optional<std::string> FindOwnEntry(

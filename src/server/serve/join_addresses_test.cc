@@ -31,6 +31,8 @@ TEST(JoinAddressesTest, OtherNodesOfThisMachineAreNotIt) {
 
 TEST(JoinAddressesTest, AnAddressResolvesToItself) {
   EXPECT_EQ(ResolveAll("[::1]:7081"), std::vector<std::string>{"[::1]:7081"});
+  EXPECT_EQ(ResolveAllNow("[::1]:7081"), std::vector<std::string>{"[::1]:7081"});
+  EXPECT_EQ(ResolveAll("localhost:7081"), ResolveAllNow("localhost:7081"));
 }
 
 }  // namespace

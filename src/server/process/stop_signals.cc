@@ -20,11 +20,9 @@ void WaitForNextStop(std::chrono::nanoseconds time_max) {
 
 }  // namespace
 
-StopSignals::StopSignals(bool hangup) {
+StopSignals::StopSignals() {
   sigemptyset(&set_);
-  if (hangup) {
-    sigaddset(&set_, SIGHUP);
-  }
+  sigaddset(&set_, SIGHUP);
   sigaddset(&set_, SIGTERM);
   sigaddset(&set_, SIGINT);
   sigaddset(&set_, SIGUSR1);
@@ -56,7 +54,9 @@ End StopSignals::Wait(const Handlers& handlers) {
   }
   std::signal(SIGTERM, SIG_DFL);
   std::signal(SIGINT, SIG_DFL);
-  sigdelset(&set_, SIGUSR1);  // A late Reopen() must not kill the process.
+  // A late reload or Reopen() must not kill the process.
+  sigdelset(&set_, SIGHUP);
+  sigdelset(&set_, SIGUSR1);
   pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
   return End::kProcess;
 }

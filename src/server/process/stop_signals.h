@@ -17,11 +17,11 @@ enum class End : std::uint8_t {
   kMistaken,      // It has bootstrapped a cluster by mistake, and is to join the real one.
 };
 
-// Blocks SIGTERM and SIGINT in this thread and in all threads that it starts, so that only Wait()
-// receives them. With `hangup` also SIGHUP, which then does not end the process.
+// Blocks SIGTERM, SIGINT and SIGHUP in this thread and in all threads that it starts, so that only Wait() receives them.
+// SIGHUP stays blocked for good, and so never ends the process.
 class StopSignals {
  public:
-  explicit StopSignals(bool hangup);
+  StopSignals();
 
   // Whether Wait() would return at once.
   static bool Pending();
@@ -34,7 +34,7 @@ class StopSignals {
     // Called at SIGTERM. Returns how long the node continues serving. Another signal ends that time.
     std::function<std::chrono::milliseconds()> announce_stop;
   };
-  // Returns when the node is to stop. A further signal then has its default effect and ends the process.
+  // Returns when the node is to stop. A further SIGTERM or SIGINT then has its default effect and ends the process.
   // After Reopen(), signals remain blocked for the next StopSignals.
   End Wait(const Handlers& handlers);
 

@@ -87,9 +87,14 @@ void ReportReady(const Config& config, Server& server, env::Logger& logger) {
   logger.Info("serving", {{"url", server.url()}, {"data", config.data}, {"version", kVersion}});
 }
 
+void Reload(Server& server, env::Logger& logger) {
+  logger.Info("reload: only certificates are read again; other settings need a restart");
+  server.ReadCertificate();
+}
+
 // Runs one node until it stops. Sets the ports in `config` that were chosen. `before` is how the last run ended.
 Result<End> Run(Config& config, End before, Caller& caller) {
-  StopSignals signals(/*hangup=*/!config.tls_certificate.empty());
+  StopSignals signals;
   env::PosixClock clock;
   env::SpdlogLogger logger(clock, LoggerOptions(config));
   FitIntoFileLimit(config, logger);
@@ -113,7 +118,7 @@ Result<End> Run(Config& config, End before, Caller& caller) {
   const std::unique_ptr<Server> server = QUORATE_TRY(std::move(started));
   ReportReady(config, *server, logger);
 
-  const End end = signals.Wait({.on_hangup = [&server] { server->ReadCertificate(); },
+  const End end = signals.Wait({.on_hangup = [&server, &logger] { Reload(*server, logger); },
                                 .announce_stop = [&server] { return server->AnnounceStop(); }});
   if (end == End::kProcess) {
     NotifyManager("STOPPING=1");

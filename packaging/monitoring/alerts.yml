@@ -230,8 +230,16 @@ groups:
         annotations:
           summary: "The mirror {{ $labels.mirror }} of {{ $labels.repository }} has not succeeded for a long time. `quorate mirror list` shows why."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratemirrorbehind
+      - alert: QuorateCertificateRefused
+        expr: quorate_certificate_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the files of its {{ $labels.use }} certificate, and keeps the former one. `quorate cluster health` shows why."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratecertificaterefused
+      # A short-lived certificate is due later than 14 days before its end. Earlier releases do not report when.
       - alert: QuorateCertificateExpiresSoon
-        expr: quorate_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400
+        expr: (quorate_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400) unless quorate_certificate_renewal_timestamp_seconds > time()
         for: 10m
         labels: {severity: warning}
         annotations:

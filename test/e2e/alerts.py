@@ -13,7 +13,7 @@ import re
 from pathlib import Path
 
 HEALTHY_MINUTES = 20
-TIMES = ("process_start_time_seconds", "quorate_certificate_expiry_timestamp_seconds")
+TIMES = ("process_start_time_seconds", "quorate_certificate_expiry_timestamp_seconds", "quorate_certificate_renewal_timestamp_seconds")
 
 
 def read_snapshot(folder, job, origin):

@@ -194,12 +194,20 @@ renew() {
     eventually expires_at "$(date --date "$(openssl x509 -in https.crt -noout -enddate | cut -d= -f2)" +%s)" "$2"
 }
 expires_at() { scrape "$2" https && same "$(value "$2" quorate_certificate_expiry_timestamp_seconds)" "$1"; }
-test_expect_success 'a certificate expires in a week, has expired, which ends the scrapes, and is renewed' '
+test_expect_success 'a certificate for one day is due, has expired, which ends the scrapes, and is renewed' '
   cp tls/127.0.0.1.crt https.crt && start https --tls-cert https.crt --tls-key tls/127.0.0.1.key && scrape valid https &&
-  renew 7 expiring && renew 0 expired && renew 90 renewed && end https && scrape rejected https &&
-  check valid expiring --after 10 --fire QuorateCertificateExpiresSoon --silent QuorateCertificateExpired &&
+  renew 1 expiring && renew 0 expired && renew 90 renewed &&
+  echo nonsense >https.crt && eventually shows unusable quorate_certificate_refused 1 https && end https && scrape rejected https &&
+  check valid expiring --after 10 --silent ".+" &&
+  check valid expiring --after 1100 --fire QuorateCertificateExpiresSoon --silent QuorateCertificateExpired &&
   check valid expired rejected --after 30 --fire QuorateCertificateExpired QuorateDown --silent QuorateCertificateExpiresSoon &&
   check valid expired renewed --after 1 --silent ".+"'
+
+test_expect_success 'derived: an earlier release does not report when a certificate is due' '
+  derive expiring undated https "/^quorate_certificate_renewal/d" && check valid undated --after 10 --fire QuorateCertificateExpiresSoon'
+
+test_expect_success 'the files of a certificate are refused' '
+  check valid unusable --after 4 --silent ".+" && check valid unusable --after 5 --fire QuorateCertificateRefused'
 
 # The node gets a small file system, in a mount namespace of its own.
 small_disk=(unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=1g,nr_inodes=20000 none "$0" && exec "$@"' "$work/data-small")

@@ -33,11 +33,39 @@ test_expect_success 'a node without a certificate is refused, and says why' '
 test_expect_success 'a node that cannot join can be stopped' '
   kill -TERM "${pid[x]}" && wait "${pid[x]}"'
 
+refuses() { same "$(url=${url_of[$1]} metric quorate_certificate_refused)" "$2"; }
+health_names() { grep "$1" <<<"$("$QUORATE" cluster health --server "${url_of[a]}" 2>&1)"; }
+restart() { kill -TERM "${pid[$1]}" && wait "${pid[$1]}" && start "$1"; }
+# sign AUTHORITY KEY EXTENSIONS: prints a certificate. AUTHORITY.crt and AUTHORITY.key sign it.
+sign() {
+  openssl req -new -key "$2" -subj "/CN=${2##*/}" | openssl x509 -req -CA "$1.crt" -CAkey "$1.key" -days 90 -extfile <(printf '%b' "$3")
+}
+
+test_expect_success 'a renewal without clientAuth is reported and not used' '
+  sign "$work/authority/ca" "$work/a.tls/node.key" extendedKeyUsage=serverAuth >next.crt && mv next.crt "$work/a.tls/node.crt" &&
+  eventually refuses a 1 && eventually health_names "certificate.*clientAuth" &&
+  restart c && push_through a && sees c &&
+  cp "$work/authority/a.example.crt" "$work/a.tls/node.crt" && eventually refuses a 0'
+
+test_expect_success 'a node that alone gets a new authority reports it and stays connected' '
+  certify successor a && eventually logged a "a trial connection to node" && refuses a 1 &&
+  restart c && push_through a && sees c'
+
 test_expect_success 'certificates of a new authority are used without a restart' '
-  for node in a b c; do certify successor $node || return 1; done &&
-  for node in a b c; do eventually logged $node "certificates read again" || return 1; done &&
-  kill -TERM "${pid[c]}" && wait "${pid[c]}" && start c && push_through c && sees a && push_through a && sees c &&
+  certify successor b && certify successor c &&
+  for node in a b c; do eventually logged $node "certificates read again" && eventually refuses $node 0 || return 1; done &&
+  restart c && push_through c && sees a && push_through a && sees c &&
   kill -0 "${pid[a]}" "${pid[b]}"'
+
+renewals_exceed() { (($(grep --count "certificates read again" "$work/$1.log") > $2)); }
+test_expect_success 'all nodes change at once to an intermediate authority without its root' '
+  for name in root middle node; do openssl ecparam -name prime256v1 -genkey -noout -out $name.key || return 1; done &&
+  openssl req -x509 -key root.key -subj /CN=root -days 90 -out root.crt &&
+  sign root middle.key "basicConstraints=critical,CA:TRUE" >ca.crt && cp ca.crt middle.crt &&
+  sign middle node.key "extendedKeyUsage=serverAuth,clientAuth" >node.crt &&
+  for node in a b c; do cp ca.crt node.crt node.key "$work/$node.tls" || return 1; done &&
+  for node in a b c; do eventually renewals_exceed $node 1 || return 1; done &&
+  restart c && push_through c && sees a && push_through a && sees c'
 
 test_expect_success 'a file that cannot be used is named' '
   echo nonsense >bad && test_must_fail "$QUORATE" serve --data "$work/data-y" --http 127.0.0.1:0 --peer "127.0.0.1:$(free_port)" \

@@ -1,9 +1,9 @@
-// CertificateExpiry reports when the certificates that are in use expire: in a metric, in the log and in the status.
+// CertificateExpiry reports when the certificates in use expire, and why new files are not in use: in metrics, in the
+// log and in the status.
 //
 // Safe from any thread.
 #pragma once
 
-#include <chrono>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,19 +26,25 @@ class CertificateExpiry {
   // `use` is "https" or "peer". The result refers to this object.
   peer::CertificateEvents EventsFor(const std::string& use);
 
-  // For each certificate that has expired, or will within two weeks: a sentence without its subject, the node.
+  // Both return sentences without their subject, the node.
+  // For each certificate with less than two weeks left, and less than a quarter of its lifetime.
   std::vector<std::string> Warnings() const;
+  // For each certificate whose files the node has refused.
+  std::vector<std::string> Troubles() const;
 
  private:
-  void Set(const std::string& use, std::chrono::sys_seconds expiry);
+  void Set(const std::string& use, const peer::CertificateTimes& times);
+  void SetRefusal(const std::string& use, const std::string& reason);
+  env::Gauge& RefusedGauge(const std::string& use);
   std::optional<std::string> WarningFor(const std::string& use,
-                                        std::chrono::sys_seconds expiry) const;
+                                        const peer::CertificateTimes& times) const;
 
   const env::Clock& clock_;
   env::Logger& logger_;
   env::Metrics& metrics_;
   mutable Mutex mutex_;
-  std::map<std::string, std::chrono::sys_seconds> expiries_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, peer::CertificateTimes> times_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, std::string> refusals_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::server

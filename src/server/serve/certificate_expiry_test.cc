@@ -13,25 +13,54 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-TEST(CertificateExpiryTest, WarnsTwoWeeksAheadAndUntilTheRenewal) {
-  env::ManualEnv clock;
-  env::RecordingLogger logger;
-  env::PrometheusMetrics metrics;
-  CertificateExpiry expiry(clock, logger, metrics);
-  const std::chrono::sys_seconds now(std::chrono::floor<std::chrono::seconds>(clock.WallUnix()));
-  expiry.Set("https", now + std::chrono::days(15));
-  EXPECT_THAT(expiry.Warnings(), ElementsAre());
-  EXPECT_THAT(metrics.Render(),
+class CertificateExpiryTest : public ::testing::Test {
+ protected:
+  void UseFreshOne(std::chrono::seconds lifetime) {
+    const std::chrono::sys_seconds now(std::chrono::floor<std::chrono::seconds>(clock_.WallUnix()));
+    events_.on_use({.begin = now, .expiry = now + lifetime});
+  }
+
+  env::ManualEnv clock_;
+  env::RecordingLogger logger_;
+  env::PrometheusMetrics metrics_;
+  CertificateExpiry expiry_{clock_, logger_, metrics_};
+  const peer::CertificateEvents events_ = expiry_.EventsFor("https");
+};
+
+TEST_F(CertificateExpiryTest, WarnsTwoWeeksAheadAndUntilTheRenewal) {
+  UseFreshOne(std::chrono::days(90));
+  clock_.Pass(std::chrono::days(75));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+  EXPECT_THAT(metrics_.Render(),
               HasSubstr(R"(quorate_certificate_expiry_timestamp_seconds{use="https"})"));
 
-  clock.Pass(std::chrono::days(2));
-  EXPECT_THAT(expiry.Warnings(), ElementsAre(HasSubstr("HTTPS that expires at")));
-  clock.Pass(std::chrono::days(14));
-  EXPECT_THAT(expiry.Warnings(), ElementsAre(HasSubstr("HTTPS that expired at")));
-  expiry.Set("https", now + std::chrono::days(90));
-  EXPECT_THAT(expiry.Warnings(), ElementsAre());
+  clock_.Pass(std::chrono::days(2));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("HTTPS that expires at")));
+  clock_.Pass(std::chrono::days(14));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("HTTPS that expired at")));
+  UseFreshOne(std::chrono::days(90));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+}
+
+TEST_F(CertificateExpiryTest, WarnsInTheLastQuarterOfAShortLifetime) {
+  UseFreshOne(std::chrono::hours(24));
+  clock_.Pass(std::chrono::hours(17));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+  clock_.Pass(std::chrono::hours(2));
+  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("replace its files")));
+}
+
+TEST_F(CertificateExpiryTest, ReportsARefusalUntilItEnds) {
+  const std::string gauge = R"(quorate_certificate_refused{use="https"} )";
+  UseFreshOne(std::chrono::days(90));
+  EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "0"));
+  events_.on_refusal("no key");
+  EXPECT_THAT(expiry_.Troubles(), ElementsAre(HasSubstr("certificate for HTTPS: no key")));
+  EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "1"));
+  events_.on_refusal("");
+  EXPECT_THAT(expiry_.Troubles(), ElementsAre());
+  EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "0"));
 }
 
 }  // namespace
-
 }  // namespace quorate::server

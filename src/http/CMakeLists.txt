@@ -92,6 +92,7 @@ quorate_module(http
     transport/exchange.h
     transport/inflate.h
     transport/message_head.h
+    transport/proxy_header.h
     transport/request_body.h
     transport/response_writer.h
     transport/transport.h
@@ -172,6 +173,7 @@ quorate_module(http
     transport/exchange.cc
     transport/inflate.cc
     transport/message_head.cc
+    transport/proxy_header.cc
     transport/request_body.cc
     transport/response_writer.cc
     transport/uri.cc
@@ -207,6 +209,7 @@ quorate_module(http
     stop_test.cc
     storage_test.cc
     transport/body_framing_test.cc
+    transport/proxy_header_test.cc
     transport/tls_test.cc
     transport/transport_test.cc
     transport/uri_test.cc
@@ -229,3 +232,4 @@ endif()
 quorate_fuzzer(http git/http_path_fuzz.cc CORPUS http_path)
 quorate_fuzzer(http transport/body_framing_fuzz.cc CORPUS body_framing
   ONLY transport/body_framing.cc transport/inflate.cc LINK ZLIB::ZLIB)
+quorate_fuzzer(http transport/proxy_header_fuzz.cc CORPUS proxy_header ONLY transport/proxy_header.cc)

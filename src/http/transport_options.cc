@@ -14,6 +14,7 @@ TransportOptions TransportOptionsOf(const HttpOptions& options) {
   transport.listener.threads = options.threads > 0 ? options.threads : env::UsableProcessors();
   transport.listener.connections_max = options.connections_max;
   transport.listener.threads_name = "http";
+  transport.proxy_protocol_from = options.proxy_protocol_from;
   transport.drain_bytes_max = options.drain_bytes_max;
   transport.idle_timeout = options.idle_timeout;
   transport.header_timeout = options.header_timeout;

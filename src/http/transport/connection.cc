@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "http/transport/proxy_header.h"
 #include "http/transport/uri.h"
 
 namespace quorate::http {
@@ -102,7 +103,9 @@ void Connection::Abort() {
 
 // Any thread.
 void Connection::CutOff() {
-  deps_.logger.Info("slow client cut off", {{"peer", std::string_view(peer_.name)}});
+  asio::post(stream_.get_executor(), [self = shared_from_this()] {
+    self->deps_.logger.Info("slow client cut off", {{"peer", std::string_view(self->peer_.name)}});
+  });
   Abort();
 }
 
@@ -110,14 +113,25 @@ net::Client::Time Connection::IdleDue() const {
   return deps_.clock.Monotonic() + options_.idle_grace;
 }
 
-// Returns false if the client does not speak TLS. It then gets an answer that it can read.
-Awaitable<bool> Connection::StartTls(std::chrono::milliseconds timeout) {
-  if (!deps_.tls || !peer_.account.empty()) {
+// Reads what precedes the first request. Returns false if the connection must be closed.
+Awaitable<bool> Connection::Open(std::chrono::milliseconds timeout) {
+  if (!peer_.account.empty()) {
     co_return true;
   }
-  constexpr char kHandshake = 22;  // The first byte of a TLS connection (RFC 8446, 5.1).
+  const auto has_peer = [this](const NetworkRange& range) { return range.Contains(peer_.address); };
+  bool ready = true;
+  if (std::ranges::any_of(options_.proxy_protocol_from, has_peer)) {
+    ready = co_await ReadProxyHeader(timeout);
+  }
+  if (ready && deps_.tls) {
+    ready = co_await StartTls(timeout);
+  }
+  co_return ready;
+}
+
+// Leaves the byte in the socket, where TLS expects it. Returns nothing if the client left or is silent.
+Awaitable<std::optional<char>> Connection::PeekFirstByte(std::chrono::milliseconds timeout) {
   error_code failed;
-  char first = 0;
   {
     // The stream's own timeouts do not cover this wait.
     const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
@@ -133,24 +147,69 @@ Awaitable<bool> Connection::StartTls(std::chrono::milliseconds timeout) {
                                          asio::redirect_error(asio::use_awaitable, failed));
     idle_ = false;
   }
-  if (failed) {
+  char first = 0;
+  if (!failed) {
+    stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, failed);
+  }
+  co_return failed ? std::nullopt : std::optional(first);
+}
+
+// The header is optional, because nodes pass requests on without one. Bytes that only begin like a
+// header stay in the buffer, as the beginning of the first request.
+Awaitable<bool> Connection::ReadProxyHeader(std::chrono::milliseconds timeout) {
+  const std::optional<char> first = co_await PeekFirstByte(timeout);
+  if (!first) {
     co_return false;
   }
+  ProxyHeader header = ParseProxyHeader({&*first, 1});
+  error_code failed;
   stream_.expires_after(timeout);
-  stream_.socket().receive(asio::buffer(&first, 1), asio::socket_base::message_peek, failed);
-  if (!failed && first != kHandshake) {
-    const Refusal refusal{400, "this server speaks HTTPS here: use a URL with https://\n"};
+  {
+    const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
+    while (!failed && header.state == ProxyHeader::State::kIncomplete) {
+      const std::size_t size =
+          co_await stream_.ReadSome(buffer_.prepare(header.size - buffer_.size()), failed);
+      buffer_.commit(size);
+      header = ParseProxyHeader(Held(buffer_));
+    }
+  }
+  if (header.state == ProxyHeader::State::kMalformed) {
+    const Refusal refusal{400, "malformed header of the PROXY protocol\n"};
     co_await RefuseRequest(refusal, false);
     co_return false;
   }
-  if (!failed) {
-    failed = co_await stream_.Accept(deps_.tls());
+  buffer_.consume(header.size);
+  if (header.client) {
+    peer_.address = header.client->host;
+    peer_.name = JoinHostPort(header.client->host, header.client->port);
   }
   co_return !failed;
 }
 
+// Returns false if the client does not speak TLS. It then gets an answer that it can read.
+Awaitable<bool> Connection::StartTls(std::chrono::milliseconds timeout) {
+  constexpr char kHandshake = 22;  // The first byte of a TLS connection (RFC 8446, 5.1).
+  std::optional<char> first;
+  if (buffer_.size() == 0) {
+    first = co_await PeekFirstByte(timeout);
+  } else {
+    first = Held(buffer_).front();
+  }
+  if (!first) {
+    co_return false;
+  }
+  stream_.expires_after(timeout);
+  if (*first != kHandshake) {
+    const Refusal refusal{400, "this server speaks HTTPS here: use a URL with https://\n"};
+    co_await RefuseRequest(refusal, false);
+    co_return false;
+  }
+  const error_code failed = co_await stream_.Accept(deps_.tls());
+  co_return !failed;
+}
+
 Awaitable<void> Connection::Run() {
-  const bool ready = co_await StartTls(options_.header_timeout);
+  const bool ready = co_await Open(options_.header_timeout);
   while (ready) {
     const bool requested = co_await WaitForRequest();
     if (!requested) {
@@ -168,7 +227,7 @@ Awaitable<void> Connection::Run() {
 }
 
 Awaitable<void> Connection::Refuse() {
-  const bool ready = co_await StartTls(kRefusalTimeout);
+  const bool ready = co_await Open(kRefusalTimeout);
   if (!ready) {
     stream_.close();
     co_return;

@@ -51,6 +51,9 @@ class Connection final : public net::Connection, public std::enable_shared_from_
     std::string_view message;
   };
 
+  Awaitable<bool> Open(std::chrono::milliseconds timeout);
+  Awaitable<std::optional<char>> PeekFirstByte(std::chrono::milliseconds timeout);
+  Awaitable<bool> ReadProxyHeader(std::chrono::milliseconds timeout);
   Awaitable<bool> StartTls(std::chrono::milliseconds timeout);
   Awaitable<bool> WaitForRequest();
   Awaitable<bool> WaitForBytes();
@@ -72,7 +75,7 @@ class Connection final : public net::Connection, public std::enable_shared_from_
   const TransportOptions& options_ = shared_->options;
   const TransportDeps& deps_ = shared_->deps;
   const Handler& handler_ = shared_->handler;
-  const net::Peer peer_;
+  net::Peer peer_;  // A header of the PROXY protocol replaces it before the first request.
 
   net::Client client_{[this] { CutOff(); }};
   beast::flat_buffer buffer_;

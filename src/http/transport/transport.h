@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "base/network_range.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
@@ -17,6 +19,8 @@ namespace quorate::http {
 
 struct TransportOptions {
   net::ListenerOptions listener{};
+  // Connections from these addresses may begin with a header of the PROXY protocol.
+  std::vector<NetworkRange> proxy_protocol_from{};
   std::size_t header_bytes_max = 32 << 10;
   std::uint64_t drain_bytes_max = 64 << 20;          // The most that is read of an unneeded body.
   std::chrono::milliseconds idle_timeout{75'000};    // Between requests.

@@ -93,6 +93,48 @@ class TransportTest : public ::testing::Test {
   std::unique_ptr<net::Listener> listener_;
 };
 
+Awaitable<void> EchoPeer(Exchange& exchange) {
+  ResponseHead head = PlainTextHead(200);
+  const Status sent = co_await exchange.response().Send(std::move(head), exchange.peer().address);
+  static_cast<void>(sent);  // The test checks what the client received.
+}
+
+constexpr const char* kProxyLine = "PROXY TCP4 192.0.2.1 192.0.2.2 4711 443\r\n";
+
+TEST_F(TransportTest, ATrustedProxyMayNameItsClient) {
+  options_.proxy_protocol_from = {NetworkRange::Parse("127.0.0.0/8").value()};
+  Start(EchoPeer);
+  const std::string request = "PUT / HTTP/1.0\r\n\r\n";
+
+  EXPECT_EQ(Body(Talk(kProxyLine + request)), "192.0.2.1");
+  EXPECT_EQ(Body(Talk(request)), "127.0.0.1");
+  EXPECT_EQ(Body(Talk("\r\n" + request)), "127.0.0.1");
+  EXPECT_EQ(Body(Talk("PROXY UNKNOWN\r\n" + request)), "127.0.0.1");
+  EXPECT_EQ(Body(Talk("PROXY TCP4\r\n" + request)), "malformed header of the PROXY protocol\n");
+  EXPECT_EQ(Body(Talk(kProxyLine + (kProxyLine + request))), "malformed request\n");
+
+  RawClient client(port());
+  for (const char byte : kProxyLine + request) {
+    client.Send({&byte, 1});
+  }
+  EXPECT_EQ(Body(client.ReadToEnd()), "192.0.2.1");
+}
+
+TEST_F(TransportTest, AProxyHeaderFromAnotherAddressIsAMalformedRequest) {
+  options_.proxy_protocol_from = {NetworkRange::Parse("192.0.2.0/24").value()};
+  Start(EchoPeer);
+
+  EXPECT_EQ(Body(Talk(std::string(kProxyLine) + "GET / HTTP/1.0\r\n\r\n")), "malformed request\n");
+}
+
+TEST_F(TransportTest, AnUnfinishedProxyHeaderEndsTheConnection) {
+  options_.proxy_protocol_from = {NetworkRange::Parse("127.0.0.1").value()};
+  options_.header_timeout = milliseconds(50);
+  Start(EchoPeer);
+
+  EXPECT_EQ(Talk("PROXY TCP4 192."), "");
+}
+
 TEST_F(TransportTest, AConnectionServesRequestAfterRequest) {
   Start(EchoBody);
   RawClient client(port());

@@ -1,6 +1,8 @@
 #include "ssh/server_connection.h"
 
 #include <fmt/format.h>
+#include <poll.h>
+#include <sys/socket.h>
 
 #include <array>
 #include <boost/asio/io_context.hpp>
@@ -20,12 +22,24 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 using boost::system::error_code;
 
-constexpr std::chrono::seconds kStartMax(30);  // A restart of the server takes some seconds.
 constexpr std::chrono::milliseconds kRetry(200);
 
 Status Check(const error_code& failed) {
   return failed ? Error(Code::kUnavailable, "the server does not answer: " + failed.message())
                 : Ok();
+}
+
+// Without a timeout, connect() blocks while the queue of a server that hangs is full.
+error_code ConnectWithin(asio::local::stream_protocol::socket& socket, const std::string& path,
+                         std::chrono::milliseconds timeout) {
+  error_code failed;
+  socket.open(asio::local::stream_protocol(), failed);
+  if (!failed) {
+    const timeval limit{.tv_sec = timeout.count() / 1000, .tv_usec = timeout.count() % 1000 * 1000};
+    ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
+    socket.connect(asio::local::stream_protocol::endpoint(path), failed);
+  }
+  return failed;
 }
 
 }  // namespace
@@ -44,18 +58,18 @@ ServerConnection::ServerConnection(ServerConnection&&) noexcept = default;
 ServerConnection& ServerConnection::operator=(ServerConnection&&) noexcept = default;
 ServerConnection::~ServerConnection() = default;
 
-Result<ServerConnection> ServerConnection::Open(const std::string& socket) {
+Result<ServerConnection> ServerConnection::Open(const std::string& socket,
+                                                std::chrono::milliseconds timeout) {
   auto impl = std::make_unique<Impl>();
   impl->buffer.reserve(impl->piece.size());  // Beast reads what fits, or else only 512 bytes.
   const auto begun = std::chrono::steady_clock::now();
   for (;;) {
-    error_code failed;
-    impl->socket.connect(asio::local::stream_protocol::endpoint(socket), failed);
+    const error_code failed = ConnectWithin(impl->socket, socket, timeout);
     if (!failed) {
       return ServerConnection(std::move(impl));
     }
     if (failed == asio::error::access_denied ||
-        std::chrono::steady_clock::now() - begun > kStartMax) {
+        std::chrono::steady_clock::now() - begun > timeout) {
       return Error(Code::kUnavailable, fmt::format("the Git server cannot be reached: {}: {}",
                                                    socket, failed.message()));
     }
@@ -89,6 +103,13 @@ bool ServerConnection::Write(std::string_view piece) {
   error_code failed;
   asio::write(impl_->socket, buffers, failed);
   return !failed;
+}
+
+Status ServerConnection::AwaitAnswer(std::chrono::milliseconds timeout) {
+  pollfd readable{.fd = impl_->socket.native_handle(), .events = POLLIN, .revents = 0};
+  return ::poll(&readable, 1, static_cast<int>(timeout.count())) > 0
+             ? Ok()
+             : Check(asio::error::timed_out);
 }
 
 Result<unsigned> ServerConnection::ReadHead() {

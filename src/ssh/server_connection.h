@@ -3,6 +3,7 @@
 // Everything blocks.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -17,8 +18,9 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 
 class ServerConnection {
  public:
-  // Waits for a server that is starting. kUnavailable: there is none.
-  static Result<ServerConnection> Open(const std::string& socket);
+  // Waits up to `timeout` for a server that is starting. kUnavailable: there is none.
+  static Result<ServerConnection> Open(const std::string& socket,
+                                       std::chrono::milliseconds timeout);
 
   ServerConnection(ServerConnection&&) noexcept;
   ServerConnection& operator=(ServerConnection&&) noexcept;
@@ -30,6 +32,8 @@ class ServerConnection {
   // next in both cases.
   bool Write(std::string_view piece);
 
+  // kUnavailable: the answer has not begun within `timeout`.
+  Status AwaitAnswer(std::chrono::milliseconds timeout);
   // Returns the status of the answer.
   Result<unsigned> ReadHead();
   // Empty if the answer has no such header.

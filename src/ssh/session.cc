@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/digest.h"
 #include "base/percent.h"
 #include "base/stale_answer.h"
 #include "base/time_span.h"
@@ -22,6 +21,7 @@
 #include "git/protocol/pkt_line.h"
 #include "git/protocol/push_request.h"
 #include "ssh/command.h"
+#include "ssh/refusal.h"
 #include "ssh/server_connection.h"
 
 namespace quorate::ssh {
@@ -30,6 +30,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::string_view kFlush = "0000";
+constexpr std::chrono::seconds kRestartMax(30);  // A restart of the server takes some seconds.
 
 Error ClientGone() {
   return {Code::kCancelled, "the client went away"};
@@ -174,7 +175,7 @@ Status Session::CheckRequestSize(std::size_t bytes) const {
 
 Result<ServerConnection> Session::Begin(std::string_view method, std::string_view target,
                                         const std::string& type, bool body) const {
-  ServerConnection server = QUORATE_TRY(ServerConnection::Open(options_.socket));
+  ServerConnection server = QUORATE_TRY(ServerConnection::Open(options_.socket, kRestartMax));
   Headers headers = {{"Quorate-Ssh-Key", options_.key}, {"User-Agent", "quorate-ssh"}};
   if (!options_.git_protocol.empty()) {
     headers.emplace_back("Git-Protocol", options_.git_protocol);
@@ -184,18 +185,6 @@ Result<ServerConnection> Session::Begin(std::string_view method, std::string_vie
   }
   QUORATE_TRY(server.Begin(method, target, headers, body));
   return server;
-}
-
-// The text of a refusal, or the message in a JSON error.
-Error RefusalIn(const std::string& body) {
-  const Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
-  if (json.is_object() && json.contains("error") && json["error"].is_object()) {
-    return {Code::kUnavailable, json["error"].value("message", "")};
-  }
-  if (json.is_object() && json.contains("message") && json["message"].is_string()) {  // Git LFS
-    return {Code::kUnavailable, json.value("message", "")};
-  }
-  return {Code::kUnavailable, std::string(git::WithoutNewline(body))};
 }
 
 Result<std::string> Session::Ask(std::string_view method, std::string_view target,
@@ -394,20 +383,6 @@ Status Session::CreateToken(const std::vector<std::string>& words) {
 
 Status RunSession(const SessionOptions& options) {
   return Session(options).Run();
-}
-
-Status PrintAuthorizedKey(const std::string& socket, const std::string& type,
-                          const std::string& blob) {
-  const std::string key = Sha256(blob).ToHex();
-  ServerConnection server = QUORATE_TRY(ServerConnection::Open(socket));
-  QUORATE_TRY(server.Begin("GET", "/api/v1/whoami", {{"Quorate-Ssh-Key", key}}, /*body=*/false));
-  const unsigned status = QUORATE_TRY(server.ReadHead());
-  if (status != 200) {
-    return Ok();  // sshd then tries the client's next key.
-  }
-  return WriteAll(
-      STDOUT_FILENO,
-      fmt::format("restrict,command=\"/usr/bin/quorate-ssh session {}\" {} {}\n", key, type, blob));
 }
 
 }  // namespace quorate::ssh

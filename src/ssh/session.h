@@ -27,9 +27,4 @@ struct SessionOptions {
 // Returns when the client has its answer.
 Status RunSession(const SessionOptions& options);
 
-// Prints the line of an authorized_keys file that gives the owner of a key a session, or nothing if the
-// server does not know the key. `blob` is the key in base64.
-Status PrintAuthorizedKey(const std::string& socket, const std::string& type,
-                          const std::string& blob);
-
 }  // namespace quorate::ssh

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -81,7 +82,8 @@ ServerConnection::ServerConnection(ServerConnection&&) noexcept = default;
 ServerConnection& ServerConnection::operator=(ServerConnection&&) noexcept = default;
 ServerConnection::~ServerConnection() = default;
 
-Result<ServerConnection> ServerConnection::Open(const std::string& /*socket*/) {
+Result<ServerConnection> ServerConnection::Open(const std::string& /*socket*/,
+                                                std::chrono::milliseconds /*timeout*/) {
   return ServerConnection(std::make_unique<Impl>());
 }
 

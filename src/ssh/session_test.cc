@@ -132,7 +132,8 @@ TEST_F(SessionTest, AsksTheServerForTheReportOfARefusedCommand) {
 
 TEST(ServerConnectionTest, ReadsALongAnswerInLargePieces) {
   const env::ScriptedHttpServer server({{std::string(1 << 20, 'x')}});
-  ServerConnection connection = ServerConnection::Open(server.socket()).value();
+  ServerConnection connection =
+      ServerConnection::Open(server.socket(), std::chrono::seconds(1)).value();
   ASSERT_TRUE(connection.Begin("GET", "/", {}, /*body=*/false));
   ASSERT_EQ(connection.ReadHead().value(), 200);
   std::size_t largest = 0;

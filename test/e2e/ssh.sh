@@ -12,6 +12,19 @@ clients=${1:-8}
 QUORATE_NODES=1 start_server --create-on-push true --config <(printf '[ssh]\nsocket = "%s"\n' "$QUORATE_SSH_SOCKET") || exit 1
 ((${QUORATE_NODES:-1} == 1)) || start_others || exit 1
 
+# Stands in for a server without a majority.
+refuse_with_503() {
+  exec python3 -c 'import os, socket
+listener = socket.socket(socket.AF_UNIX)
+listener.bind(os.environ["QUORATE_SSH_SOCKET"])
+listener.listen()
+listener.settimeout(60)
+while True:
+    with listener.accept()[0] as client:
+        client.recv(4096)
+        client.sendall(b"HTTP/1.1 503 Unavailable\r\nContent-Length: 11\r\n\r\nno majority")'
+}
+
 test_expect_success 'the program does not load libgit2 and its many libraries' '
   ldd "$program" >libraries && test_must_fail grep libgit2 libraries'
 
@@ -97,5 +110,11 @@ test_expect_success 'a removed key ends at once' '
   "$QUORATE" key remove laptop --user ann --server "unix:$data/admin.sock" &&
   test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "Permission denied (publickey)" err &&
   test_must_fail "$program" session "$key_id" 2>err && grep "key is unknown" err'
+
+test_expect_success 'a client reads that the server is unavailable, and its key can do nothing else' '
+  mv "$QUORATE_SSH_SOCKET" real.sock && { refuse_with_503 & } && refuser=$! && eventually test -S "$QUORATE_SSH_SOCKET" &&
+  test_must_fail git ls-remote "$remote/team/tool" 2>err && grep "server on this machine is unavailable.*no majority" err &&
+  test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 "touch $work/ran" 2>err && grep "try again" err && test ! -e "$work/ran" &&
+  kill "$refuser" && mv real.sock "$QUORATE_SSH_SOCKET"'
 
 test_done

@@ -63,6 +63,20 @@ TEST_F(CommandsTest, TheJsonOfTheStatusIsCompleteAlsoIfAnEarlierReleaseAnswersAP
   EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {page}}), 1);
 }
 
+TEST_F(CommandsTest, AnEarlierReleaseGetsTheFormerSpellingOfAName) {
+  const env::HttpReply refusal = {
+      R"({"error":{"code":"invalid_argument","message":"repository name 'a/b.git' has a ..."}})",
+      400};
+  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {refusal, {"{}"}}), 0);
+  EXPECT_THAT(requests_, testing::ElementsAre(HasSubstr("DELETE /api/v1/repositories/a/b.git "),
+                                              HasSubstr("DELETE /api/v1/repositories/a%2Fb ")));
+
+  EXPECT_EQ(Call({"repo", "delete", "a/b.git"}, {refusal, {"{}"}}), 1);
+  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {{"", 404}, {"{}"}}), 1);
+  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {refusal, {"Not Found", 404}}), 1);
+  EXPECT_THAT(printed_, HasSubstr("repository name"));
+}
+
 TEST_F(CommandsTest, ThePagesOfRepositoriesAreSortedByName) {
   EXPECT_EQ(
       Call({"repo", "list"}, {{R"({"repositories":[{"name":"z","partition":2}],"next":2})"},
@@ -177,7 +191,7 @@ TEST_F(CommandsTest, APrivateKeyIsNotSent) {
 TEST_F(CommandsTest, ProtectSetsARuleInOneRequest) {
   ASSERT_EQ(Call({"repo", "protect", "a", "main", "--force", "ann"}, {{"{}"}}), 0);
   ASSERT_EQ(requests_.size(), 1);
-  EXPECT_THAT(requests_[0], testing::StartsWith("PATCH /api/v1/repositories/a/config "));
+  EXPECT_THAT(requests_[0], testing::StartsWith("PATCH /api/v1/repositories/a.git/config "));
   EXPECT_EQ(Json::parse(requests_[0].substr(requests_[0].find('{'))), Json::parse(R"({"config":[
       {"name":"protect.refs/heads/main.push","values":["writers"]},
       {"name":"protect.refs/heads/main.force","values":["ann"]},
@@ -188,6 +202,7 @@ TEST_F(CommandsTest, ProtectUndoesARefusedRuleOnAnEarlierServer) {
   const std::vector<std::string> words = {"repo", "protect", "a", "main", "--force", "anm"};
   std::vector<env::HttpReply> replies = {
       {"{}", 405},
+      {"{}", 405},  // In the former spelling.
       {R"({"config":[{"name":"protect.refs/heads/main.push","values":["ann"]}]})"},
       {"{}"},
       {R"({"error":{"code":"not_found","message":"there is no user anm"}})", 404},

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/api_path.h"
 #include "base/check.h"
 #include "base/percent.h"
 #include "http/transport/uri.h"
@@ -106,6 +107,8 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
   if (path.starts_with("/api/") && !PercentDecode(query)) {
     return Error(Code::kInvalidArgument, "the query has a malformed escape");
   }
+  const std::string spelled = InFormerSpelling(method, path);  // As the table has it.
+  path = spelled;
   if (path.ends_with("/config/") || path.ends_with("/consumers/")) {
     path.remove_suffix(1);
   }

@@ -20,7 +20,7 @@ struct RouteMatch {
 };
 
 // For all but Git's requests. If the name of a repository ends like one of its resources, clients
-// must escape its slashes: "a%2Flog".
+// must write "a/log.git" or "a%2Flog" (base/api_path.h).
 //   kNotFound         no row has this path
 //   kInvalidArgument  an escape is malformed, or no repository can have this name
 Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,

@@ -4,7 +4,10 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
+
+#include "base/api_path.h"
 
 namespace quorate::http {
 namespace {
@@ -27,6 +30,26 @@ TEST(RouteMatchTest, AResourceComesBeforeARepositoryOfThatName) {
   EXPECT_EQ(Matched("GET", "repositories/log"), "{repository} [log] []");
   EXPECT_EQ(Matched("GET", "repositories/a/config/log"), "log [a/config] []");
   EXPECT_EQ(Matched("DELETE", "repositories/a/log"), "only GET");
+}
+
+TEST(RouteMatchTest, EveryRouteOfARepositoryTakesPlainSlashesAndTheSuffix) {
+  constexpr std::string_view kPrefix = "/api/v1/repositories/{repository}";
+  for (const Route& route : Routes()) {
+    if (!route.path.starts_with(kPrefix)) {
+      continue;
+    }
+    std::string resource(route.path.substr(kPrefix.size()));
+    resource.erase(0, std::min(resource.find('/'), resource.size() - 1) + 1);
+    for (const char* name : {"a", "a/config", "a/log", "a/consumers/b", "a/transactions/b"}) {
+      const auto match = MatchRoute(route.method, RepositoryApiPath(name, resource), "");
+      ASSERT_TRUE(match) << route.path << " " << name;
+      EXPECT_EQ(match->route, &route) << route.path << " " << name;
+      EXPECT_EQ(match->repository, name) << route.path;
+    }
+  }
+  EXPECT_EQ(Matched("PUT", "repositories/a/b.git/config/protect.refs/heads/main.push"),
+            "{variable} [a/b] [protect.refs/heads/main.push]");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/consumers/b.git"), "{consumer} [a] [b.git]");
 }
 
 TEST(RouteMatchTest, AJobIsOnlyBegun) {

@@ -21,6 +21,7 @@ names=(
   'readyz' 'readyz'
   'metrics' 'metrics'
   'x/api/log' 'x/api/log'
+  'a/consumers/b' 'a/consumers/b'
   'R&D,(old)=1;2@home' 'R&D,(old)=1;2@home'
 )
 

@@ -35,6 +35,7 @@ def other_spellings_lead_to_the_view(page: Page) -> None:
         ("/none/", "/none", "Not found"),
         ("/team/tool.git/-/nothing", "/team/tool.git/-/nothing", "Not found"),
         ("/team/old.git/-/tags", "/team/old.git/-/tags", "Tags - team/tool"),
+        ("/a/config", "/a/config", "a/config"),
         ("/a/raw/b/c", "/a/raw/b/c.git", "a/raw/b/c"),
         ("/metrics/-/file?path=info/refs#L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
         ("/#/file/metrics?path=info/refs%23L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),

@@ -27,7 +27,7 @@ quorate() { "$QUORATE" "$@" --server "unix:$work/data-1/admin.sock" >/dev/null; 
 
 git init --quiet w && mkdir w/info && for name in info/refs "a+b &%2F?'é#L1" $'caf\xe9'; do seq 3 >"w/$name"; done
 git -C w add . && git -C w commit --quiet --message first || exit 1
-for name in team/old 'team/c# é' team/-/tags metrics a/raw/b/c a/info/refs; do
+for name in team/old 'team/c# é' team/-/tags metrics a/raw/b/c a/info/refs a/config; do
   quorate repo create "$name" && name=${name/'# '/%23%20} && git -C w push --quiet "$url/$name.git" main || exit 1
 done
 quorate repo rename team/old team/tool || exit 1
@@ -37,6 +37,11 @@ test_expect_success 'Git clones the address of a repository, and gets a hint for
   for path in "" "#/repository/team%2Ftool" team/tool.git/-/tags "team/tool.git/-/tree?rev=main"; do
     ! git clone "$url/$path" copy 2>said && grep "^remote: .*SERVER/NAME.git" said || return
   done'
+
+test_expect_success 'the commands reach a name that ends like a route, although nginx decodes the path' '
+  by_proxy() { GIT_SSL_CAINFO=$CURL_CA_BUNDLE "$QUORATE" repo "$@" --server "$proxy"; } &&
+  by_proxy info a/config | grep a/config && by_proxy set a/config --default-branch main && by_proxy protect a/config main &&
+  by_proxy create a/consumers/b && by_proxy delete a/consumers/b'
 
 quorate user create ann --admin && quorate grant set authenticated read '*' || exit 1
 answer_for() { curl --silent --include --header 'Accept: text/html' "$url/$1" | grep --invert-match --ignore-case '^date:\|-id:'; }

@@ -8,6 +8,7 @@
 #include <ctime>
 #include <sstream>
 
+#include "base/api_path.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -58,8 +59,7 @@ std::string TimeText(std::int64_t unix_seconds) {
 
 Result<Json> RunJob(ApiClient& client, const std::string& name, std::string_view job, bool quiet,
                     std::string_view body) {
-  const std::string target = fmt::format("/api/v1/repositories/{}/{}", PercentEncode(name), job);
-  return FollowJob(client, "POST", target, quiet, body);
+  return FollowJob(client, "POST", RepositoryApiPath(name, job), quiet, body);
 }
 
 Result<Json> FollowJob(ApiClient& client, std::string_view method, std::string_view target,

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/api_path.h"
 #include "base/codes.h"
 #include "cli/common/answers.h"
 #include "cli/common/git_process.h"
@@ -52,7 +53,7 @@ ApiClient::NextPiece Joined(std::string first, const ApiClient::NextPiece& rest)
 }  // namespace
 
 std::string Destination::ImportTarget() const {
-  return fmt::format("/api/v1/repositories/{}.git/import", PercentEncode(name_));
+  return RepositoryApiPath(name_, "import");
 }
 
 std::string Destination::GitTarget(std::string_view below) const {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/api_path.h"
 #include "base/mutex.h"
 #include "cli/common/answers.h"
 #include "cli/common/long_lists.h"
@@ -53,8 +54,7 @@ Status FindPresentNames(ApiClient& client, std::vector<ImportTask>& tasks) {
     if (!task.error.empty() || names.contains(task.name) || !git::CheckRepositoryName(task.name)) {
       continue;
     }
-    const Result<Json> found =
-        Ask(client, "GET", "/api/v1/repositories/" + PercentEncode(task.name));
+    const Result<Json> found = Ask(client, "GET", RepositoryApiPath(task.name));
     if (found && Text(*found, "name") != task.name) {
       task.present_name = Text(*found, "name");
     } else if (!found && found.error().code() != Code::kNotFound) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "access/names.h"
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
@@ -17,7 +18,7 @@ namespace {
 constexpr std::string_view kWebhooks = "/api/v1/webhooks";
 
 std::string WebhookPath(const std::string& name) {
-  return fmt::format("{}/{}", kWebhooks, PercentEncode(name));
+  return fmt::format("{}/{}", kWebhooks, EncodePathSegments(name));
 }
 
 std::string PathOfStates(const std::string& repository) {

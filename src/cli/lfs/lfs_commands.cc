@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 
@@ -14,8 +15,7 @@ namespace quorate::cli {
 namespace {
 
 std::string LfsTarget(const LfsArguments& arguments, std::string_view resource) {
-  return fmt::format("/api/v1/repositories/{}.git/lfs/{}", PercentEncode(arguments.repository),
-                     resource);
+  return RepositoryApiPath(arguments.repository, fmt::format("lfs/{}", resource));
 }
 
 // Returns the list `member` of all pages. `ask` gets the part of the query that selects a page.

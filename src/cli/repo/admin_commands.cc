@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdio>
 
+#include "base/api_path.h"
 #include "base/byte_size.h"
 #include "cli/common/answers.h"
 #include "cli/common/long_lists.h"
@@ -91,8 +92,7 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
 
 Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch) {
   const Json request = {{"default_branch", default_branch}};
-  QUORATE_TRY(client.Request("PATCH", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name)),
-                             request.dump()));
+  QUORATE_TRY(client.Request("PATCH", RepositoryApiPath(name), request.dump()));
   Print("{} has default branch {}\n", name, default_branch);
   return Ok();
 }
@@ -115,8 +115,7 @@ Status RepoList(ApiClient& client, bool json) {
 }
 
 Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
-  const Json document =
-      QUORATE_TRY(Ask(client, "GET", fmt::format("{}/{}", kRepositoriesPath, PercentEncode(name))));
+  const Json document = QUORATE_TRY(Ask(client, "GET", RepositoryApiPath(name)));
   if (json) {
     PrintJson(document);
     return Ok();
@@ -152,10 +151,9 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 
 Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive) {
   QUORATE_TRY(client.Request("DELETE",
-                             fmt::format("{}/{}{}", kRepositoriesPath, PercentEncode(name),
-                                         force             ? "?force=1"
-                                         : without_archive ? "?without_archive=1"
-                                                           : ""),
+                             RepositoryApiPath(name, force             ? "?force=1"
+                                                     : without_archive ? "?without_archive=1"
+                                                                       : ""),
                              ""));
   Print("deleted {}{}\n", name, without_archive ? "; the archive may lack its last pushes" : "");
   SayWhichGrantsRemain(client, name);
@@ -163,10 +161,10 @@ Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool w
 }
 
 Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
-  const Json document = QUORATE_TRY(
-      Ask(client, "GET",
-          fmt::format("{}/{}/log?limit={}&ref={}", kRepositoriesPath, PercentEncode(arguments.name),
-                      arguments.limit, PercentEncode(arguments.ref))));
+  const Json document =
+      QUORATE_TRY(Ask(client, "GET",
+                      fmt::format("{}?limit={}&ref={}", RepositoryApiPath(arguments.name, "log"),
+                                  arguments.limit, PercentEncode(arguments.ref))));
   if (arguments.json) {
     PrintJson(document);
     return Ok();
@@ -180,10 +178,9 @@ Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
 }
 
 Status RepoTransaction(ApiClient& client, const RepoTransactionArguments& arguments) {
-  const Json document =
-      QUORATE_TRY(Ask(client, "GET",
-                      fmt::format("{}/{}/transactions/{}", kRepositoriesPath,
-                                  PercentEncode(arguments.name), PercentEncode(arguments.id))));
+  const Json document = QUORATE_TRY(
+      Ask(client, "GET",
+          RepositoryApiPath(arguments.name, "transactions/" + PercentEncode(arguments.id))));
   if (arguments.json) {
     PrintJson(document);
     return Ok();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "access/names.h"
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "cli/repo/config_requests.h"
@@ -26,7 +27,7 @@ Status Put(ApiClient& client, const RepoConfigArguments& arguments,
   }
   // The first releases have only this route.
   const std::string target =
-      fmt::format("{}/{}", ConfigPath(arguments.name), PercentEncode(arguments.variable));
+      fmt::format("{}/{}", ConfigPath(arguments.name), EncodePathSegments(arguments.variable));
   PrintRemarks(QUORATE_TRY(Ask(client, "PUT", target, request.dump())));
   return Ok();
 }

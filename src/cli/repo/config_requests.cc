@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "access/names.h"
+#include "base/api_path.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -37,7 +38,7 @@ Result<Json> AskForVariables(ApiClient& client, std::string_view method, const s
 }  // namespace
 
 std::string ConfigPath(const std::string& repository) {
-  return fmt::format("/api/v1/repositories/{}/config", PercentEncode(repository));
+  return RepositoryApiPath(repository, "config");
 }
 
 Result<ListedVariables> ReadVariables(ApiClient& client, const std::string& scope,

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <string_view>
 
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 
@@ -15,7 +16,7 @@ namespace {
 constexpr int kWaitSeconds = 20;  // Less than the timeout of ApiClient.
 
 std::string ConsumersOf(const std::string& name) {
-  return fmt::format("/api/v1/repositories/{}/consumers", PercentEncode(name));
+  return RepositoryApiPath(name, "consumers");
 }
 
 // Returns the LSN of the last line.
@@ -33,9 +34,9 @@ Result<std::uint64_t> LastLsn(std::string_view lines) {
 }  // namespace
 
 Status RepoFollow(ApiClient& client, const FollowArguments& arguments) {
-  const std::string read = fmt::format(
-      "/api/v1/repositories/{}/changes?consumer={}&wait={}", PercentEncode(arguments.name),
-      PercentEncode(arguments.consumer), arguments.once ? 0 : kWaitSeconds);
+  const std::string read =
+      fmt::format("{}?consumer={}&wait={}", RepositoryApiPath(arguments.name, "changes"),
+                  PercentEncode(arguments.consumer), arguments.once ? 0 : kWaitSeconds);
   const std::string acknowledge =
       fmt::format("{}/{}/ack", ConsumersOf(arguments.name), PercentEncode(arguments.consumer));
   for (;;) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/names.h"
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "cli/repo/config_requests.h"
@@ -34,7 +35,7 @@ Status SetVariable(ApiClient& client, const std::string& repository, const std::
                    const Json& values) {
   const Json request = {{"values", values}};
   QUORATE_TRY(
-      Ask(client, "PUT", ConfigPath(repository) + "/" + PercentEncode(name), request.dump()));
+      Ask(client, "PUT", ConfigPath(repository) + "/" + EncodePathSegments(name), request.dump()));
   return Ok();
 }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 
@@ -52,8 +53,7 @@ Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
                         {"reuse_name", arguments.reuses_name}};
   std::string_view from = arguments.name;
   from = from.substr(0, from.find_last_not_of('/') + 1);
-  const std::string target =
-      fmt::format("/api/v1/repositories/{}/rename", PercentEncode(BareRepositoryName(from)));
+  const std::string target = RepositoryApiPath(BareRepositoryName(from), "rename");
   const Json report = QUORATE_TRY(
       Ask(client, "POST", target, request.dump(-1, ' ', false, Json::error_handler_t::replace)));
   if (arguments.json) {

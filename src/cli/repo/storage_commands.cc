@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/api_path.h"
 #include "base/bytes.h"
 #include "base/time_span.h"
 #include "cli/common/answers.h"
@@ -152,7 +153,7 @@ void PrintOtherCopies(const Json& result) {
 
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
   const Json request = {{"name", fork}};
-  const std::string target = fmt::format("/api/v1/repositories/{}/fork", PercentEncode(name));
+  const std::string target = RepositoryApiPath(name, "fork");
   const Json answer = QUORATE_TRY(Ask(client, "POST", target, request.dump()));
   Print("{} has what {} has\n", fork, name);
   PrintWarning(answer);

@@ -80,7 +80,7 @@ function pushInstructions({head}, urls) {
 
 // HEAD names no commit. Other references may exist all the same.
 async function withoutFiles(place, urls) {
-  const {refs} = await read(`${repositoryPath(place.name)}.git/refs?limit=1`);
+  const {refs} = await read(`${repositoryPath(place.name)}/refs?limit=1`);
   if (refs.length === 0) {
     return pushInstructions(place, urls);
   }

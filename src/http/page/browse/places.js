@@ -49,7 +49,7 @@ function subjectLink(name, {id, subject}) {
 }
 
 function placeRoute(resource, {name, rev, path}, more = '') {
-  return `${repositoryPath(name)}.git/${resource}?rev=${rev}&path=${path ?? ''}${more}`;
+  return `${repositoryPath(name)}/${resource}?rev=${rev}&path=${path ?? ''}${more}`;
 }
 
 // The URL of a download takes a reference or an id, but no expression such as "main~2".

@@ -18,7 +18,7 @@ async function referenceDetails(name, references) {
     batches.push(batches.at(-1)?.length + ref.length < kNamesLengthMax ? `${batches.pop()}:${ref}` : ref);
   }
   const answers =
-      await Promise.all(batches.map((names) => read(`${repositoryPath(name)}.git/refs?details=true&names=${names}`)));
+      await Promise.all(batches.map((names) => read(`${repositoryPath(name)}/refs?details=true&names=${names}`)));
   return new Map(answers.flatMap(({refs}) => refs).map((one) => [one.ref_escaped, one]));
 }
 

@@ -32,7 +32,7 @@ function sortedReferences({refs, head}, kind) {
 // the server's order. The name that equals the filter comes first.
 async function referencePages(name, kind, {count, filter = '', signal}) {
   const query = `prefix=${kind.prefix}&filter=${encodeURIComponent(filter)}&limit=${kReferencesAsked}`;
-  const path = `${repositoryPath(name)}.git/refs?${query}`;
+  const path = `${repositoryPath(name)}/refs?${query}`;
   const pageOf = (answer, refs = answer.refs) =>
       ({answer, refs: refs.slice(0, count), rest: refs.slice(count), next: refs.length > count || answer.next});
   const answer = await read(path, signal);

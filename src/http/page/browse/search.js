@@ -105,7 +105,7 @@ async function searchView(asked) {
   const results = new LiveResults((signal) => searchResults(asked, {...query}, signal));
   fill(results.node, placeholder('Searching…'));
   visit.pending.push(results.update());
-  const place = located(asked, await read(`${repositoryPath(asked.name)}.git/refs?limit=1`));
+  const place = located(asked, await read(`${repositoryPath(asked.name)}/refs?limit=1`));
   const chooser = revisionChooser(place, (rev) => searchLink({...place, rev}, query));
   const everywhere = link(searchLink({...place, path: ''}, {...query, lines: null}), 'Search everywhere');
   return framed(

@@ -135,7 +135,7 @@ function settingsForReaders({name, head}, {description}, caller) {
 async function settingsView(asked) {
   const path = repositoryPath(asked.name);
   const [repository, rules, branches, caller] = await Promise.all(
-      [read(path), readRules(asked.name), read(`${path}.git/refs?prefix=${kBranches.prefix}`), visit.caller]);
+      [read(path), readRules(asked.name), read(`${path}/refs?prefix=${kBranches.prefix}`), visit.caller]);
   const place = locatedIn(asked, repository);
   const mayChange = repository.may_configure ?? true;  // A node of 0.2 does not report it.
   return framed(

@@ -68,8 +68,11 @@ function showStale() {
   fill(line, since && `This data may be stale: the server has had no majority since ${since}.`);
 }
 
+// Proxies refuse or decode %2F. Only an invalid name keeps it, because its slashes could lead to another resource.
 function repositoryPath(name) {
-  return `repositories/${encodeURIComponent(name)}`;
+  const isInvalid = /(^|\/)\.{0,2}(\/|$)|\.git\//.test(name);
+  const escaped = encodeURIComponent(name);
+  return `repositories/${isInvalid ? escaped : escaped.replaceAll('%2F', '/')}.git`;
 }
 
 // For Promise.catch(): turns a refusal with this status into null.

@@ -1,9 +1,15 @@
 #!/usr/bin/env bash
-# Runs docs/operating/first_cluster.md as it is printed, on three machines that are made of namespaces.
-# ssh, scp, sshd, apt and systemctl are stand-ins. dpkg, the package's scripts, accounts and file permissions are real.
+# Runs docs/operating/first_cluster.md as it is printed, on four machines that are made of namespaces.
+# ssh, scp, sshd, apt and systemctl are stand-ins. HAProxy, dpkg, the package's scripts, accounts and file permissions are real.
 # usage: first_cluster.sh      packs $QUORATE with the files of packaging/; $PACKAGES may name a folder with real packages
 # shellcheck source=test/e2e/namespaces.sh
 source "$(dirname "$0")/namespaces.sh"
+# shellcheck source=test/e2e/unpacked.sh
+source "$(dirname "$0")/unpacked.sh"
+# The namespaces have no network. With $PACKAGES, $QUORATE is in no build folder.
+build_folder=$(realpath "$(dirname "$0")/../..")/build/dev
+[[ ${QUORATE:-} != */src/server/quorate ]] || build_folder=${QUORATE%/src/server/quorate}
+mkdir -p "$build_folder" && QUORATE=$build_folder/src/server/quorate unpack haproxy || exit 1
 # The service has an account of its own, so one user id is not enough.
 accounts=()
 ((EUID == 0)) || accounts=(--map-root-user --map-auto)
@@ -15,7 +21,7 @@ isolate 'overlayfs, dpkg, systemd-sysusers, and root or subordinate user ids' '
 source "$(dirname "$0")/lib.sh"
 
 page=$source_dir/docs/operating/first_cluster.md
-declare -A address=([git1]=10.7.0.11 [git2]=10.7.0.12 [git3]=10.7.0.13)
+declare -A address=([git]=10.7.0.10 [git1]=10.7.0.11 [git2]=10.7.0.12 [git3]=10.7.0.13)
 
 # step NUMBER: the code in that section of the page.
 step() { sed -n "/^## $1\./,/^## /p" "$page" | sed -n '/^```sh/,/^```$/{/^```/!p}'; }
@@ -37,12 +43,16 @@ fake_ssh() {
 fake_scp() {
   local file target=${*: -1}
   for file in "${@:1:$#-1}"; do
-    ssh "${target%:}" install --mode "$(stat --format %a "$file")" /dev/stdin "${file##*/}" <"$file" || return
+    ssh "${target%:*}" install --mode "$(stat --format %a "$file")" /dev/stdin "${target#*:}${file##*/}" <"$file" || return
   done
 }
 
 # The machine has the dependencies, but its dpkg has no record of them.
 fake_apt() {
+  if [[ $* == 'install --yes haproxy' ]]; then
+    mkdir /etc/haproxy && systemd-sysusers --inline 'u haproxy -'
+    return
+  fi
   [[ "$1 $2 $3" == 'install --yes --option' && $4 == Dpkg::Options::=* ]] &&
     dpkg --force-depends "${4#*=}" --install "${@:5}" </dev/null
 }
@@ -55,6 +65,10 @@ fake_systemctl() {
     *' is-enabled '*) echo enabled ;;
     *' is-active '*) [[ -e /run/main.pid ]] && ! flock --nonblock /run/main.pid true ;;
     *' daemon-reload '* | *' preset '* | *' ssh.service '*) ;;
+    ' restart haproxy ')  # The machine has no syslog.
+      sed 's#log /dev/log#log stderr#' /etc/haproxy/haproxy.cfg >/run/haproxy.cfg &&
+        LD_LIBRARY_PATH=/opt/haproxy/usr/lib/$(uname -m)-linux-gnu setsid --fork /opt/haproxy/usr/sbin/haproxy -f /run/haproxy.cfg &>>/var/log/journal
+      ;;
     *' restart '*)
       [[ ! -e /run/main.pid ]] || { kill "$(</run/main.pid)" && flock /run/main.pid true; } || return
       # Type=notify: the start succeeds when the service reports READY, and fails if it exits before.
@@ -124,7 +138,7 @@ pack_ssh() {
 # The clone as tools/package leaves it.
 make_clone() {
   local build=$work/clone/build program=$QUORATE
-  mkdir -p "$build"/{packages,release/src/server} || return
+  mkdir -p "$build"/{packages,release/src/server} && install -D --target-directory "$work/clone/packaging" "$source_dir/packaging/haproxy.cfg" || return
   if [[ -n ${PACKAGES:-} ]]; then
     cp "$PACKAGES"/quorate{,-ssh}_*.deb "$build/packages" && dpkg --extract "$build"/packages/quorate_*.deb "$work/tree" && program=$work/tree/usr/bin/quorate
   else
@@ -136,7 +150,7 @@ make_clone() {
 become_machine() {
   local root=$work/root folder
   mount -t tmpfs -o mode=755 none "$root" && cd "$root" &&
-    mkdir -p .upper .work dev etc mnt/backup opt proc root run tmp usr var/{lib/dpkg,log} || return
+    mkdir -p .upper .work dev etc mnt/backup opt/haproxy proc root run tmp usr var/{lib/dpkg,log} || return
   for folder in bin lib lib64 sbin; do
     ln --symbolic "usr/$folder" "$folder"
   done
@@ -144,6 +158,7 @@ become_machine() {
     mount -t proc proc proc && mount -t tmpfs -o mode=755 none run && mkdir -p run/systemd/system &&
     mount --bind "$work/shared" mnt/backup && touch var/log/journal "$work/$1.log" && mount --bind "$work/$1.log" var/log/journal || return
   [[ -n ${PACKAGES:-} ]] || { touch opt/quorate && mount --bind --read-only "$QUORATE" opt/quorate; } || return
+  mount --bind --read-only "$unpacked" opt/haproxy && echo 'nameserver 127.0.0.1' >etc/resolv.conf || return
   # Images for containers have a policy-rc.d that starts no service. A real machine has none.
   rm -f usr/sbin/{policy-rc.d,sshd} && cp --remove-destination "$work"/machine/* usr/bin || return
   echo root:x:0:0::/root:/bin/bash >etc/passwd && echo root:x:0: >etc/group && echo 'hosts: files' >etc/nsswitch.conf &&
@@ -151,7 +166,7 @@ become_machine() {
     sed "s/.* $1\./127.0.1.1 $1./" "$work/hosts" >etc/hosts && exec chroot . sleep infinity
 }
 export -f become_machine
-export work QUORATE
+export work QUORATE unpacked
 
 is_up() { pgrep --parent "${pid[$1]}" --exact sleep >/dev/null; }
 
@@ -160,8 +175,7 @@ make_machines() {
   mkdir -p "$work"/{machine,reader,root,shared} && mkdir "$work/shared/quorate" && make_bridge && as_program fake_sshd "$work/machine/sshd" &&
     as_program fake_ssh "$work/reader/ssh" && as_program fake_scp "$work/reader/scp" && as_program fake_apt "$work/machine/apt" &&
     as_program fake_systemctl "$work/machine/systemctl" && as_program run_unit "$work/machine/run-unit" || return
-  # Clients that call git.example.org reach git2.
-  printf '%s\n' '127.0.0.1 localhost' "${address[git2]} git.example.org" >"$work/hosts"
+  echo '127.0.0.1 localhost' >"$work/hosts"
   for machine in "${!address[@]}"; do
     echo "${address[$machine]} $machine.example.org" >>"$work/hosts"
   done
@@ -178,6 +192,18 @@ make_machines() {
 on() { fake_ssh "root@$1.example.org" "${@:2}"; }
 # as_service MACHINE COMMAND...: with the mounts and the account of the running server.
 as_service() { on "$1" 'nsenter --target "$(cat /run/main.pid)" --mount --root setpriv --reuid quorate --regid quorate --init-groups' "${@:2}"; }
+through_balancer() { curl --silent --fail --cacert ~/cluster/ca.crt "https://git.example.org$1"; }
+# Stands in for sshd: it sends the name of its machine.
+greet_on_port_22() {
+  nsenter --net="/run/netns/$1" python3 -c 'import socket, sys
+listener = socket.create_server(("", 22))
+while True:
+    with listener.accept()[0] as client:
+        client.sendall(sys.argv[1].encode() + b"\n")' "$1" &
+  disown
+}
+# ssh_reaches MACHINE...: six connections to the balancer's port for SSH reach these machines, and no other.
+ssh_reaches() { same "$(for _ in {1..6}; do cat </dev/tcp/git.example.org/2222; done | sort --unique | xargs)" "$*"; }
 is_archived() { on git1 "$(inline 'quorate cluster status')" | grep 'archive is up to date'; }
 
 token=
@@ -185,10 +211,10 @@ unset GIT_SSL_CAINFO  # It would override the page's setting.
 umask 022
 make_clone && make_machines || exit 1
 
-test_expect_success 'the page has at most three commands for each node, and five more' '
+test_expect_success 'the page has at most three commands for each node, and eight more' '
   commands >typed && cat typed && test_must_fail grep "[;&|]" typed &&
-  (($(grep --count "^ " typed) <= 3 && $(grep --count "^[^ ]" typed) <= 5)) &&
-  same "$(sed -n "/^\`\`\`/,/^\`\`\`$/{/^\`\`\`/!p}" "$page")" "$(step 1 && step 2 && step 3)"'
+  (($(grep --count "^ " typed) <= 3 && $(grep --count "^[^ ]" typed) <= 8)) &&
+  same "$(sed -n "/^\`\`\`/,/^\`\`\`$/{/^\`\`\`/!p}" "$page")" "$(step 1 && step 2 && step 3 && step 4)"'
 
 test_expect_success 'the nodes start with one configuration, and wait' '
   follow "$(step 1)" && follow "$(step 2)" >installed && cat installed && same "$(grep --count "quorate cluster init" installed)" 3 &&
@@ -205,12 +231,16 @@ test_expect_success 'a node that has the package already follows the variant of 
   on git3 dpkg --force-depends --force-confmiss --install "quorate_*.deb" && on git3 test -e /var/lib/quorate/VERSION &&
   follow "$(step 2 | sed "s/ in .*;/ in git3.example.org;/; s/install -D/& $(inline --group)/; s/apt install.*/$(inline "systemctl restart")/")"'
 
-test_expect_success 'the last step founds a cluster of three nodes with an administrator' '
+test_expect_success 'the third step founds a cluster of three nodes with an administrator' '
   follow "$(step 3)" >founded && cat founded && token=$(sed -n "s/^token: //p" founded) && test -n "$token" &&
   same "$(on git1 "$(inline "quorate cluster status")" | grep --count "git[123].example.org:7081 ")" 3 &&
   on git2 "$(inline "quorate cluster health")" && on git3 "$(inline "quorate cluster health")"'
 
-test_expect_success 'a push over HTTPS through one node needs the token, and is cloned through another' '
+test_expect_success 'the balancer serves, and the nodes log the address of its client' '
+  follow "$(step 4)" && eventually through_balancer /livez?first &&
+  eventually grep --extended-regexp "10\.7\.0\.1:.*livez\?first" "$work"/git[123].log'
+
+test_expect_success 'a push over HTTPS through the balancer needs the token, and is cloned from a node' '
   follow "$(inline "git config")" && git init --quiet "$work/clone" && test_commit "$work/clone" one &&
   test_must_fail follow "$(inline "git push")" 2>said && grep "could not read Username" said &&
   git config --global credential.helper "!printf \"username=ann\npassword=$token\n\" #" && follow "$(inline "git push")" &&
@@ -218,10 +248,15 @@ test_expect_success 'a push over HTTPS through one node needs the token, and is 
   same "$(git -C copy rev-parse HEAD)" "$(git -C "$work/clone" rev-parse main)"'
 
 test_expect_success 'the URL for SSH names an account that the nodes have' '
-  curl --silent --cacert ~/cluster/ca.crt https://git1.example.org/api/v1/server | grep "\"ssh_base\":\"ssh://git@git.example.org/\"" &&
+  curl --silent --cacert ~/cluster/ca.crt https://git1.example.org/api/v1/server | grep "\"ssh_base\":\"ssh://git@git.example.org:2222/\"" &&
   on git2 setpriv --reuid git --regid git --clear-groups test -w /run/quorate/ssh.sock'
 
 test_expect_success 'the archive is up to date, and has the repository' '
   eventually is_archived && eventually on git1 "quorate backup list /mnt/backup/quorate 2>&1 | grep team/tool"'
+
+test_expect_success 'HTTPS and SSH avoid a machine whose node is down' '
+  for machine in git1 git2 git3; do greet_on_port_22 "$machine" || return; done && eventually ssh_reaches git1 git2 git3 &&
+  on git3 "kill -KILL \$(cat /run/main.pid)" && eventually ssh_reaches git1 git2 &&
+  through_balancer /livez && through_balancer /livez && through_balancer /livez'
 
 test_done

@@ -214,7 +214,9 @@ paths:
       operationId: showReady
       tags: [server]
       summary: Whether clients should use this node
-      parameters: [{name: stale, in: query, description: A node that serves stale reads counts as ready, schema: {type: boolean}}]
+      parameters:
+        - {name: stale, in: query, description: A node that serves stale reads counts as ready, schema: {type: boolean}}
+        - {name: replicas, in: query, description: The node must also have caught up once since its start, schema: {type: boolean}}
       security: []
       responses: {'200': {description: OK, content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /livez:
@@ -1753,7 +1755,7 @@ paths:
 components:
   securitySchemes: {bearer: {type: http, scheme: bearer}, basic: {type: http, scheme: basic, description: The password is a token}}
   parameters:
-    repository: {name: repository, in: path, required: true, description: 'Its slashes may be escaped as %2F', schema: {type: string}}
+    repository: {name: repository, in: path, required: true, description: 'Its slashes may be plain or escaped as %2F. Where a path below /api/v1/repositories has no .git after it, one may be added', schema: {type: string}}
     variable: {name: variable, in: path, required: true, schema: {type: string}}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}}
     user: {name: user, in: path, required: true, schema: {type: string}}
@@ -2299,6 +2301,7 @@ components:
         hold: {type: array, items: {type: string}}
         outside_leader_zones: {type: boolean}
         problems: {type: array, items: {type: string}}
+        troubles: {type: array, items: {type: string}, description: Each makes `cluster health` fail}
         unanswered: {type: array, items: {type: string}}
         handicaps: {type: array, items: {type: object, properties: {kind: {type: string}, what: {type: string}}}}
         sync_micros: {type: integer, nullable: true}

@@ -1,11 +1,43 @@
 #include "git/command.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <cstdlib>
 #include <iomanip>
 #include <sstream>
 #include <utility>
 
+#include "env/posix/resources.h"
+
 namespace quorate::git {
+namespace {
+
+// Git counts the processors of the host, and ignores the limits of a container. Each thread caches delta bases.
+std::uint64_t ThreadsOfGit() {
+  constexpr std::uint64_t kMemoryPerThread = 512 << 20;
+  const auto processors = static_cast<std::uint64_t>(env::UsableProcessors());
+  // The rule of `git index-pack`: more threads gain nothing.
+  const std::uint64_t useful =
+      std::min(processors, std::clamp<std::uint64_t>(processors / 2, 3, 20));
+  return std::clamp<std::uint64_t>(env::UsableMemoryBytes() / kMemoryPerThread, 1, useful);
+}
+
+// `-c` takes precedence over these settings. GIT_CONFIG_KEY_<n> does not, so a choice in `variables` is left out.
+std::string SettingsVariable(const std::vector<std::string>& variables) {
+  // From 2.43 on, Git would refuse to repack or send deep trees that a push has brought.
+  std::string settings = "GIT_CONFIG_PARAMETERS='core.maxTreeDepth=1000000'";
+  for (const std::string key : {"pack.threads", "grep.threads"}) {
+    const auto chooses = [&key](const std::string& variable) {
+      return variable.starts_with("GIT_CONFIG_KEY_") && variable.ends_with("=" + key);
+    };
+    if (std::ranges::none_of(variables, chooses)) {
+      settings += " '" + key + "=" + std::to_string(ThreadsOfGit()) + "'";
+    }
+  }
+  return settings;
+}
+
+}  // namespace
 
 env::ChildOptions MakeCommand(std::vector<std::string> arguments,
                               std::vector<std::string> variables) {
@@ -19,8 +51,7 @@ env::ChildOptions MakeCommand(std::vector<std::string> arguments,
        "LC_CTYPE=C.UTF-8",  // Patterns match letters, not bytes.
        "TZ=UTC",            // A zip has local times, and must be the same on all nodes.
        "GIT_ATTR_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1",
-       // From 2.43 on, Git would refuse to repack or send deep trees that a push has brought.
-       "GIT_CONFIG_PARAMETERS='core.maxTreeDepth=1000000'", "GIT_NO_LAZY_FETCH=1",
+       SettingsVariable(options.environment), "GIT_NO_LAZY_FETCH=1",
        "GIT_NO_REPLACE_OBJECTS=1",  // A replacement could lead to a hidden object.
        "GIT_OPTIONAL_LOCKS=0", "GIT_TERMINAL_PROMPT=0"});
   options.pipe_stdin = true;

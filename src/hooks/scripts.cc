@@ -225,6 +225,10 @@ Result<Scripts::Run> Scripts::Run::Of(Scripts& scripts, const Push& push) {
                      "QUORATE_REPOSITORY=" + push.repository.name(),
                      "QUORATE_USER=" + push.user,
                      "QUORATE_TRANSACTION=" + HexEncode(push.transaction)};
+  // Git in a script gets the same bound on its threads as the server's own Git processes.
+  std::ranges::copy_if(
+      git::MakeCommand({}).environment, std::back_inserter(run.environment),
+      [](const std::string& one) { return one.starts_with("GIT_CONFIG_PARAMETERS="); });
   if (!push.protocol.empty()) {
     run.environment.push_back("QUORATE_PROTOCOL=" + push.protocol);
   }

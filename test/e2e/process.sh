@@ -18,12 +18,47 @@ test_expect_success 'connections fit into a low hard limit' '
   grep "limits.connections lowered.*connections=256" "$work/server.log" && stop_server'
 QUORATE=$real
 
+# The file `settings` gets the settings of each `git index-pack`.
+mkdir "$work/bin" && cat >"$work/bin/git" <<EOF && chmod +x "$work/bin/git"
+#!/bin/sh
+case "\$*" in *index-pack*) "$(command -v git)" config --list >"$work/settings" ;; esac
+exec "$(command -v git)" "\$@"
+EOF
+# Runs its arguments in a container of 384 MiB, whose files are imitated.
+cat >"$work/small" <<'EOF'
+group=$(findmnt --noheadings --types cgroup2 --output TARGET | head -n 1)
+mount -t tmpfs none "$group" && echo $((384 << 20)) >"$group/memory.max" && exec "$@"
+EOF
+small=(unshare --map-root-user --mount sh "$work/small")
+if "${small[@]}" true 2>/dev/null; then
+  test_expect_success 'Git follows the memory of the container, also in a script' '
+    under env "PATH=$work/bin:\$PATH" "${small[@]}" && start_node small "$work/data-small" && QUORATE=$real &&
+    printf "#!/bin/sh\necho threads: \$(git config pack.threads) \$(git config grep.threads)\n" >script &&
+    "$QUORATE" hook set pre-receive script --scope "*" --server "unix:$work/data-small/admin.sock" &&
+    git init --quiet large && head --bytes 4M /dev/urandom >large/file && git -C large add file && git -C large commit --quiet --message large &&
+    git -C large push "$node_url/large.git" main 2>said && kill -TERM "$node_pid" && wait "$node_pid" &&
+    grep "threads: 1 1" said && grep --line-regexp pack.threads=1 "$work/settings" &&
+    grep --line-regexp "core.deltabasecachelimit=$((18 << 20))" "$work/settings"'
+  QUORATE=$real
+fi
+
 readyz() { same "$(curl --silent --output /dev/null --write-out '%{http_code}' "$url/readyz")" "$1"; }
 printf '[timeouts]\nannounce_stop_ms = 3600000\n' >"$work/long.toml"
 
 test_expect_success 'a stop is announced to a load balancer, and a second signal ends the wait' '
   start_server --config "$work/long.toml" && readyz 200 && kill -TERM "$server_pid" && eventually readyz 503 &&
   git init --quiet work && test_commit work file && git -C work push "$url/tool.git" main && stop_server'
+
+test_expect_success 'SIGHUP ends no server, not even during its stop' '
+  under env --default-signal=HUP && start_server --config "$work/long.toml" && kill -HUP "$server_pid" &&
+  eventually grep "only certificates are read again" "$work/server.log" && readyz 200 &&
+  kill -TERM "$server_pid" && eventually readyz 503 && kill -HUP "$server_pid" && stop_server'
+
+test_expect_success 'nor does it end a node that waits for a cluster' '
+  { "$QUORATE" serve --data "$work/data-w" --http 127.0.0.1:0 --peer "127.0.0.1:$(free_port)" \
+    --join "127.0.0.1:$(free_port)" 2>"$work/w.log" & } && pid[w]=$! && eventually test -s "$work/w.log" &&
+  kill -HUP "${pid[w]}" && kill -TERM "${pid[w]}" && wait "${pid[w]}" && unset "pid[w]"'
+QUORATE=$real
 
 test_expect_success 'without a load balancer, and at SIGINT, the node stops at once' '
   start_server --config "$work/long.toml" && stop_server &&

@@ -25,6 +25,8 @@ MemoryPlan PlanMemory(const Config& config, std::uint64_t usable_bytes) {
       plan.budget < (512 << 20) ? 0 : std::max<std::uint64_t>(plan.budget / (2ULL << 30), 1);
   const std::uint64_t taken = own + plan.object_cache + plan.advertisement_cache;
   plan.requests = std::max(plan.budget - std::min(taken, plan.budget), plan.budget / 4);
+  // A container without a CPU limit sees all processors of its host, and each busy thread takes memory.
+  plan.threads = std::max<std::uint64_t>(plan.budget / (128 << 20), 2);
   return plan;
 }
 

@@ -15,6 +15,7 @@ struct MemoryPlan {
   std::uint64_t advertisement_cache = 0;
   std::uint64_t requests = 0;   // With their processes.
   std::uint64_t indexings = 0;  // A number: see objects::ObjectCache::indexings_max.
+  std::uint64_t threads = 0;    // The most that the default of `server.threads` may be.
 };
 
 // `usable_bytes` is the memory of the machine or container.

@@ -22,6 +22,12 @@ TEST(MemoryPlanTest, ASmallBudgetShrinksOnlyCachesThatWereNotChosen) {
   EXPECT_EQ(PlanMemory(config, 16ULL << 30).requests, 128U << 20);
 }
 
+TEST(MemoryPlanTest, TheBudgetBoundsTheThreads) {
+  EXPECT_EQ(PlanMemory(Config(), 64 << 20).threads, 2U);
+  EXPECT_EQ(PlanMemory(Config(), 1 << 30).threads, 6U);
+  EXPECT_EQ(PlanMemory(Config(), 16ULL << 30).threads, 96U);
+}
+
 TEST(MemoryPlanTest, IndexingsAndBitmapsLeaveRoomForTheNode) {
   Config config;
   for (config.memory_bytes = 256 << 20; config.memory_bytes < 1LL << 40; config.memory_bytes *= 2) {

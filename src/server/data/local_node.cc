@@ -1,5 +1,6 @@
 #include "server/data/local_node.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -13,7 +14,11 @@
 namespace quorate::server {
 
 int Threads(const Config& config) {
-  return config.threads > 0 ? static_cast<int>(config.threads) : env::UsableProcessors();
+  if (config.threads > 0) {
+    return static_cast<int>(config.threads);
+  }
+  return static_cast<int>(std::min(static_cast<std::uint64_t>(env::UsableProcessors()),
+                                   PlanMemory(config, env::UsableMemoryBytes()).threads));
 }
 
 cluster::NodeOptions NodeOptionsOf(const Config& config) {

@@ -396,7 +396,8 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   }
   std::vector<std::string> options = {without_dropped ? kListsObjects : kListsPacks};
   if (purpose == JoinFor::kNewDeltas || (!without_dropped && AreMostlyFlushed(packs))) {
-    options.insert(options.end(), {"--no-reuse-delta", "--window-memory=256m"});
+    options.insert(options.end(),
+                   {"--no-reuse-delta", "--window-memory=" + std::to_string(DeltaWindowBytes())});
   }
   std::string written =
       QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(), options, input, request));

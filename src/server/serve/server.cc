@@ -415,8 +415,10 @@ Status Server::StartGitLab() {
 }
 
 cluster::ProcessDescription Server::DescribeProcess() {
-  cluster::ProcessDescription process{
-      .release = kVersion, .warnings = certificates_.Warnings(), .stopping = !stop_notice_.Check()};
+  cluster::ProcessDescription process{.release = kVersion,
+                                      .warnings = certificates_.Warnings(),
+                                      .troubles = certificates_.Troubles(),
+                                      .stopping = !stop_notice_.Check()};
   const MutexLock lock(gitlab_mutex_);
   if (gitlab_ != nullptr) {
     gitlab_->Describe(process);
@@ -458,7 +460,7 @@ void Server::StartMirrors() {
       mirror::HostOptions{
           .allowed = service_options_.webhook_hosts,
           .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)},
-          .resolve = ResolveAll},
+          .resolve = ResolveAllNow},
       layer_->services(), executor_[Tasks::kMirrors]);
   mirrors.Start();
   OnStop("mirrors", [this, &mirrors] {

@@ -29,6 +29,7 @@ quorate_module(server COLD
     config/config.h
     config/config_error.h
     config/gitlab_options.h
+    config/join_addresses.h
     config/memory_plan.h
     config/oidc_config.h
     config/secret_file.h
@@ -49,7 +50,6 @@ quorate_module(server COLD
     process/stop_signals.h
     serve/certificate_expiry.h
     serve/first_administrator.h
-    serve/join_addresses.h
     serve/joining.h
     serve/listen_check.h
     serve/part_options.h
@@ -73,6 +73,7 @@ quorate_module(server COLD
     commands/restore_commands.cc
     config/config.cc
     config/gitlab_options.cc
+    config/join_addresses.cc
     config/memory_plan.cc
     config/oidc_config.cc
     config/secret_file.cc
@@ -90,7 +91,6 @@ quorate_module(server COLD
     process/stop_signals.cc
     serve/certificate_expiry.cc
     serve/first_administrator.cc
-    serve/join_addresses.cc
     serve/joining.cc
     serve/listen_check.cc
     serve/part_options.cc
@@ -102,10 +102,10 @@ quorate_module(server COLD
     command_line_test.cc
     commands/cluster_certificates_test.cc
     config/config_test.cc
+    config/join_addresses_test.cc
     config/memory_plan_test.cc
     process/executor_test.cc
     serve/certificate_expiry_test.cc
-    serve/join_addresses_test.cc
     serve/server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.

@@ -18,7 +18,7 @@
 #include "env/wait.h"
 #include "peer/tcp_links.h"
 #include "server/config/config.h"
-#include "server/serve/join_addresses.h"
+#include "server/config/join_addresses.h"
 
 namespace quorate::server {
 namespace {

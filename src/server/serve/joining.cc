@@ -9,10 +9,10 @@
 #include "http_client/local_addresses.h"
 #include "peer/certificates.h"
 #include "server/config/gitlab_options.h"
+#include "server/config/join_addresses.h"
 #include "server/data/restore_mark.h"
 #include "server/data/unused_directory.h"
 #include "server/serve/first_administrator.h"
-#include "server/serve/join_addresses.h"
 #include "server/serve/listen_check.h"
 #include "server/serve/part_options.h"
 

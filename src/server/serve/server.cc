@@ -21,6 +21,7 @@
 #include "oidc/fetch.h"
 #include "server/commands/recover.h"
 #include "server/config/gitlab_options.h"
+#include "server/config/join_addresses.h"
 #include "server/config/sign_in_options.h"
 #include "server/data/local_node.h"
 #include "server/data/private_directory.h"
@@ -29,7 +30,6 @@
 #include "server/process/notify.h"
 #include "server/process/restart.h"
 #include "server/process/version.h"
-#include "server/serve/join_addresses.h"
 #include "server/serve/joining.h"
 #include "server/serve/part_options.h"
 

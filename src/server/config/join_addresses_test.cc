@@ -1,4 +1,4 @@
-#include "server/serve/join_addresses.h"
+#include "server/config/join_addresses.h"
 
 #include <gtest/gtest.h>
 

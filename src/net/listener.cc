@@ -41,11 +41,7 @@ std::string WhatOf(const std::exception_ptr& thrown) {
 }
 
 Peer PeerAt(const asio::ip::tcp::endpoint& remote) {
-  asio::ip::address address = remote.address();
-  if (address.is_v6() && address.to_v6().is_v4_mapped()) {
-    address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
-  }
-  std::string text = address.to_string();
+  std::string text = peer::Unmapped(remote.address()).to_string();
   return {.address = text, .name = JoinHostPort(text, remote.port())};
 }
 

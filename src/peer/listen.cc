@@ -28,4 +28,10 @@ boost::system::error_code ListenOn(boost::asio::ip::tcp::acceptor& acceptor,
   return failed;
 }
 
+boost::asio::ip::address Unmapped(const boost::asio::ip::address& address) {
+  return address.is_v6() && address.to_v6().is_v4_mapped()
+             ? boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6())
+             : address;
+}
+
 }  // namespace quorate::peer

@@ -10,4 +10,7 @@ namespace quorate::peer {
 boost::system::error_code ListenOn(boost::asio::ip::tcp::acceptor& acceptor,
                                    boost::asio::ip::tcp::endpoint endpoint);
 
+// The address of a caller. A port on :: shows one of IPv4 as ::ffff:a.b.c.d.
+boost::asio::ip::address Unmapped(const boost::asio::ip::address& address);
+
 }  // namespace quorate::peer

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "peer/listen.h"
 #include "peer/resolver.h"
 
 namespace quorate::peer::internal {
@@ -73,7 +74,7 @@ Awaitable<Status> Socket::Accept(TlsContext tls) {
   if (failed) {
     co_return Failure("accept", failed);
   }
-  remote_ = JoinHostPort(remote.address().to_string(), remote.port());
+  remote_ = JoinHostPort(Unmapped(remote.address()).to_string(), remote.port());
   SetOptions();
   co_return co_await StartTls(std::move(tls), asio::ssl::stream_base::server);
 }

@@ -195,8 +195,8 @@ TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   Stop(voters[2].value - 1);
   Stop(wiped);
   StartEmpty(wiped);
-  ASSERT_TRUE(AllCatchUp());
-  std::this_thread::sleep_for(10s);
+  std::this_thread::sleep_for(40s);
+  EXPECT_FALSE(nodes_[wiped]->node->CheckCaughtUp());
 
   Stop(wiped);
   std::filesystem::remove_all(DataOf(wiped));
@@ -207,6 +207,24 @@ TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   EXPECT_TRUE(Eventually([&] {
     return ListNodes(0) == std::vector<std::uint64_t>{1, 2, 3, 4, 5};
   }));
+}
+
+TEST_F(ClusterArrivalTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
+  Form(5);
+  const std::vector<NodeId> voters = VotersOfLast(*nodes_[0]);
+  ASSERT_EQ(voters.size(), 3U);
+  const std::size_t wiped = voters[1].value - 1;
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->meta().members().voters.size() == 5; }));
+  Stop(voters[2].value - 1);
+  Stop(wiped);
+  StartEmpty(wiped);
+  std::this_thread::sleep_for(40s);
+  EXPECT_FALSE(nodes_[wiped]->node->CheckCaughtUp());
+
+  Start(voters[2].value - 1);
+  ASSERT_TRUE(AllCatchUp());
+  Stop(voters[0].value - 1);
+  EXPECT_EQ(Read(*nodes_[voters[2].value - 1], "a", "k"), "1");
 }
 
 TEST_F(ClusterArrivalTest, AnOldDiskThatReturnsLateDisplacesNoNode) {

@@ -124,8 +124,14 @@ Result<Debtor> Arrival::DescribeSelf(const std::vector<NodeId>& witnesses) const
                                record.state == State::kReplaced || !deps_.takeover.has_name())) {
       self.replaces.insert(node);  // Without a name, any silent node may be its former id.
     }
-    const bool takes_votes = record.state != State::kLeaving && !deps_.health.FullAt(node);
-    self.places += takes_votes && std::ranges::count(witnesses, node) > 0 ? 1 : 0;
+    if (record.state == State::kLeaving || std::ranges::count(witnesses, node) == 0) {
+      continue;
+    }
+    if (deps_.health.FullAt(node)) {
+      self.full.insert(node);
+    } else {
+      ++self.places;
+    }
   }
   return self;
 }

@@ -32,6 +32,7 @@ struct DebtCase {
   bool is_new = false;
   std::size_t replicas = 3;
   DebtIds read_replicas{};
+  DebtIds full{};
 };
 
 TEST(GroupDebtTest, Cases) {
@@ -49,6 +50,11 @@ TEST(GroupDebtTest, Cases) {
       {"the votes are being exchanged", kMembers, {1, 2, 4, 3}, {}, {1, 2, 4}, {3}},
       {"another node has taken the vote", kNone, {1, 2, 5}, {}, {1, 2, 4, 5}, {3}, true},
       {"its former id had a part in a lost majority", kNone, {1, 2, 3}, {}, {1, 4, 5}, {3}},
+      {"a silent voter may bring the majority back", kMembers, {1, 2, 3}, {}, {1, 4, 5}, {3}, true},
+      {"two of three voters are lost", kNone, {1, 2, 3}, {}, {1, 4, 5}, {2, 3}, true},
+      {"a new node beside silent voters", kNone, {1, 2, 3}, {}, {1, 4, 5}, {}, true},
+      {"a full voter keeps its place", kMembers, {1, 2, 3}, {4}, {1, 2, 4}, {3}, true, 3, {}, {1}},
+      {"a full node is no place", kEntries, {1}, {4}, {1, 2, 4}, {}, true, 3, {}, {2}},
       {"the third node", kMembers, {1}, {2, 4}, {1, 2, 4}, {}, true},
       {"the second node", kMembers, {1}, {}, {1, 4}, {}, true},
       {"the second node is a member", kEntries, {1}, {4}, {1, 4}, {}, true},
@@ -67,7 +73,8 @@ TEST(GroupDebtTest, Cases) {
                       .alive = ToDebtNodes<std::set<NodeId>>(one.alive),
                       .read_replicas = ToDebtNodes<std::set<NodeId>>(one.read_replicas),
                       .replaces = ToDebtNodes<std::set<NodeId>>(one.replaces),
-                      .places = one.alive.size(),
+                      .full = ToDebtNodes<std::set<NodeId>>(one.full),
+                      .places = one.alive.size() - one.full.size(),
                       .replicas = one.replicas};
     EXPECT_EQ(FindDebt(group, node), one.debt) << one.what;
   }

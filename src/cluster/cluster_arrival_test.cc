@@ -21,6 +21,7 @@ class ClusterArrivalTest : public ClusterTest {
   ClusterArrivalTest() {
     configure_ = [this](NodeOptions& options) {
       options.peer_address = Advertised(options.peer_address);
+      options.copy_bytes_per_second = copy_bytes_per_second_;
       options.join.clear();
       for (std::size_t i = 0; i < nodes_.size(); ++i) {
         if (nodes_[i] != nullptr && nodes_[i]->node != nullptr) {
@@ -86,6 +87,7 @@ class ClusterArrivalTest : public ClusterTest {
   }
 
   bool has_names_ = true;
+  std::uint64_t copy_bytes_per_second_ = 0;
 };
 
 TEST_F(ClusterArrivalTest, AllDisksAreReplacedInTurnWithoutACommand) {
@@ -102,6 +104,23 @@ TEST_F(ClusterArrivalTest, AllDisksAreReplacedInTurnWithoutACommand) {
     EXPECT_EQ(Read(*nodes_[2], name, "k"), "1");
   }
   EXPECT_TRUE(Eventually([&] { return ListNodes(2) == std::vector<std::uint64_t>{4, 5, 6}; }));
+}
+
+TEST_F(ClusterArrivalTest, NewNodesThatRestartStillWaitForTheirFirstCopies) {
+  copy_bytes_per_second_ = 1;  // No copy ends.
+  Form(1);
+  ASSERT_TRUE(Push(*nodes_[0], "a", std::string(1000, 'x')));
+  for (const std::size_t i : {1U, 2U}) {
+    Start(i);
+  }
+  std::this_thread::sleep_for(10s);
+  for (const std::size_t i : {1U, 2U}) {
+    Stop(i);
+    Start(i);
+  }
+  std::this_thread::sleep_for(20s);
+  EXPECT_FALSE(nodes_[1]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[2]->node->CheckCaughtUp());
 }
 
 TEST_F(ClusterArrivalTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSleepsOn) {

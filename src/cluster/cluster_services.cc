@@ -210,7 +210,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .survey = survey_,
                  .links = network_.links}),
       arrival_({.self = self_,
-                .has_joined = network_.joiner.has_joined(),
+                .records = base_.records,
                 .env = base_.env,
                 .registry = base_.registry,
                 .catalog = local_.catalog,

@@ -206,7 +206,6 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
   QUORATE_FAULT("cluster.join_before_identity");
   QUORATE_TRY(
       NoteJoined({.cluster = answer->cluster, .node = answer->node, .incarnation = incarnation}));
-  has_joined_ = true;
   deps_.links.SetIdentity(deps_.identity.ForPeers());
   for (const auto& [node, its_address] : answer->addresses) {
     deps_.links.SetAddress(node, its_address);
@@ -249,6 +248,7 @@ bool Joiner::Rejoins() const {
 
 // An old copy of the data is set aside only now: if most nodes had one, `quorate recover` would need it.
 Status Joiner::NoteJoined(const NodeIdentity& identity) {
+  QUORATE_TRY(deps_.records.SaveArriving(identity));
   if (!Rejoins()) {
     return deps_.records.SaveIdentity(identity);
   }

@@ -55,8 +55,6 @@ class Joiner {
   Status JoinIfNecessary(std::uint64_t incarnation);
   // After that: the number of nodes for which this one has bootstrapped the cluster, or 0.
   std::size_t bootstrapped_for() const { return bootstrapped_for_; }
-  // After that: whether it has got its id only now.
-  bool has_joined() const { return has_joined_; }
   // Marks the nodes as removed that a recovery has given up. If only read replicas are left, they become full nodes.
   void FinishRecovery();
   // Once the nodes are loaded: compares NodeOptions::read_replica with the role that this node has.
@@ -88,7 +86,6 @@ class Joiner {
 
   const Deps deps_;
   std::size_t bootstrapped_for_ = 0;
-  bool has_joined_ = false;
   std::map<std::string, std::string> refusals_;  // The last one of each address.
   std::chrono::nanoseconds removal_due_{0};
   std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);

@@ -16,6 +16,7 @@ namespace quorate::cluster {
 inline constexpr char kLocalRecordVersion = 1;
 
 enum class LocalKind : char {
+  kArriving = 'A',
   kBegin = 'B',
   kChosenIncarnation = 'C',
   kSetAside = 'D',

@@ -375,6 +375,23 @@ Status LocalRecords::DropSetAside(PartitionId number) {
   return Ok();
 }
 
+Result<bool> LocalRecords::IsArriving() const {
+  return identity_ && QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kArriving))) ==
+                          EncodeNodeIdentity(*identity_);
+}
+
+Status LocalRecords::SaveArriving(const NodeIdentity& identity) {
+  kv::WriteBatch batch;
+  batch.Put(Family::kState, LocalKey(LocalKind::kArriving), EncodeNodeIdentity(identity));
+  return store_.Write(std::move(batch), {.sync = false});
+}
+
+Status LocalRecords::ForgetArriving() {
+  kv::WriteBatch batch;
+  batch.Delete(Family::kState, LocalKey(LocalKind::kArriving));
+  return store_.Write(std::move(batch), {.sync = false});
+}
+
 Result<bool> LocalRecords::IsOverruled() const {
   return identity_ && QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kOverruled))) ==
                           EncodeNodeIdentity(*identity_);

@@ -135,6 +135,11 @@ class LocalRecords {
   Result<std::optional<PartitionId>> ReadFirstStart() const;
   Status ForgetFirstStart();  // Durable when it returns.
 
+  // This node has not caught up since it joined (placement/arrival.h). Unsynced: write it before the identity.
+  Result<bool> IsArriving() const;
+  Status SaveArriving(const NodeIdentity& identity);
+  Status ForgetArriving();
+
   // The voters have overruled this node (liveness/objections.h). A recovery ends that.
   Result<bool> IsOverruled() const;
   Status SaveOverruled();  // Durable when it returns.

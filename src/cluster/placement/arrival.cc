@@ -85,6 +85,10 @@ Status Arrival::Advance() {
   }
   QUORATE_TRY(examined);
   if (pending_.empty() && has_taken_all_) {
+    if (self.is_new) {
+      // If the record stays, the next start only waits for more.
+      static_cast<void>(deps_.records.ForgetArriving());
+    }
     return Ok();
   }
   return Waiting(fmt::format(
@@ -106,7 +110,8 @@ Result<std::vector<NodeId>> Arrival::FindWitnesses() const {
 
 Result<Debtor> Arrival::DescribeSelf(const std::vector<NodeId>& witnesses) const {
   using State = NodeRecord::State;
-  Debtor self{.self = deps_.self, .is_new = deps_.has_joined, .replicas = deps_.nodes.replicas()};
+  const bool is_new = QUORATE_TRY(deps_.records.IsArriving());
+  Debtor self{.self = deps_.self, .is_new = is_new, .replicas = deps_.nodes.replicas()};
   for (const auto& [former, record] : deps_.takeover.ListFormerIds()) {
     if (record.state != State::kReplaced && record.state != State::kRemoved &&
         !record.is_read_replica()) {

@@ -26,6 +26,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/disk/local_records.h"
 #include "cluster/liveness/mutual_reach.h"
 #include "cluster/placement/catch_up.h"
 #include "cluster/placement/group_debt.h"
@@ -44,7 +45,7 @@ class Arrival {
   // All references outlive it.
   struct Deps {
     NodeId self;
-    bool has_joined;  // Since its process began.
+    LocalRecords& records;
     const NodeEnv& env;
     const PartitionRegistry& registry;
     const Catalog& catalog;

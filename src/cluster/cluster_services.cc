@@ -225,6 +225,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                 .links = network_.links,
                 .woken_max =
                     static_cast<std::size_t>(CountUnfinishedMax(base_.options.open_partitions_max)),
+                .awaits_repair = std::bind_front(&Scrubber::AwaitsRepair, &local_.scrubber),
                 .ask_troubles = std::bind_front(&ClusterServices::AskForTroubles, this)}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,

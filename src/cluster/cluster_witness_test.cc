@@ -166,6 +166,16 @@ TEST_F(ClusterWitnessTest, AnOutdatedInventoryIsTakenAgainAfterACheck) {
   EXPECT_FALSE(Open(*nodes_[0], "a")->objects().CompareInventory());
 }
 
+TEST_F(ClusterWitnessTest, ANodeThatHasLostAPackCatchesUpOnlyWithItsCopy) {
+  Begin(3);
+  nodes_[2]->Close();
+  std::filesystem::remove_all(Root(2) + "/objects/pack");
+  Start(2);
+
+  ASSERT_TRUE(Eventually([&] { return nodes_[2]->node->CheckCaughtUp().has_value(); }));
+  EXPECT_TRUE(Has(2, main_.blob));
+}
+
 TEST_F(ClusterWitnessTest, ALossBeforeTheFirstInventoryIsFound) {
   Begin(1);
   StopWithOutdatedInventory();

@@ -171,6 +171,9 @@ Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self
     const Debt debt = counts && !QUORATE_INJECTED(injected_bugs, owe_nothing)
                           ? FindDebt(group->second, self)
                           : Debt::kNone;
+    if (debt == Debt::kEntries && deps_.awaits_repair(partition)) {
+      continue;
+    }
     const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
     if (debt == Debt::kNone || (debt == Debt::kEntries && open != nullptr &&
                                 pending_.at(partition).barrier.HasPassed(open->transactions()))) {

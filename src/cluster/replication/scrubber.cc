@@ -442,6 +442,16 @@ Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
   return report.replicas.front().found.found > 0;
 }
 
+bool Scrubber::AwaitsRepair(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = suspects_.find(deps_.records.StoredAs(partition));
+  if (found == suspects_.end()) {
+    return false;
+  }
+  const Suspect& suspect = found->second;
+  return suspect.verdict.fenced || (!suspect.verdict.serves && suspect.pause.count() == 0);
+}
+
 void Scrubber::Describe(ReplicaFindings& findings) const {
   if (const auto since = scanner_.checked_since()) {
     findings.checked = since->count();

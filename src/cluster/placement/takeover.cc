@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/host_port.h"
@@ -15,7 +16,8 @@ namespace {
 
 // A node that has just started reports no link at all. It has measured its links after that time.
 constexpr std::chrono::seconds kMissedAtLeast(3);
-constexpr std::chrono::minutes kTakeoverPauseMax(1);
+constexpr std::chrono::seconds kTakeoverPauseMax(5);
+constexpr int kPausePerSurvey = 20;  // Surveying many groups takes long.
 
 }  // namespace
 
@@ -68,10 +70,13 @@ Status Takeover::Poll(bool has_caught_up) {
       continue;
     }
     if (Status stepped = is_replaced ? RemoveIfEmptied(former) : Replace(former); !stepped) {
-      deps_.env.logger.Info("former node not removed yet",
-                            {{"node", former.value}, {"reason", stepped.error().ToString()}});
+      if (std::exchange(absence.reason, stepped.error().ToString()) != stepped.error().ToString()) {
+        deps_.env.logger.Info("former node not removed yet",
+                              {{"node", former.value}, {"reason", absence.reason}});
+      }
       absence.pause = std::min<std::chrono::nanoseconds>(2 * absence.pause, kTakeoverPauseMax);
-      absence.due = deps_.env.clock.Monotonic() + absence.pause;
+      const std::chrono::nanoseconds ended = deps_.env.clock.Monotonic();
+      absence.due = ended + absence.pause + (is_replaced ? kPausePerSurvey : 0) * (ended - now);
       failure = std::move(stepped);
     }
   }

@@ -55,6 +55,7 @@ class Takeover {
   struct Absence {
     std::chrono::nanoseconds due;  // Of the next step.
     std::chrono::nanoseconds pause = std::chrono::milliseconds(500);
+    std::string reason{};  // That was logged last.
   };
 
   bool IsMissedByMost(NodeId former) const;

@@ -81,15 +81,20 @@ test_expect_success 'so does one that has only waited to join' '
   data=$work/data-e && "$QUORATE" restore archive --data "$data" && start_server &&
   same "$(remote_ref tool main)" "$(git -C w rev-parse main)" && stop_server'
 
+found_with=()
 # The other nodes stand still meanwhile, so that it has time to found a cluster.
 found_again() {
-  end d KILL && rm -r "$work/data-d" && kill -STOP "${pid[a]}" "${pid[b]}" "${pid[c]}" && launch d && "$@" &&
+  end d KILL && rm -r "$work/data-d" && kill -STOP "${pid[a]}" "${pid[b]}" "${pid[c]}" && launch d "${found_with[@]}" && "$@" &&
     kill -CONT "${pid[a]}" "${pid[b]}" "${pid[c]}"
 }
 in_cluster() { same "$(id_of d)" "$cluster"; }
 
 test_expect_success 'a wiped node without --join joins the cluster that calls it' '
   found_again true && eventually in_cluster'
+
+test_expect_success 'so does one that has created its administrator from a file' '
+  echo 0123456789abcdef0123456789abcdef >token && found_with=(--admin-token-file token --admin-user Ann) &&
+  found_again eventually status_of d api/v1/users 401 && found_with=() && eventually in_cluster'
 
 test_expect_success 'so does one whose list names only itself' '
   end d KILL && rm -r "$work/data-d" && launch d --join "$(peer_of d)" && eventually in_cluster'

@@ -67,4 +67,9 @@ test_expect_success 'empty nodes found no cluster beside an archive that has one
   test_must_fail bootstrap "${proof[@]}" 2>said && grep "the archive .* has one.*quorate restore" said && status_of a readyz 503 &&
   end a && end b && end c'
 
+test_expect_success 'a cluster of one node survives a restart before its first repository' '
+  rm -r "$work"/data-? "$work"/archive/* && launch a "$(peer_of a)" &&
+  "$QUORATE" cluster bootstrap --join "$(peer_of a)" --nodes 1 "${proof[@]}" && eventually status_of a readyz 200 &&
+  end a && launch a "$(peer_of a)" && eventually status_of a readyz 200 && end a'
+
 test_done

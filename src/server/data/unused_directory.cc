@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/records.h"
 #include "base/bytes.h"
 #include "base/fault_point.h"
 #include "cluster/disk/local_records.h"
@@ -21,7 +22,16 @@ namespace {
 
 constexpr std::string_view kEmptying = "emptying";
 
-Result<bool> HoldsNothing(StoppedNode& node) {
+bool IsOfFirstAdministrator(std::string_view key, std::string_view value, std::string_view user) {
+  const std::optional<access::Key> parsed = access::ParseKey(key);
+  if (!parsed || parsed->kind != access::Key::Kind::kToken) {
+    return parsed && parsed->kind == access::Key::Kind::kUser && parsed->first == user;
+  }
+  const Result<access::Token> token = access::DecodeToken(value);
+  return token && token->user == user && token->name == "first";
+}
+
+Result<bool> HoldsNothing(StoppedNode& node, std::string_view generated) {
   const cluster::NodeSummary summary = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
   if (summary.node != NodeId{1} || summary.replicas.size() != 1) {
     return false;
@@ -33,8 +43,9 @@ Result<bool> HoldsNothing(StoppedNode& node) {
   // A key stays for each node that has ever joined, and for the number of the next repository.
   bool only_own_keys = true;
   const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(kMetaPartition, node.store()));
-  QUORATE_TRY(state.ForEachKey("", [&](std::string_view key, std::string_view /*value*/) {
-    only_own_keys = key.starts_with("cluster/version") || cluster::ParseNodeKey(key) == NodeId{1};
+  QUORATE_TRY(state.ForEachKey("", [&](std::string_view key, std::string_view value) {
+    only_own_keys = key.starts_with("cluster/version") || cluster::ParseNodeKey(key) == NodeId{1} ||
+                    IsOfFirstAdministrator(key, value, generated);
     return only_own_keys;
   }));
   return only_own_keys && state.lsn() == meta.applied;
@@ -57,14 +68,14 @@ Result<bool> HasOnlyWaited(const std::string& data, env::FileSystem& files, Stop
 }
 
 // Most directories in use are told apart without opening their store.
-bool OpenIfUnused(const std::string& data, StoppedNode& node) {
+bool OpenIfUnused(const std::string& data, std::string_view generated, StoppedNode& node) {
   env::PosixFileSystem files;
   if (!HasNoPartitions(data, files) || files.Exists(data + "/restored") ||
       files.Exists(data + "/restoring")) {
     return false;
   }
   const Result<bool> unused = !files.Exists(data + "/VERSION") ? HasOnlyWaited(data, files, node)
-                              : node.Open(data, {.read_only = true}) ? HoldsNothing(node)
+                              : node.Open(data, {.read_only = true}) ? HoldsNothing(node, generated)
                                                                      : false;
   return unused && *unused;
 }
@@ -104,9 +115,9 @@ Status CheckOnlyOurFiles(const std::string& data, env::FileSystem& files) {
 
 }  // namespace
 
-bool IsUnusedDirectory(const std::string& data) {
+bool IsUnusedDirectory(const std::string& data, std::string_view generated) {
   StoppedNode node;
-  return OpenIfUnused(data, node);
+  return OpenIfUnused(data, generated, node);
 }
 
 // The mark alone is not trusted: a directory with data may have been copied over it.
@@ -117,13 +128,13 @@ bool IsHalfEmptied(const std::string& data) {
 }
 
 // Deleting is safe: the store holds only the identity of a cluster that no other node and no client has used.
-Result<bool> EmptyIfUnused(const std::string& data) {
+Result<bool> EmptyIfUnused(const std::string& data, std::string_view generated) {
   env::PosixFileSystem files;
   StoppedNode node;
   std::unique_ptr<env::FileLock> lock;
   if (IsHalfEmptied(data)) {
     lock = QUORATE_TRY(files.Lock(data + "/LOCK"));
-  } else if (OpenIfUnused(data, node)) {
+  } else if (OpenIfUnused(data, generated, node)) {
     QUORATE_TRY(CheckOnlyOurFiles(data, files));
     const auto mark = QUORATE_TRY(files.NewFile(fmt::format("{}/{}", data, kEmptying)));
     QUORATE_TRY(mark->Close());

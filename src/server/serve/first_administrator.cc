@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "access/names.h"
 #include "access/tokens.h"
 #include "server/config/secret_file.h"
 
@@ -21,6 +22,11 @@ Result<std::string> ReadAdminToken(const Config& config, env::FileSystem& files)
                              kKey, config.admin_token_file));
   }
   return token;
+}
+
+std::string NameGeneratedAdministrator(const Config& config) {
+  const Result<std::string> name = access::ParseName(config.admin_user);
+  return name && !config.admin_token_file.empty() ? *name : "";
 }
 
 void FirstAdministrator::Start() {

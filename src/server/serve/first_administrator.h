@@ -18,6 +18,9 @@ namespace quorate::server {
 // An error names the key and the file.
 Result<std::string> ReadAdminToken(const Config& config, env::FileSystem& files);
 
+// As the cluster stores it. Empty without `auth.admin_token_file`.
+std::string NameGeneratedAdministrator(const Config& config);
+
 class FirstAdministrator {
  public:
   // All outlive it.

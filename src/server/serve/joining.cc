@@ -88,7 +88,9 @@ Result<std::optional<std::string>> GiveWay(const Config& config, std::string mem
     logger.Warn("another cluster expects one of its nodes here, so this node stops serving its own",
                 {{"member", member}});
   }
-  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config.data)); emptied) {
+  // `join` alone is no reason to drop an administrator: a Job may have founded a cluster of this one node.
+  const std::string generated = member.empty() ? "" : NameGeneratedAdministrator(config);
+  if (const bool emptied = QUORATE_TRY(EmptyIfUnused(config.data, generated)); emptied) {
     logger.Info("unused data directory emptied", {{"data", config.data}});
     return std::optional<std::string>();
   }

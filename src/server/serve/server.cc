@@ -153,7 +153,8 @@ Status Server::StartNode(const Options& options) {
     env::Sleep(env::kForever, options.cancelled);
     return Error(Code::kCancelled, "the node is stopping");
   }
-  const bool is_new = !files_.Exists(config_.data + "/VERSION") || IsUnusedDirectory(config_.data);
+  const bool is_new = !files_.Exists(config_.data + "/VERSION") ||
+                      IsUnusedDirectory(config_.data, NameGeneratedAdministrator(config_));
   QUORATE_TRY(FinishRecovery(config_.data, config_.accept_damaged_wal, deps_.logger));
   cluster::NodeOptions node_options = NodeOptionsOf(config_);
   if (!options.mistaken_by.empty()) {

@@ -58,9 +58,17 @@ bool HasParentComponent(std::string_view name, std::string_view component) {
          name.substr(0, last).ends_with(fmt::format("/{}", component));
 }
 
+// Without a final slash, these names look like a resource of a shorter one.
+bool NeedsFinalSlash(std::string_view name) {
+  return HasParentComponent(name, "consumers") || HasParentComponent(name, "transactions");
+}
+
 // What follows the name in the former spelling. `rest` follows ".git", and is empty or begins with a slash.
 std::optional<std::string> FormerResource(std::string_view method, std::string_view name,
                                           std::string_view rest) {
+  if (rest == "/" && !NeedsFinalSlash(name)) {
+    return std::nullopt;  // Clients make it of "a.git/consumers/..", which must not delete "a".
+  }
   if (rest.size() <= 1) {
     // The name of a variable or of a consumer may end with ".git". Such requests keep their meaning.
     const bool is_former = method == "PUT" || (method == "DELETE" && rest.empty() &&
@@ -95,9 +103,7 @@ std::string RepositoryApiPath(std::string_view name, std::string_view resource) 
   // The server refuses such a name. With plain slashes, it would see another one.
   const bool ends_early = name.find(".git/") != std::string_view::npos;
   const bool is_itself = resource.empty() || resource.starts_with('?');
-  // Without a final slash, these names look like a resource of a shorter one.
-  const bool needs_slash = !is_itself || HasParentComponent(name, "consumers") ||
-                           HasParentComponent(name, "transactions");
+  const bool needs_slash = !is_itself || NeedsFinalSlash(name);
   return fmt::format("{}{}{}{}{}", kApiRepositories,
                      ends_early ? PercentEncode(name) : EncodePathSegments(name), kApiNameEnd,
                      needs_slash ? "/" : "", resource);

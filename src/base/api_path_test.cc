@@ -46,6 +46,7 @@ TEST(ApiPathTest, OtherTargetsStay) {
   for (const char* rest : {"", ".git", "a%2Fb/log", "a/b.git/refs", "a.git/archive?rev=main"}) {
     EXPECT_EQ(FormerApiPath("GET", rest), rest);
   }
+  EXPECT_EQ(FormerApiPath("DELETE", "a.git/"), "a.git/");
   EXPECT_EQ(FormerApiPath("DELETE", "a.git/gc"), "a.git/gc");
   EXPECT_EQ(FormerApiPath("DELETE", "a/consumers/b.git"), "a/consumers/b.git");
   EXPECT_EQ(FormerApiPath("POST", "a/consumers/b.git/ack"), "a/consumers/b.git/ack");

@@ -40,6 +40,10 @@ test_expect_success 'two that read have positions of their own' '
   repo consumer remove r other && test_must_fail follow other 2>err && grep "no consumer other" err &&
   test_must_fail repo consumer create r mirror 2>err && grep "exists already" err'
 
+test_expect_success 'removing the consumer .. does not delete its repository' '
+  test_must_fail repo consumer remove r .. 2>err && grep "not valid names" err &&
+  test_must_fail curl --silent --fail --request DELETE "$url/api/v1/repositories/r.git/consumers/.." && repo consumer list r'
+
 test_on_one_node 'one that is far behind reads everything, although the log is gone' '
   repo consumer create r slow && for i in $(seq 25); do git -C a push --quiet "$url/r.git" "HEAD:refs/heads/s$i" || return 1; done &&
   repo config set r uploadpack.allowfilter false && stop_server && "$QUORATE" inspect "$data" log >out && grep "no entries" out && test_must_fail grep refs/heads/s1 out &&

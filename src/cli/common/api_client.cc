@@ -257,6 +257,11 @@ Result<ApiClient::Answer> ApiClient::SendInKnownSpelling(std::string_view method
 Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,
                                           std::string_view body, const OnBody& on_body,
                                           const Upload* upload) {
+  // libcurl would resolve such a segment, and so ask for another resource.
+  const std::string path = std::string(target.substr(0, target.find('?'))) + "/";
+  if (path.find("/./") != std::string::npos || path.find("/../") != std::string::npos) {
+    return Error(Code::kInvalidArgument, "'.' and '..' are not valid names");
+  }
   http_client::Request request{
       .method = std::string(method), .url = url_ + std::string(target), .sink = on_body};
   Status read;

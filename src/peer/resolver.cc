@@ -31,15 +31,9 @@ std::optional<boost::asio::ip::address> AsNumericHost(const std::string& host) {
   return failed ? std::nullopt : std::optional(address);
 }
 
-// The family that the system prefers stays in front. Sorting keeps a name server's own rotation from cancelling this one.
-Endpoints InTurn(IpAddresses addresses, std::size_t turn, std::uint16_t port) {
-  const auto others = std::stable_partition(
-      addresses.begin(), addresses.end(),
-      [is_v6 = addresses.front().is_v6()](const auto& one) { return one.is_v6() == is_v6; });
-  const auto preferred = static_cast<std::size_t>(others - addresses.begin());
-  std::sort(addresses.begin(), others);
-  std::rotate(addresses.begin(), addresses.begin() + static_cast<std::ptrdiff_t>(turn % preferred),
-              others);
+Endpoints BeginWith(const boost::asio::ip::address& first, IpAddresses addresses,
+                    std::uint16_t port) {
+  std::rotate(addresses.begin(), std::ranges::find(addresses, first), addresses.end());
   Endpoints endpoints;
   for (const boost::asio::ip::address& address : addresses) {
     endpoints.emplace_back(address, port);
@@ -109,6 +103,13 @@ Result<Endpoints> Resolver::ResolveWithin(const HostPort& target,
   return LookUpFailure(target.host, kLookUpIsLate);
 }
 
+void Resolver::Prefer(const std::string& host, const boost::asio::ip::address& address) {
+  const MutexLock lock(mutex_);
+  if (const auto known = names_.find(host); known != names_.end()) {
+    known->second.first = address;
+  }
+}
+
 // Starts a look-up, unless one runs or has just ended.
 void Resolver::Refresh(const std::string& host) {
   if (AsNumericHost(host)) {
@@ -176,7 +177,7 @@ std::optional<Result<Endpoints>> Resolver::Poll(const HostPort& target,
   if (name.good.empty()) {
     return Result<Endpoints>(LookUpFailure(target.host, name.failure));
   }
-  return Result<Endpoints>(InTurn(name.good, name.turn++, target.port));
+  return Result<Endpoints>(BeginWith(name.first, name.good, target.port));
 }
 
 }  // namespace quorate::peer

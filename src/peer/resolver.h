@@ -46,13 +46,15 @@ class Resolver {
   // The destructor waits for the look-ups that run.
   explicit Resolver(ResolverOptions options);
 
-  // Returns the endpoints in the order in which to try them. The first one changes from call to call. For a name without
-  // a good address, it waits until the look-up ends or `expired` returns true. It never succeeds after that.
-  // Errors are kUnavailable.
+  // Returns the endpoints in the system's order, but beginning with the preferred one. For a name without a good address,
+  // it waits until the look-up ends or `expired` returns true. It never succeeds after that. Errors are kUnavailable.
   boost::asio::awaitable<Result<Endpoints>> Resolve(HostPort target, std::function<bool()> expired);
 
   // The same with `timeout` as both the patience and the deadline. Blocks.
   Result<Endpoints> ResolveWithin(const HostPort& target, std::chrono::milliseconds timeout);
+
+  // `address` comes first while it is one of `host`. A silent first address uses up the deadline of a whole attempt.
+  void Prefer(const std::string& host, const boost::asio::ip::address& address);
 
  private:
   using Time = std::chrono::steady_clock::time_point;
@@ -63,7 +65,7 @@ class Resolver {
     std::optional<Time> began;  // Of the look-up that runs.
     std::optional<Time> ended;  // Of the last one.
     Time used;
-    std::size_t turn = 0;
+    boost::asio::ip::address first;  // From Prefer().
   };
 
   void Refresh(const std::string& host);

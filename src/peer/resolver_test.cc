@@ -95,13 +95,15 @@ TEST_F(ResolverTest, ANewNameWaitsUntilTheDeadlineOfItsCaller) {
             "look up a: no answer in time");
 }
 
-TEST_F(ResolverTest, TheAddressesOfThePreferredFamilyTakeTurns) {
+TEST_F(ResolverTest, TheOrderOfTheSystemHoldsUntilAnAddressIsPreferred) {
   Start({.reuse = {}, .patience = kNever});
-  Answer({"10.0.0.1", "fd00::1", "10.0.0.2"});
-  EXPECT_EQ(Resolve("a"), "10.0.0.1");
-  Answer({"10.0.0.2", "10.0.0.1", "fd00::1"});
+  Answer({"10.0.0.2", "fd00::1", "10.0.0.1"});
   EXPECT_EQ(Resolve("a"), "10.0.0.2");
-  EXPECT_EQ(Resolve("a"), "10.0.0.1");
+  EXPECT_EQ(Resolve("a"), "10.0.0.2");
+  resolver_->Prefer("a", boost::asio::ip::make_address("fd00::1"));
+  EXPECT_EQ(Resolve("a"), "fd00::1");
+  Answer({"10.0.0.3", "10.0.0.1"});
+  EXPECT_EQ(Resolve("a"), "10.0.0.3");
 }
 
 TEST_F(ResolverTest, TheTableIsBounded) {

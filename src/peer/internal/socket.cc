@@ -60,7 +60,10 @@ Awaitable<Status> Socket::Connect(std::string address, TlsContext tls) {
     co_return endpoints.error();
   }
   error_code failed;
-  co_await asio::async_connect(tcp_, *endpoints, Into(failed));
+  const Tcp::endpoint reached = co_await asio::async_connect(tcp_, *endpoints, Into(failed));
+  // After a failure, the next attempt begins with the next address.
+  const Tcp::endpoint& next = failed ? endpoints->at(1 % endpoints->size()) : reached;
+  Resolver::OfProcess().Prefer(target->host, next.address());
   if (failed) {
     co_return Failure("connect to " + address, failed);
   }

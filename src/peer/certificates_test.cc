@@ -28,6 +28,23 @@ std::string MakeEd25519Key() {
   return {bytes, static_cast<std::size_t>(size)};
 }
 
+// As `openssl x509 -req` makes it.
+std::string WithoutKeyIdentifier(const std::string& certificate, const KeyPair& authority) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new(BIO_s_mem()), BIO_free);
+  BIO_puts(text.get(), (certificate + authority.key).c_str());
+  const std::unique_ptr<X509, decltype(&X509_free)> parsed(
+      PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr), X509_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(text.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  X509_EXTENSION_free(X509_delete_ext(
+      parsed.get(), X509_get_ext_by_NID(parsed.get(), NID_authority_key_identifier, -1)));
+  X509_sign(parsed.get(), key.get(), EVP_sha256());
+  PEM_write_bio_X509(text.get(), parsed.get());
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(text.get(), &bytes);
+  return {bytes, static_cast<std::size_t>(size)};
+}
+
 // The parameter is true for the connections between nodes, and false for HTTPS.
 class CertificatesTest : public testing::TestWithParam<bool> {
  protected:
@@ -74,6 +91,18 @@ TEST_P(CertificatesTest, KeepsTheFormerPairUntilTheKeyMatches) {
   EXPECT_NE(certificates_.fingerprint(), former);
   EXPECT_EQ(refusal_, "");
   EXPECT_EQ(std::chrono::round<std::chrono::hours>(times_.expiry - times_.begin).count(), 2);
+}
+
+TEST_P(CertificatesTest, TwoAuthoritiesMayHaveOneName) {
+  ASSERT_TRUE(certificates_.Load().value());
+  const KeyPair second = MakeAuthority("test", std::chrono::hours(1)).value();
+  std::ofstream(folder_.path() + "/ca.crt") << authority_.certificate << second.certificate;
+  for (const KeyPair& authority : {second, authority_}) {
+    KeyPair pair = MakeNodeCertificate(authority, "127.0.0.1", std::chrono::hours(1)).value();
+    pair.certificate = WithoutKeyIdentifier(pair.certificate, authority);
+    Install(pair);
+    EXPECT_TRUE(certificates_.Load()) << refusal_;
+  }
 }
 
 TEST_P(CertificatesTest, ARefusalEndsWhenTheFormerFilesReturn) {

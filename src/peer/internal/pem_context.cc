@@ -36,6 +36,15 @@ int VerifyOwnChain(SSL_CTX* context, int purpose) {
   return verdict;
 }
 
+// Without key identifiers, OpenSSL takes the first authority that has the issuer's name. A new one often has the old name.
+int HasIssued(X509_STORE_CTX* /*check*/, X509* certificate, X509* issuer) {
+  ERR_set_mark();
+  const bool has_issued = X509_check_issued(issuer, certificate) == X509_V_OK &&
+                          X509_verify(certificate, X509_get0_pubkey(issuer)) == 1;
+  ERR_pop_to_mark();
+  return has_issued ? 1 : 0;
+}
+
 std::chrono::sys_seconds SecondsOf(const ASN1_TIME* time) {
   std::tm parts{};
   const bool readable = ASN1_TIME_to_tm(time, &parts) == 1;
@@ -77,6 +86,7 @@ Result<TlsContext> MakeContext(const CertificateFiles& files, const std::string&
   QUORATE_TRY(CheckPemFile(failed, files.ca));
   // An intermediate authority in the file counts without its root.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context->native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
+  X509_STORE_set_check_issued(SSL_CTX_get_cert_store(context->native_handle()), HasIssued);
   SSL_CTX_set_num_tickets(context->native_handle(), 0);  // Connections are few and long.
   return context;
 }

@@ -1,3 +1,5 @@
+#include <string_view>
+
 #include "git/rules/pattern_process.h"
 #include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
@@ -23,6 +25,8 @@ int main(int argc, char** argv) {
   if (argc == 2 && argv[1] == quorate::service::kMarkdownProcessArgument) {
     return quorate::service::RunMarkdownProcess();
   }
-  quorate::server::SurviveReloads();
+  if (argc >= 2 && argv[1] == std::string_view("serve")) {
+    quorate::server::SurviveReloads();
+  }
   return quorate::server::Main(argc, argv);
 }

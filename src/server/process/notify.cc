@@ -34,9 +34,7 @@ void NotifyManager(std::string_view state) {
 }
 
 void SurviveReloads() {
-  if (std::getenv("NOTIFY_SOCKET") != nullptr) {  // NOLINT(concurrency-mt-unsafe)
-    std::signal(SIGHUP, SIG_IGN);
-  }
+  std::signal(SIGHUP, SIG_IGN);
 }
 
 }  // namespace quorate::server

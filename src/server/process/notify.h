@@ -8,7 +8,7 @@ namespace quorate::server {
 // `state` is "READY=1" or the like. Does nothing if the server was not started by systemd.
 void NotifyManager(std::string_view state);
 
-// Under systemd, keeps the SIGHUP of `systemctl reload` from ending the process before StopSignals blocks it. A thread
+// Keeps the SIGHUP of `systemctl reload` from ending a server before StopSignals blocks it. A thread
 // that blocks the signal and waits for it still gets it.
 void SurviveReloads();
 

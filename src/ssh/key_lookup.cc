@@ -47,7 +47,7 @@ std::string AuthorizedKeyLine(const KeyLookup& lookup) {
 std::string UnavailableMessage(std::string_view reason_in_hex) {
   return fmt::format(
       "the Git server on this machine is unavailable, and cannot verify your key: {}\n"
-      "quorate: try again in a moment",
+      "quorate: try again in a moment, on a new connection if ssh shares one (ssh -O exit HOST)",
       Printable(HexDecode(reason_in_hex).value_or(""), kUnavailableReasonBytesMax));
 }
 

@@ -1,4 +1,5 @@
 # Three nodes on Kubernetes. docs/operating/containers.md creates the two secrets and initializes the cluster.
+# The Helm chart of docs/operating/kubernetes.md does that by itself, and has more options.
 # test/e2e/container.sh reads the arguments, probes and mounts line by line, so keep their layout.
 
 # One DNS name for all nodes, and one for each. Nodes must find each other before they are ready.
@@ -41,7 +42,7 @@ spec:
   replicas: 3
   # A node is ready only with a majority, so no pod may wait for another one.
   podManagementPolicy: Parallel
-  # A restarted node may report ready for 12 s before it has reached the others. A rolling update waits longer than that.
+  # Gives load balancers time to find a new pod. It also protects a rollback to a release that ignores `replicas=true`.
   minReadySeconds: 30
   selector:
     matchLabels: {app: quorate}
@@ -67,16 +68,22 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: quorate}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: quorate}
       containers:
         - name: quorate
           image: registry.example.org/quorate:0.3.0
           args:
             - serve
             - --data=/var/lib/quorate
-            - --http=0.0.0.0:7080
+            - --http=[::]:7080
             - --tls-cert=/etc/quorate/tls/tls.crt
             - --tls-key=/etc/quorate/tls/tls.key
-            - --peer=0.0.0.0:7081
+            - --peer=[::]:7081
             - --advertise=$(POD_NAME).quorate-peers:7081
             - --join=quorate-peers:7081
             - --peer-ca=/etc/quorate/peer/ca.crt
@@ -99,13 +106,16 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Kubernetes stops the next pod as soon as this one is ready, so the node must first have caught up.
           readinessProbe:
-            httpGet: {scheme: HTTPS, port: 7080, path: /readyz}
+            httpGet: {scheme: HTTPS, port: 7080, path: "/readyz?replicas=true"}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
           resources:
-            requests: {cpu: "1", memory: 1Gi}
+            requests: {cpu: "1", memory: 2Gi}
+            # The node sizes its caches and admits requests by this limit.
+            limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

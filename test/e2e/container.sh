@@ -11,7 +11,7 @@ image=$source_dir/packaging/container/Containerfile
 manifest=$source_dir/packaging/container/statefulset.yaml
 
 # instruction NAME: the arguments of an instruction of the Containerfile, one on each line.
-instruction() { sed -n "s/^$1 //p" "$image" | tr --delete '[]",' | tr ' ' '\n'; }
+instruction() { sed -n "s/^$1 //p" "$image" | sed 's/^\[//; s/\]$//' | tr --delete '",' | tr ' ' '\n'; }
 # field NAME: the value of a field of the manifest.
 field() { sed -n "s/^ *$1: //p" "$manifest"; }
 # pod_arguments POD
@@ -96,7 +96,7 @@ in_pod() { nsenter --target "$(first_of "$1")" --mount --net --pid --root --wd e
 # answers POD PROBE STATUS: sends the probe of the manifest from outside the pod. A kubelet does not verify certificates.
 answers() {
   local target
-  target=$(sed -n "/^ *$2Probe:/{n;s#.*scheme: \(.*\), port: \(.*\), path: \(.*\)}#\1://${address[$1]}:\2\3#p}" "$manifest")
+  target=$(sed -n "/^ *$2Probe:/{n;s#.*scheme: \(.*\), port: \(.*\), path: \(.*\)}#\1://${address[$1]}:\2\3#p}" "$manifest" | tr --delete '"')
   [[ $(curl --silent --insecure --max-time 5 --output /dev/null --write-out '%{http_code}' "$target") == "$3" ]]
 }
 # all_answer PROBE STATUS

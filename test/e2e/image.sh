@@ -43,6 +43,12 @@ test_expect_success 'the image creates certificates in a volume' '
   with_certificates --entrypoint cat "$image" /var/lib/quorate/localhost.crt >"$work/tls/tls.crt" &&
   with_certificates --entrypoint cat "$image" /var/lib/quorate/localhost.key >"$work/tls/tls.key" && chmod -R a+rX "$work/tls"'
 
+test_expect_success 'it has the programs and the account that the Helm chart needs, and no host key' '
+  podman run --rm --entrypoint sh "$image" -c "curl --version && test -x /usr/sbin/sshd && test -x /usr/bin/quorate-ssh &&
+    test -r /etc/ssh/sshd_config.d/quorate.conf" &&
+  same "$(podman run --rm --entrypoint id "$image" --user git)" 708 &&
+  prints_nothing podman run --rm --entrypoint find "$image" /etc/ssh -name "ssh_host_*"'
+
 test_expect_success 'one node takes a push, and repacks it with the Git of the image' '
   start_single && eventually podman exec "$name" quorate repo list && create_user "$name" && git init --quiet w && test_commit w one &&
   git -C w push --quiet "$(remote "$PORT1")" main && podman exec "$name" quorate repo gc project && has_main "$PORT1"'

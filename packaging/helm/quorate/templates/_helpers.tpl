@@ -1,0 +1,69 @@
+{{/* Leaves room for the suffixes of the chart and for those of the controllers. */}}
+{{- define "quorate.name" -}}
+{{- $derived := contains "quorate" .Release.Name | ternary .Release.Name (printf "%s-quorate" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $derived | trunc 40 | trimSuffix "-" -}}
+{{- end }}
+
+{{/* Selects all pods of the release, including those of its Jobs. */}}
+{{- define "quorate.releaseSelector" -}}
+app.kubernetes.io/name: quorate
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Selects the nodes only. */}}
+{{- define "quorate.nodeSelector" -}}
+{{ include "quorate.releaseSelector" . }}
+app.kubernetes.io/component: node
+{{- end }}
+
+{{- define "quorate.labels" -}}
+{{ include "quorate.releaseSelector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{/* Takes the root and the suffix of the name. */}}
+{{- define "quorate.metadata" -}}
+{{- $root := first . -}}
+name: {{ include "quorate.name" $root }}{{ last . }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels:
+  {{- include "quorate.labels" $root | nindent 2 }}
+{{- end }}
+
+{{- define "quorate.scheme" -}}
+{{ .Values.tls.enabled | ternary "https" "http" }}
+{{- end }}
+
+{{- define "quorate.servicePort" -}}
+{{ .Values.service.port | default (.Values.tls.enabled | ternary 443 80) }}
+{{- end }}
+
+{{- define "quorate.serviceHost" -}}
+{{ include "quorate.name" . }}.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{/* The names in a certificate from the release's own authority, as a JSON list. localhost is for `kubectl port-forward`. */}}
+{{- define "quorate.certificateNames" -}}
+{{- $name := include "quorate.name" . -}}
+{{- $host := include "quorate.serviceHost" . -}}
+{{- concat .Values.hosts (list $name (printf "%s.%s" $name .Release.Namespace) $host (printf "%s.cluster.local" $host) "localhost") | uniq | toJson -}}
+{{- end }}
+
+{{/* Secrets of cert-manager have their own names, so that it never overwrites a generated one. */}}
+{{- define "quorate.peerSecret" -}}
+{{ .Values.peer.existingSecret | default (printf "%s-peer%s" (include "quorate.name" .) (.Values.certManager.enabled | ternary "-issued" "")) }}
+{{- end }}
+
+{{- define "quorate.tlsSecret" -}}
+{{ .Values.tls.existingSecret | default (printf "%s-tls%s" (include "quorate.name" .) (.Values.certManager.enabled | ternary "-issued" "")) }}
+{{- end }}
+
+{{- define "quorate.adminSecret" -}}
+{{ .Values.admin.existingSecret | default (printf "%s-admin" (include "quorate.name" .)) }}
+{{- end }}
+
+{{- define "quorate.sshSecret" -}}
+{{ .Values.ssh.existingSecret | default (printf "%s-ssh" (include "quorate.name" .)) }}
+{{- end }}

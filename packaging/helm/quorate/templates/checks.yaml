@@ -1,0 +1,43 @@
+{{- /* Refuses combinations of values that the schema cannot express. It renders nothing. */ -}}
+{{- $name := include "quorate.name" . }}
+
+{{- if and .Values.ingress.enabled (not .Values.hosts) }}
+  {{- fail "ingress.enabled needs hosts" }}
+{{- end }}
+{{- if and .Values.certManager.issuerRef (not (and .Values.certManager.enabled .Values.hosts)) }}
+  {{- fail "certManager.issuerRef needs certManager.enabled and hosts" }}
+{{- end }}
+{{- if and .Values.metrics.serviceMonitor.enabled (not .Values.metrics.serviceMonitor.tokenSecret) }}
+  {{- fail "metrics.serviceMonitor.enabled needs metrics.serviceMonitor.tokenSecret" }}
+{{- end }}
+
+{{- $mounts := .Values.extraVolumeMounts }}
+{{- if .Values.archive.existingClaim }}
+  {{- $mounts = append $mounts (dict "mountPath" "/mnt/archive") }}
+{{- end }}
+{{- range $folder := list .Values.archive.target .Values.restore.from }}
+  {{- $mounted := false }}
+  {{- range $mounts }}
+    {{- $mounted = or $mounted (hasPrefix (printf "%s/" (clean .mountPath)) (printf "%s/" $folder)) }}
+  {{- end }}
+  {{- if and (hasPrefix "/" $folder) (not $mounted) }}
+    {{- fail (printf "the archive %s is on no shared volume: set archive.existingClaim, and use a folder below /mnt/archive" $folder) }}
+  {{- end }}
+{{- end }}
+
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if .Values.restore.from }}
+  {{- if eq (clean .Values.restore.from) (clean .Values.archive.target) }}
+    {{- fail "a restored cluster needs a new archive: archive.target must differ from restore.from" }}
+  {{- end }}
+  {{- if dig "spec" "replicas" 0 $running }}
+    {{- fail "restore.from would stop the running cluster: restore into a new release" }}
+  {{- end }}
+{{- end }}
+
+{{- /* During a rolling update, nodes with different authorities would refuse each other. */}}
+{{- range dig "spec" "template" "spec" "volumes" list $running }}
+  {{- if and (eq .name "peer") (not $.Values.peer.existingSecret) (ne .secret.secretName (include "quorate.peerSecret" $)) }}
+    {{- fail (printf "these values would replace the authority of the running nodes: set peer.existingSecret=%s" .secret.secretName) }}
+  {{- end }}
+{{- end }}

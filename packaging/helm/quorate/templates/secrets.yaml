@@ -1,0 +1,68 @@
+{{- /* Each Secret is generated once, and then copied from the cluster. Like the claims, it outlives the release. */ -}}
+{{- $name := include "quorate.name" . }}
+
+{{- /* Takes the root and the suffix of the name. */}}
+{{- define "quorate.keptSecret" }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "quorate.metadata" . | nindent 2 }}
+  annotations:
+    helm.sh/resource-policy: keep
+{{- end }}
+
+{{- if not .Values.admin.existingSecret }}
+{{- $kept := (lookup "v1" "Secret" .Release.Namespace (printf "%s-admin" $name)).data | default dict }}
+{{- include "quorate.keptSecret" (list . "-admin") }}
+data:
+  token: {{ $kept.token | default (randAlphaNum 40 | b64enc) }}
+{{- end }}
+
+{{- if not (or .Values.peer.existingSecret .Values.certManager.enabled) }}
+{{- $data := (lookup "v1" "Secret" .Release.Namespace (printf "%s-peer" $name)).data }}
+{{- if not $data }}
+  {{- /* Every certificate of this authority can act as a node, so its key is not kept. */}}
+  {{- $authority := genCA (printf "%s peers" $name) 7300 }}
+  {{- $node := genSignedCert "node" nil (list "node") 3650 $authority }}
+  {{- $data = dict "ca.crt" (b64enc $authority.Cert) "tls.crt" (b64enc $node.Cert) "tls.key" (b64enc $node.Key) }}
+{{- end }}
+{{- include "quorate.keptSecret" (list . "-peer") }}
+type: kubernetes.io/tls
+data:
+  {{- toYaml $data | nindent 2 }}
+{{- end }}
+
+{{- if and .Values.tls.enabled (not (or .Values.tls.existingSecret .Values.certManager.enabled)) }}
+{{- /* This authority is kept, so that clients go on trusting the server when `hosts` changes. No pod mounts its key. */}}
+{{- $authority := (lookup "v1" "Secret" .Release.Namespace (printf "%s-tls-ca" $name)).data }}
+{{- if not $authority }}
+  {{- $new := genCA (printf "%s HTTPS" $name) 7300 }}
+  {{- $authority = dict "tls.crt" (b64enc $new.Cert) "tls.key" (b64enc $new.Key) }}
+{{- end }}
+{{- include "quorate.keptSecret" (list . "-tls-ca") }}
+type: kubernetes.io/tls
+data:
+  {{- toYaml $authority | nindent 2 }}
+
+{{- $names := include "quorate.certificateNames" . | fromJsonArray }}
+{{- $kept := lookup "v1" "Secret" .Release.Namespace (printf "%s-tls" $name) }}
+{{- $data := $kept.data }}
+{{- if or (ne (dig "metadata" "annotations" "quorate/names" "" $kept) (join "," $names)) (ne (dig "data" "ca.crt" "" $kept) (get $authority "tls.crt")) }}
+  {{- $server := genSignedCert $name nil $names 3650 (buildCustomCert (get $authority "tls.crt") (get $authority "tls.key")) }}
+  {{- $data = dict "ca.crt" (get $authority "tls.crt") "tls.crt" (b64enc $server.Cert) "tls.key" (b64enc $server.Key) }}
+{{- end }}
+{{- include "quorate.keptSecret" (list . "-tls") }}
+    quorate/names: {{ join "," $names | quote }}
+type: kubernetes.io/tls
+data:
+  {{- toYaml $data | nindent 2 }}
+{{- end }}
+
+{{- if and .Values.ssh.enabled (not .Values.ssh.existingSecret) }}
+{{- $kept := (lookup "v1" "Secret" .Release.Namespace (printf "%s-ssh" $name)).data | default dict }}
+{{- include "quorate.keptSecret" (list . "-ssh") }}
+data:
+  {{- /* The sshd of Debian 12 cannot read the format of Helm's Ed25519 keys. */}}
+  host_key: {{ $kept.host_key | default (genPrivateKey "ecdsa" | b64enc) }}
+{{- end }}

@@ -1,0 +1,160 @@
+# docs/operating/kubernetes.md explains these values.
+
+image:
+  # Push the image of packaging/container/Containerfile to your registry, and name it here.
+  repository: registry.example.org/quorate
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# The start of the names of all resources. Empty: the release's name, with "-quorate" unless it contains that word.
+fullnameOverride: ""
+
+# The number of nodes. Remove a node from the cluster before you lower it.
+replicas: 3
+
+# The DNS names by which clients outside of Kubernetes reach the server, for the certificate and the Ingress.
+hosts: []
+
+# The server's configuration file, in TOML. Its keys override those that the chart derives from other values.
+config: ""
+
+bootstrap:
+  # Founds the cluster with a Job, at the first installation only. With a tool that runs `helm template`, switch it off afterwards.
+  enabled: true
+  # How long one attempt waits for all nodes.
+  waitSeconds: 600
+
+# The first administrator. These values apply only while the cluster has no users.
+admin:
+  user: admin
+  # A Secret with the key `token`. Empty: the chart generates one.
+  existingSecret: ""
+
+# HTTPS on the pods.
+tls:
+  # false: plain HTTP, behind an Ingress that speaks HTTPS. Nodes then also forward requests to each other in plain HTTP.
+  enabled: true
+  # A Secret with `tls.crt` and `tls.key`. Empty: the chart or cert-manager generates one.
+  existingSecret: ""
+
+# TLS between the nodes, which is always on.
+peer:
+  # A Secret with `ca.crt`, `tls.crt` and `tls.key`. Empty: the chart or cert-manager generates one.
+  existingSecret: ""
+
+certManager:
+  # Lets cert-manager issue and renew the certificates for which no Secret is named above.
+  enabled: false
+  # The issuer of the certificate for HTTPS, such as {kind: ClusterIssuer, name: letsencrypt}. Empty: an authority of this release.
+  issuerRef: {}
+
+service:
+  type: ClusterIP
+  # 0: 443 with TLS, and 80 without.
+  port: 0
+  annotations: {}
+  # Also for the Service of SSH.
+  ipFamilyPolicy: PreferDualStack
+
+ingress:
+  enabled: false
+  className: ""
+  # The Secret with the Ingress's certificate for `hosts`. Empty: the controller's default certificate.
+  tlsSecret: ""
+  # A push or a clone can be large and slow. Other controllers than ingress-nginx need their own settings for that.
+  annotations:
+    nginx.ingress.kubernetes.io/proxy-body-size: "0"
+    nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
+    nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
+    nginx.ingress.kubernetes.io/proxy-send-timeout: "3600"
+
+ssh:
+  # Serves Git over SSH through an OpenSSH sidecar.
+  enabled: false
+  # A Secret with the private host key of all pods in `host_key`. Empty: the chart generates one.
+  existingSecret: ""
+  service:
+    type: ClusterIP
+    port: 22
+    annotations: {}
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+
+zones:
+  # Spreads the pods evenly over zones, and gives each node the zone of its machine. It adds a ClusterRole that may get Nodes.
+  enabled: false
+  label: topology.kubernetes.io/zone
+
+archive:
+  # s3://BUCKET/PREFIX, or a folder below /mnt/archive with `existingClaim`. Empty: no archive.
+  target: ""
+  # The retention period, such as 30d. Empty: nothing is deleted.
+  keep: ""
+  # A claim with the access mode ReadWriteMany. All pods mount it at /mnt/archive.
+  existingClaim: ""
+  # A Secret with the archive's encryption key in `key`. Empty: no encryption.
+  keySecret: ""
+  s3:
+    endpoint: ""
+    region: ""
+    # A Secret with a file of AWS credentials in `credentials`. Empty: credentials from `extraEnv`, or the ServiceAccount's role.
+    existingSecret: ""
+
+restore:
+  # The archive to restore, which is read with the settings of `archive`. While this is set, a Job runs instead of the nodes.
+  from: ""
+  # Further options of `quorate restore`, such as ["--until=2026-12-18 17:00"].
+  extraArgs: []
+
+# These need the Prometheus Operator.
+metrics:
+  serviceMonitor:
+    enabled: false
+    # A Secret with a robot's token in `token`.
+    tokenSecret: ""
+    interval: 15s
+    # The value of the label `cluster`. Empty: NAMESPACE/NAME.
+    cluster: ""
+    # Overrides how Prometheus verifies the pods' certificate, for example with `ca` or `serverName`.
+    tlsConfig: {}
+    labels: {}
+  prometheusRule:
+    # The alerts cover all clusters that one Prometheus scrapes, so enable them in one release only.
+    enabled: false
+    labels: {}
+
+networkPolicy:
+  # Closes the peer port to all but the pods of this release.
+  enabled: false
+  # The peers of a NetworkPolicy that may use HTTP and SSH, including the Ingress controller and Prometheus. Empty: all.
+  clients: []
+
+persistence:
+  size: 100Gi
+  # Empty: the default class.
+  storageClass: ""
+
+# The node sizes its caches and admits requests by the memory limit.
+resources:
+  requests: {cpu: "1", memory: 2Gi}
+  limits: {memory: 2Gi}
+
+# "preferred" lets pods share a machine, for a trial. The loss of that machine can then stop the cluster.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+
+serviceAccount:
+  annotations: {}
+
+# For the server's container and the restore Job.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

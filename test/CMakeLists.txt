@@ -152,6 +152,11 @@ foreach(seed 2 3 4)
   add_test(NAME runbooks.large_${seed} COMMAND ${runbooks} --seed ${seed} --large)
   set_tests_properties(runbooks.large_${seed} PROPERTIES LABELS slow TIMEOUT 3600 SKIP_RETURN_CODE 77)
 endforeach()
+# Each starts a control plane of Kubernetes, whose probes would time out beside other tests.
+foreach(name validate lifecycle ipv6 restore replace)
+  add_test(NAME kubernetes.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes/run.py ${name} $<TARGET_FILE:quorate>)
+  set_tests_properties(kubernetes.${name} PROPERTIES LABELS slow TIMEOUT 1500 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
+endforeach()
 # Builds the former release the first time.
 foreach(release e5ee062 7161ae2c 0f12dd34 204431ef)
   quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)

@@ -1,0 +1,154 @@
+"""Sends the rendered chart and the plain manifest to the API server, with strict validation and restricted pod security."""
+
+import json
+import os
+import re
+import subprocess
+import tomllib
+
+from control_plane import CORE, ControlPlane, Object
+from machine import SOURCE, attempt, check, run
+from release import CHART, HOST, NAME
+
+CUSTOM_KINDS = {"cert-manager.io": ("Certificate", "Issuer"), "monitoring.coreos.com": ("ServiceMonitor", "PrometheusRule")}
+MONITORING = {"serviceMonitor": {"enabled": True, "tokenSecret": "scrape", "labels": {"a": "b"}}, "prometheusRule": {"enabled": True}}
+BUCKET = {"target": "s3://backups/new", "keep": "30d", "keySecret": "key", "s3": {"endpoint": "https://s3.example.org", "existingSecret": "s3"}}
+ON = {"enabled": True}
+
+ACCEPTED: dict[str, Object] = {
+    "defaults": {},
+    "everything": {
+        "image": {"tag": "1", "pullSecrets": ["registry"]},
+        "replicas": 5,
+        "hosts": [HOST, "code.example.org"],
+        "config": '[limits]\nmemory_bytes = 4294967296\n[timeouts]\ndrain_ms = 120000\n[[oidc]]\nissuer = "https://ci.example.org"\n',
+        "certManager": ON,
+        "service": {"type": "LoadBalancer", "port": 8443, "annotations": {"a": "b"}},
+        "ingress": ON | {"className": "nginx", "tlsSecret": "public"},
+        "ssh": ON | {"service": {"type": "NodePort", "annotations": {"a": "b"}}},
+        "zones": ON,
+        "archive": BUCKET,
+        "metrics": MONITORING,
+        "networkPolicy": ON | {"clients": [{"ipBlock": {"cidr": "2001:db8::/32"}}]},
+        "persistence": {"size": "1Ti", "storageClass": "local"},
+        "nodeSelector": {"disk": "fast"},
+        "tolerations": [{"key": "git", "operator": "Exists"}],
+        "podAnnotations": {"a": "b"},
+        "podLabels": {"a": "b"},
+        "serviceAccount": {"annotations": {"a": "b"}},
+        "extraEnv": [{"name": "SSL_CERT_FILE", "value": "/trust/ca.crt"}],
+        "extraVolumes": [{"name": "trust", "configMap": {"name": "trust"}}],
+        "extraVolumeMounts": [{"name": "trust", "mountPath": "/trust"}],
+    },
+    "plain HTTP": {"hosts": [HOST], "tls": {"enabled": False}, "ingress": ON, "metrics": MONITORING, "networkPolicy": ON},
+    "a public issuer": {"hosts": [HOST], "certManager": ON | {"issuerRef": {"kind": "ClusterIssuer", "name": "acme"}}, "metrics": MONITORING},
+    "existing Secrets": {name: {"existingSecret": name} for name in ("admin", "tls", "peer")}
+    | {"ssh": ON | {"existingSecret": "ssh"}, "bootstrap": {"enabled": False}},
+    "one machine and the longest name": {"antiAffinity": "preferred", "fullnameOverride": "n" * 40, "ssh": ON, "certManager": ON},
+    "a restore from a bucket": {"archive": BUCKET, "restore": {"from": "s3://backups/old", "extraArgs": ["--until=2026-12-18 17:00"]}},
+    "a restore from a volume": {"archive": {"existingClaim": "archive"}, "restore": {"from": "/mnt/archive/old"}},
+}
+
+# Each with a word of the expected message.
+REFUSED: list[tuple[Object, str]] = [
+    ({"replica": 3}, "replica"),
+    ({"replicas": 0}, "replicas"),
+    ({"replicas": "three"}, "replicas"),
+    ({"ssh": {"enable": True}}, "enable"),
+    ({"tls": {"enabled": "false"}}, "enabled"),
+    ({"hosts": ["https://git.example.org"]}, "hosts"),
+    ({"resources": {"limits": {"memory": None}}}, "memory"),
+    ({"persistence": {"size": "large"}}, "size"),
+    ({"archive": {"target": "backups"}}, "target"),
+    ({"archive": {"target": "/var/backups"}}, "no shared volume"),
+    ({"archive": BUCKET, "restore": {"from": "s3://backups/new/"}}, "must differ"),
+    ({"config": "[server"}, "TOML"),
+    ({"ingress": ON}, "needs hosts"),
+    ({"certManager": {"issuerRef": {"name": "acme"}}}, "certManager.enabled"),
+    ({"metrics": {"serviceMonitor": ON}}, "tokenSecret"),
+]
+
+
+def render(values: Object, *options: str) -> subprocess.CompletedProcess[str]:
+    return attempt("helm", "template", NAME, CHART, "--values=-", *options, given=json.dumps(values))
+
+
+def define_custom_kinds(api: ControlPlane) -> None:
+    if folder := os.environ.get("QUORATE_CRDS"):
+        run("kubectl", "apply", "--server-side", "--filename", folder)
+    else:
+        print("QUORATE_CRDS is not set, so the fields of Certificate, Issuer, ServiceMonitor and PrometheusRule are not checked")
+        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        for group, kinds in CUSTOM_KINDS.items():
+            for kind in kinds:
+                names = {"kind": kind, "plural": f"{kind.lower()}s"}
+                versions = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
+                spec = {"group": group, "scope": "Namespaced", "names": names, "versions": versions}
+                api.create(
+                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": f"{names['plural']}.{group}"}, "spec": spec}
+                )
+    run("kubectl", "wait", "--for=condition=Established", "customresourcedefinitions", "--all")
+
+
+def admit(api: ControlPlane, manifest: str) -> list[Object]:
+    """Returns the objects as the API server would store them. Pod security is enforced only on pods, so it sends those too."""
+    apply = ["kubectl", "apply", "--server-side", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "--output=json", "--filename=-"]
+    objects: list[Object] = json.loads(run(*apply, given=manifest))["items"]
+    for owner in objects:
+        if template := owner.get("spec", {}).get("template"):
+            claims = [claim["metadata"]["name"] for claim in owner["spec"].get("volumeClaimTemplates", [])]
+            volumes = template["spec"]["volumes"] + [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in claims]
+            api.request("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": template["spec"].get("serviceAccountName", "default")}})
+            pod = {"metadata": template["metadata"] | {"name": "pod"}, "spec": template["spec"] | {"volumes": volumes}}
+            api.call("POST", f"{CORE}/pods?dryRun=All&fieldValidation=Strict", pod)
+            for container in template["spec"].get("initContainers", []) + template["spec"]["containers"]:
+                check("memory" in container["resources"]["limits"], f"{container['name']} has no memory limit")
+    return objects
+
+
+def of_kind(objects: list[Object], kind: str) -> list[Object]:
+    return [one for one in objects if one["kind"] == kind]
+
+
+def check_selectors(objects: list[Object]) -> None:
+    selectors = [one["spec"]["selector"] for one in of_kind(objects, "Service")]
+    selectors += [one["spec"]["selector"]["matchLabels"] for kind in ("StatefulSet", "PodDisruptionBudget") for one in of_kind(objects, kind)]
+    for owner in of_kind(objects, "StatefulSet") + of_kind(objects, "Job"):
+        for selector in selectors:
+            selected = selector.items() <= owner["spec"]["template"]["metadata"]["labels"].items()
+            check(selected == (owner["kind"] == "StatefulSet"), f"{selector} is wrong about the pods of {owner['metadata']['name']}")
+
+
+def check_everything(objects: list[Object]) -> None:
+    config = tomllib.loads(of_kind(objects, "ConfigMap")[0]["data"]["quorate.toml"])
+    check(repr(config["limits"]["memory_bytes"]) == "4294967296" and config["oidc"][0]["issuer"], f"config was changed: {config}")
+    check(config["server"]["url"] == f"https://{HOST}" and config["backup"]["s3_credentials"], f"config lacks the chart's keys: {config}")
+    grace = of_kind(objects, "StatefulSet")[0]["spec"]["template"]["spec"]["terminationGracePeriodSeconds"]
+    check(grace * 1000 > config["timeouts"]["announce_stop_ms"] + 120000, f"a grace period of {grace} s is too short")
+    rules = [rule for group in of_kind(objects, "PrometheusRule")[0]["spec"]["groups"] for rule in group["rules"]]
+    shipped = (SOURCE / "packaging/monitoring/alerts.yml").read_text()
+    check([rule["alert"] for rule in rules] == re.findall(r"- alert: (\w+)", shipped), "the alerts differ from alerts.yml")
+    check("{{ $labels.instance }}" in rules[0]["annotations"]["summary"], "Helm has expanded a template of Prometheus")
+
+
+def validate(api: ControlPlane) -> None:
+    define_custom_kinds(api)
+    run("helm", "lint", "--strict", CHART)
+    version = re.findall(r"project\(quorate VERSION (\S+)", (SOURCE / "CMakeLists.txt").read_text())[0]
+    check(f"appVersion: {version}\n" in (CHART / "Chart.yaml").read_text(), f"Chart.yaml needs the appVersion {version}")
+    check_selectors(admit(api, (SOURCE / "packaging/container/statefulset.yaml").read_text()))
+    admitted = {}
+    for name, values in ACCEPTED.items():
+        done = render(values)
+        check(done.returncode == 0, f"{name}: {done.stderr}")
+        admitted[name] = admit(api, done.stdout)
+        check_selectors(admitted[name])
+        print(f"accepted: {name}, with {len(admitted[name])} objects")
+    check_everything(admitted["everything"])
+    existing = admitted["existing Secrets"]
+    check(not of_kind(existing, "Secret") + of_kind(existing, "Job"), "existing Secrets still give a Secret or a Job")
+    check("kind: Job" not in render({}, "--is-upgrade").stdout, "an upgrade has a Job")
+    for values, word in REFUSED:
+        done = render(values)
+        check(done.returncode != 0 and word in done.stderr, f"{values} is not refused for '{word}': {done.stderr}")
+    print(f"refused: {len(REFUSED)} bad sets of values")

@@ -5,6 +5,7 @@ import argparse
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -75,6 +76,7 @@ def main() -> int:
         os.environ.update(OWN_NAMESPACES="1", PYTHONUNBUFFERED="1")
         isolate(runs_pods)
     work, begun = Path(tempfile.mkdtemp(prefix="quorate-kubernetes.")), time.monotonic()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Process 1 would ignore it.
     isolate_settings(work)
     try:
         run_test(arguments, work)

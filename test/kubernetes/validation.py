@@ -46,7 +46,7 @@ ACCEPTED: dict[str, Object] = {
     | {"ssh": ON | {"existingSecret": "ssh"}, "bootstrap": {"enabled": False}},
     "one machine and the longest name": {"antiAffinity": "preferred", "fullnameOverride": "n" * 40, "ssh": ON, "certManager": ON},
     "a restore from a bucket": {"archive": BUCKET, "restore": {"from": "s3://backups/old", "extraArgs": ["--until=2026-12-18 17:00"]}},
-    "a restore from a volume": {"archive": {"existingClaim": "archive"}, "restore": {"from": "/mnt/archive/old"}},
+    "a restore from a volume": {"archive": {"existingClaim": "archive", "target": "/mnt/archive/new"}, "restore": {"from": "/mnt/archive/old"}},
 }
 
 # Each with a word of the expected message.

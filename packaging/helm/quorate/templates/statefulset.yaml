@@ -45,9 +45,19 @@ spec:
           whenUnsatisfiable: {{ .Values.zones.enabled | ternary "DoNotSchedule" "ScheduleAnyway" }}
           nodeTaintsPolicy: Honor
           labelSelector: {{ $nodes }}
-      {{- if or .Values.zones.enabled .Values.ssh.enabled }}
+      {{- $archiveOnClaim := and .Values.archive.existingClaim (hasPrefix "/mnt/archive/" .Values.archive.target) }}
+      {{- if or $archiveOnClaim .Values.zones.enabled .Values.ssh.enabled }}
       initContainers:
       {{- end }}
+        {{- if $archiveOnClaim }}
+        # The server does not create the folder of its archive.
+        - name: archive
+          {{- include "quorate.container" . | nindent 10 }}
+          command: [mkdir, --parents, --mode=700, {{ quote .Values.archive.target }}]
+          {{- include "quorate.smallResources" . | nindent 10 }}
+          volumeMounts:
+            - {name: archive, mountPath: /mnt/archive}
+        {{- end }}
         {{- if .Values.zones.enabled }}
         # Reads the zone from the labels of the machine, and writes it into a copy of the configuration.
         - name: zone

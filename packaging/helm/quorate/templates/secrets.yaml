@@ -23,8 +23,8 @@ data:
 {{- $data := (lookup "v1" "Secret" .Release.Namespace (printf "%s-peer" $name)).data }}
 {{- if not $data }}
   {{- /* Every certificate of this authority can act as a node, so its key is not kept. */}}
-  {{- $authority := genCA (printf "%s peers" $name) 7300 }}
-  {{- $node := genSignedCert "node" nil (list "node") 3650 $authority }}
+  {{- $authority := genCAWithKey (printf "%s peers" $name) 7300 (genPrivateKey "ecdsa") }}
+  {{- $node := genSignedCertWithKey "node" nil (list "node") 3650 $authority (genPrivateKey "ecdsa") }}
   {{- $data = dict "ca.crt" (b64enc $authority.Cert) "tls.crt" (b64enc $node.Cert) "tls.key" (b64enc $node.Key) }}
 {{- end }}
 {{- include "quorate.keptSecret" (list . "-peer") }}
@@ -37,7 +37,7 @@ data:
 {{- /* This authority is kept, so that clients go on trusting the server when `hosts` changes. No pod mounts its key. */}}
 {{- $authority := (lookup "v1" "Secret" .Release.Namespace (printf "%s-tls-ca" $name)).data }}
 {{- if not $authority }}
-  {{- $new := genCA (printf "%s HTTPS" $name) 7300 }}
+  {{- $new := genCAWithKey (printf "%s HTTPS" $name) 7300 (genPrivateKey "ecdsa") }}
   {{- $authority = dict "tls.crt" (b64enc $new.Cert) "tls.key" (b64enc $new.Key) }}
 {{- end }}
 {{- include "quorate.keptSecret" (list . "-tls-ca") }}
@@ -49,7 +49,8 @@ data:
 {{- $kept := lookup "v1" "Secret" .Release.Namespace (printf "%s-tls" $name) }}
 {{- $data := $kept.data }}
 {{- if or (ne (dig "metadata" "annotations" "quorate/names" "" $kept) (join "," $names)) (ne (dig "data" "ca.crt" "" $kept) (get $authority "tls.crt")) }}
-  {{- $server := genSignedCert $name nil $names 3650 (buildCustomCert (get $authority "tls.crt") (get $authority "tls.key")) }}
+  {{- $signer := buildCustomCert (get $authority "tls.crt") (get $authority "tls.key") }}
+  {{- $server := genSignedCertWithKey $name nil $names 3650 $signer (genPrivateKey "ecdsa") }}
   {{- $data = dict "ca.crt" (get $authority "tls.crt") "tls.crt" (b64enc $server.Cert) "tls.key" (b64enc $server.Key) }}
 {{- end }}
 {{- include "quorate.keptSecret" (list . "-tls") }}

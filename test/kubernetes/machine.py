@@ -41,8 +41,9 @@ def run(*command: str | Path, given: str = "", env: dict[str, str] | None = None
 
 
 def spawn(log: Path, *command: str | Path) -> subprocess.Popen[bytes]:
+    """In a session of its own, which Linux gives its own share of the processors, as it does for a container."""
     with log.open("ab") as output:
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: float = 180) -> None:

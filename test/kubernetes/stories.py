@@ -131,9 +131,14 @@ def restore(release: Release) -> None:
     output = "".join(map(release.output_of, release.pods("bootstrap")))
     check("archive" in output and not any(map(is_ready, release.pods())), f"the Job has not refused because of the archive: {output}")
 
-    step("the restore Job fills the first volume, and no node runs")
+    step("a restore Job that has failed is repeated and fills the first volume, while no node runs")
     lose_all(release)
-    release.install({"archive": archive | {"target": "/mnt/archive/second"}, "restore": {"from": archive["target"]}})
+    release.values = {"archive": archive | {"target": "/mnt/archive/second"}, "restore": {"from": "/mnt/archive/missing"}}
+    release.helm("install")
+    wait_for("the Job's failure", lambda: any(pod["status"]["phase"] == "Failed" for pod in release.pods("restore")))
+    run("kubectl", "delete", "job", f"{NAME}-restore", "--cascade=foreground")
+    release.values["restore"]["from"] = archive["target"]
+    release.helm("upgrade", "--wait", "--wait-for-jobs", "--timeout=3m")
     check(not release.pods() and not release.pods("bootstrap"), "a node or the bootstrap Job runs during the restore")
 
     step("the upgrade starts three nodes with the restored data")

@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kPendingGroupsMax = 2000;
 // A node that is connected and reports nothing for so long counts as failed. It makes its own checks when it serves.
 constexpr std::chrono::seconds kPatienceWithStarts(10);
+// The check of a suspect replica needs the answer of every voter, and one of those may have failed.
+constexpr std::chrono::minutes kPatienceWithChecks(2);
 constexpr std::chrono::milliseconds kPauseWhileWaiting(500);
 constexpr std::chrono::seconds kTroublesAskedEvery(5);
 constexpr std::chrono::seconds kLeaderlessMax(20);
@@ -162,6 +164,7 @@ Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self
     asked.push_back(partition);
   }
   Groups groups = QUORATE_TRY(deps_.survey.AskEach(witnesses, asked));
+  const bool counts_checks = deps_.env.clock.Monotonic() - begun_ < kPatienceWithChecks;
   Groups sleeping;
   for (const PartitionId partition : asked) {
     const auto group = groups.find(partition);
@@ -171,7 +174,7 @@ Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self
     const Debt debt = counts && !QUORATE_INJECTED(injected_bugs, owe_nothing)
                           ? FindDebt(group->second, self)
                           : Debt::kNone;
-    if (debt == Debt::kEntries && deps_.awaits_repair(partition)) {
+    if (debt == Debt::kEntries && deps_.awaits_repair(partition, counts_checks)) {
       continue;
     }
     const std::shared_ptr<Partition> open = deps_.registry.Find(partition);

@@ -59,7 +59,7 @@ class Arrival {
     const Takeover& takeover;
     const peer::Links& links;
     std::size_t woken_max;
-    std::function<bool(PartitionId)> awaits_repair;  // Of this node's replica.
+    std::function<bool(PartitionId, bool counts_checks)> awaits_repair;  // Scrubber::AwaitsRepair()
     // Asks this node and these others. Blocks.
     std::function<Troubles(const std::vector<NodeId>&)> ask_troubles;
   };

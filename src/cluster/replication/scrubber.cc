@@ -442,14 +442,15 @@ Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
   return report.replicas.front().found.found > 0;
 }
 
-bool Scrubber::AwaitsRepair(PartitionId partition) const {
+bool Scrubber::AwaitsRepair(PartitionId partition, bool counts_checks) const {
   const MutexLock lock(mutex_);
   const auto found = suspects_.find(deps_.records.StoredAs(partition));
   if (found == suspects_.end()) {
     return false;
   }
   const Suspect& suspect = found->second;
-  return suspect.verdict.fenced || (!suspect.verdict.serves && suspect.pause.count() == 0);
+  const bool is_unchecked = !suspect.verdict.serves && suspect.pause.count() == 0;
+  return suspect.verdict.fenced || (counts_checks && (is_unchecked || Diverts(suspect.verdict)));
 }
 
 void Scrubber::Describe(ReplicaFindings& findings) const {

@@ -87,8 +87,8 @@ class Scrubber {
   // Ends the check of Confirm() soon, and begins no other.
   void Cancel() { cancel_.request_stop(); }
 
-  // Whether the replica waits for its first check as a suspect, or for its copy.
-  bool AwaitsRepair(PartitionId partition) const;
+  // Whether the replica is fenced for a copy. With `counts_checks`, also whether a check may still decide that.
+  bool AwaitsRepair(PartitionId partition, bool counts_checks) const;
   // Sets `checked`, `damaged` and `disputed`.
   void Describe(ReplicaFindings& findings) const;
   void UpdateMetrics() const;

@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/host_port.h"
@@ -61,14 +62,17 @@ Awaitable<Status> Socket::Connect(std::string address, TlsContext tls) {
   }
   error_code failed;
   const Tcp::endpoint reached = co_await asio::async_connect(tcp_, *endpoints, Into(failed));
-  // After a failure, the next attempt begins with the next address.
-  const Tcp::endpoint& next = failed ? endpoints->at(1 % endpoints->size()) : reached;
-  Resolver::OfProcess().Prefer(target->host, next.address());
-  if (failed) {
-    co_return Failure("connect to " + address, failed);
+  Status done = failed ? Status(Failure("connect to " + address, failed)) : Ok();
+  if (done) {
+    SetOptions();
+    done = co_await StartTls(std::move(tls), asio::ssl::stream_base::client);
   }
-  SetOptions();
-  co_return co_await StartTls(std::move(tls), asio::ssl::stream_base::client);
+  // After a failure, the next attempt begins with the next address.
+  const auto tried = static_cast<std::size_t>(
+      failed ? 0 : std::ranges::find(*endpoints, reached) - endpoints->begin());
+  const Tcp::endpoint& next = endpoints->at((tried + (done ? 0 : 1)) % endpoints->size());
+  Resolver::OfProcess().Prefer(target->host, next.address());
+  co_return done;
 }
 
 Awaitable<Status> Socket::Accept(TlsContext tls) {

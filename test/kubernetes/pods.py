@@ -134,6 +134,9 @@ class Pod:
             return {name: base64.b64decode(value) for name, value in secret.get("data", {}).items()}
         if kind == "configMap":
             return {name: value.encode() for name, value in self._api.call("GET", f"{CORE}/configmaps/{source['name']}")["data"].items()}
+        if kind == "downwardAPI":
+            annotations = self._pod["metadata"]["annotations"]
+            return {item["path"]: annotations[item["fieldRef"]["fieldPath"].split("'")[1]].encode() for item in source["items"]}
         if kind == "serviceAccountToken":
             path = f"{CORE}/serviceaccounts/{self._pod['spec']['serviceAccountName']}/token"
             return {source["path"]: self._api.create(path, {"spec": {"expirationSeconds": source["expirationSeconds"]}})["status"]["token"].encode()}

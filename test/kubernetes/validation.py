@@ -120,7 +120,7 @@ def check_selectors(objects: list[Object]) -> None:
 
 
 def check_everything(objects: list[Object]) -> None:
-    config = tomllib.loads(of_kind(objects, "ConfigMap")[0]["data"]["quorate.toml"])
+    config = tomllib.loads(of_kind(objects, "StatefulSet")[0]["spec"]["template"]["metadata"]["annotations"]["quorate/config"])
     check(repr(config["limits"]["memory_bytes"]) == "4294967296" and config["oidc"][0]["issuer"], f"config was changed: {config}")
     check(config["server"]["url"] == f"https://{HOST}" and config["backup"]["s3_credentials"], f"config lacks the chart's keys: {config}")
     grace = of_kind(objects, "StatefulSet")[0]["spec"]["template"]["spec"]["terminationGracePeriodSeconds"]

@@ -20,8 +20,11 @@ spec:
       labels:
         {{- include "quorate.podLabels" (list . "node") | nindent 8 }}
       annotations:
-        # A node reads its configuration only at its start.
-        checksum/config: {{ print (include "quorate.config" .) (include "quorate.sshdConfig" .) | sha256sum | quote }}
+        # Each pod has its own configuration. In a ConfigMap, a mistake would also reach the pods that an update has not replaced.
+        quorate/config: {{ include "quorate.config" . | quote }}
+        {{- if .Values.ssh.enabled }}
+        quorate/sshd-config: {{ printf "%s\n" (include "quorate.sshdConfig" .) | quote }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -166,7 +169,12 @@ spec:
       volumes:
         {{- include "quorate.storageVolumes" . | nindent 8 }}
         - name: config
-          configMap: {name: {{ $name }}}
+          downwardAPI:
+            items:
+              - {path: quorate.toml, fieldRef: {fieldPath: "metadata.annotations['quorate/config']"}}
+              {{- if .Values.ssh.enabled }}
+              - {path: sshd_config, fieldRef: {fieldPath: "metadata.annotations['quorate/sshd-config']"}}
+              {{- end }}
         # This Secret may be deleted once the cluster has users.
         - name: admin
           secret: {secretName: {{ include "quorate.adminSecret" . | quote }}, defaultMode: 0440, optional: true}

@@ -42,7 +42,7 @@ spec:
   replicas: 3
   # A node is ready only with a majority, so no pod may wait for another one.
   podManagementPolicy: Parallel
-  # Gives load balancers time to find a new pod. It also protects a rollback to a release that ignores `replicas=true`.
+  # Gives load balancers time to find a new pod.
   minReadySeconds: 30
   selector:
     matchLabels: {app: quorate}

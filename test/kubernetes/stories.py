@@ -7,6 +7,7 @@ from control_plane import CORE, Object
 from machine import attempt, check, run, wait_for
 from machines import ZONES
 from network import DOMAIN
+from pods import now
 from release import HOST, JOBS, NAME, Clone, Release, is_ready
 
 SSH_URL = f"ssh://git@{NAME}-ssh:2222"
@@ -36,6 +37,16 @@ def secrets_of(release: Release) -> dict[str, Object]:
     return {one["metadata"]["name"]: one["data"] for one in release.api.items(f"{CORE}/secrets") if one["metadata"]["name"].startswith(NAME)}
 
 
+def check_refusal(release: Release, option: str, word: str) -> None:
+    done = release.try_helm("upgrade", f"--set={option}")
+    check(done.returncode != 0 and word in done.stderr, f"{option} is not refused: {done.stderr}")
+
+
+def report_readiness(release: Release, pod: str, ready: bool) -> None:
+    conditions = [{"type": kind, "status": str(ready), "lastTransitionTime": now()} for kind in ("Ready", "ContainersReady")]
+    release.api.call("PATCH", f"{CORE}/pods/{pod}/status", {"status": {"conditions": conditions}})
+
+
 def lifecycle(release: Release) -> None:
     step("helm install --wait gives three nodes in three zones, and an administrator")
     release.install({"ssh": {"enabled": True}, "zones": {"enabled": True}})
@@ -60,10 +71,13 @@ def lifecycle(release: Release) -> None:
     check_zones(release)
     push_both_ways(release, clone)
 
-    step("an upgrade may not replace the peers' authority, nor restore")
-    for option, word in (("certManager.enabled=true", "peer.existingSecret"), ("restore.from=s3://backups/old", "running cluster")):
-        done = release.try_helm("upgrade", f"--set={option}")
-        check(done.returncode != 0 and word in done.stderr, f"{option} is not refused: {done.stderr}")
+    step("an upgrade may not replace the peers' authority, restore, or stop two pods")
+    check_refusal(release, "certManager.enabled=true", "peer.existingSecret")
+    check_refusal(release, "restore.from=s3://backups/old", "running cluster")
+    check_refusal(release, "replicas=1", "one node at a time")
+    report_readiness(release, f"{NAME}-0", ready=False)
+    check_refusal(release, "image.tag=next", f"{NAME}-0 is not ready")
+    report_readiness(release, f"{NAME}-0", ready=True)
 
     step("a fourth pod joins, with a certificate for a new host from the same authority")
     release.upgrade({"replicas": 4, "hosts": [HOST]})

@@ -15,6 +15,9 @@ fullnameOverride: ""
 # The number of nodes. Remove a node from the cluster before you lower it.
 replicas: 3
 
+# Allows an upgrade while a pod is not ready, or one that lowers `replicas` by more than one. Either can cost the majority.
+skipUpgradeChecks: false
+
 # The DNS names by which clients outside of Kubernetes reach the server, for the certificate and the Ingress.
 hosts: []
 

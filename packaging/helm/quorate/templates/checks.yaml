@@ -35,6 +35,23 @@
   {{- end }}
 {{- end }}
 
+{{- $pods := dig "spec" "replicas" 0 $running | int }}
+{{- if and $pods (not .Values.skipUpgradeChecks) }}
+  {{- if lt (add .Values.replicas 1) $pods }}
+    {{- fail (printf "replicas would fall from %d to %d: remove one node at a time" $pods (int .Values.replicas)) }}
+  {{- end }}
+  {{- /* A rolling update stops the last pod at once, whatever the state of the others. */}}
+  {{- range $index := until (sub $pods 1 | int) }}
+    {{- $ready := false }}
+    {{- range lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) | dig "status" "conditions" list }}
+      {{- $ready = or $ready (and (eq .type "Ready") (eq .status "True")) }}
+    {{- end }}
+    {{- if not $ready }}
+      {{- fail (printf "%s-%d is not ready, and an upgrade would stop another pod: wait for it, or set skipUpgradeChecks=true" $name $index) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /* During a rolling update, nodes with different authorities would refuse each other. */}}
 {{- range dig "spec" "template" "spec" "volumes" list $running }}
   {{- if and (eq .name "peer") (not $.Values.peer.existingSecret) (ne .secret.secretName (include "quorate.peerSecret" $)) }}

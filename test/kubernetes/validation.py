@@ -62,6 +62,7 @@ REFUSED: list[tuple[Object, str]] = [
     ({"archive": {"target": "backups"}}, "target"),
     ({"archive": {"target": "/var/backups"}}, "no shared volume"),
     ({"archive": BUCKET, "restore": {"from": "s3://backups/new/"}}, "must differ"),
+    ({"fullnameOverride": "on"}, "cannot name"),
     ({"config": "[server"}, "TOML"),
     ({"ingress": ON}, "needs hosts"),
     ({"certManager": {"issuerRef": {"name": "acme"}}}, "certManager.enabled"),

@@ -1,7 +1,12 @@
 {{/* Leaves room for the suffixes of the chart and for those of the controllers. */}}
 {{- define "quorate.name" -}}
 {{- $derived := contains "quorate" .Release.Name | ternary .Release.Name (printf "%s-quorate" .Release.Name) -}}
-{{- .Values.fullnameOverride | default $derived | trunc 40 | trimSuffix "-" -}}
+{{- $name := .Values.fullnameOverride | default $derived -}}
+{{- /* YAML would read some words as booleans. */ -}}
+{{- if or (not (regexMatch "^[a-z][-a-z0-9]{0,39}$" $name)) (not (kindIs "string" (fromYaml (printf "name: %s" $name)).name)) -}}
+  {{- fail (printf "%s cannot name the Services: set fullnameOverride to at most 40 letters, digits and hyphens" $name) -}}
+{{- end -}}
+{{- $name -}}
 {{- end }}
 
 {{/* Selects all pods of the release, including those of its Jobs. */}}

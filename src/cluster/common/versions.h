@@ -1,6 +1,6 @@
 // The features that need a cluster version (cluster/meta/cluster_version.h). Code names a feature, never a number.
 //
-// A released version is closed: 2 and 3 belong to builds of 0.1, and 4 to 0.2. A new feature gets a row with a version
+// A released version is closed: 2 and 3 belong to builds of 0.1, 4 to 0.2, and 5 to 0.3. A new feature gets a row with a version
 // that is not released yet, which becomes the maximum of peer::Versions.
 #pragma once
 
@@ -25,6 +25,7 @@ inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bou
 inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of replicas in the catalog.
 inline constexpr std::uint32_t kVersionOfPrefixRules  = 5;  // Rules for all repositories below a prefix.
 inline constexpr std::uint32_t kVersionOfClientIds    = 5;  // The client id with which a user was bound to a provider.
+inline constexpr std::uint32_t kVersionOfRemoteAccess = 6;  // Further settings for calling other servers: the Authorization header of a webhook.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.

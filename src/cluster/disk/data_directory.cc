@@ -27,9 +27,10 @@ constexpr int kWithRemovals =
 constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
 constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
 constexpr int kWithFiveReplicas = 8;  // Earlier releases would remove two of them.
+constexpr int kWithRemoteAccess = 9;  // Earlier releases would drop those settings.
 constexpr std::array kKnownVersions = {
-    kWithoutIdentity,  kPlain,      kWithUsers,       kWithRemovals,
-    kWithServiceLayer, kWithQuotas, kWithFiveReplicas};
+    kWithoutIdentity,  kPlain,      kWithUsers,        kWithRemovals,
+    kWithServiceLayer, kWithQuotas, kWithFiveReplicas, kWithRemoteAccess};
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -216,6 +217,9 @@ Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
     if (!bootstrapped_ || version < kVersionOfRemovals) {
       return Ok();
     }
+  }
+  if (version >= kVersionOfRemoteAccess) {
+    return RaiseVersion(kWithRemoteAccess);
   }
   if (version >= kVersionOfFiveReplicas) {
     return RaiseVersion(kWithFiveReplicas);

@@ -25,7 +25,8 @@ async function missingPathView(asked, view) {
       later(div('results'), removalNote(place, view).catch(() => null)));
 }
 
-async function missingRepositoryView(error, {name, view, query, fragment}) {
+async function missingRepositoryView(error, address) {
+  const {name, view, query, fragment} = address;
   if (view === 'repository' && await isKnownPrefix(name)) {
     return redirect(repositoryLink(name, 'prefix'));
   }
@@ -38,7 +39,9 @@ async function missingRepositoryView(error, {name, view, query, fragment}) {
     return redirect(repositoryLink(stem, meant) + rest);
   }
   const offer = (other) => notice('Did you mean ', link(repositoryLink(other.name, view) + rest, other.name), '?');
-  const create = similar.length === 0 && mayCreate(await visit.caller, name) && creationButton('Create it', name);
+  const isLinkIntoRepository = forgeReadings(address).some((reading) => reading.rest.length > 0);
+  const create = similar.length === 0 && !isLinkIntoRepository && mayCreate(await visit.caller, name) &&
+      creationButton('Create it', name);
   return titled(
       'Not found',
       warning(error.message),

@@ -3,24 +3,26 @@
 // A place is {name, rev, path}. Its `rev` and `path` stay escaped, because they are bytes that need not be UTF-8.
 'use strict';
 
+// Anyone can write an address, and it must not add parameters to a request.
+function escapedValue(text) {
+  return text.replace(/[^\w%/.~-]+/g, encodeURIComponent).replace(/%2F/gi, '/');
+}
+
 // The place also gets `base`, for a comparison, and the decoded `options` of its view.
 function parsePlace({name, query}) {
-  // Anyone can write an address, and it must not add parameters to a request.
-  const value = (key) => (query.match(new RegExp(`(?:^|&)${key}=([^&]*)`))?.[1] ?? '')
-                             .replace(/[^\w%/.~-]+/g, encodeURIComponent)
-                             .replace(/%2F/gi, '/');
+  const value = (key) => escapedValue(query.match(new RegExp(`(?:^|&)${key}=([^&]*)`))?.[1] ?? '');
   const path = value('path').replace(/^\/+|\/+$/g, '');
   return {name, rev: value('rev') || 'HEAD', path, base: value('base'), options: new URLSearchParams(query)};
 }
 
-// Adds what every answer reports: the repository's present name, and the branch of HEAD.
-function located(place, {repository = place.name, head}) {
-  return {...place, name: repository, head, formerName: repository === place.name ? null : place.name};
+// Adds what every answer reports: the repository's present name, the branch of HEAD, and whether it is a mirror.
+function located(place, {repository = place.name, head, is_mirror: isMirror}) {
+  return {...place, name: repository, head, isMirror, formerName: repository === place.name ? null : place.name};
 }
 
 // The same for the answer that describes the repository.
-function locatedIn(place, {name, head}) {
-  return located(place, {repository: name, head: head.replace(/^ref: /, '')});
+function locatedIn(place, {name, head, is_mirror}) {
+  return located(place, {repository: name, head: head.replace(/^ref: /, ''), is_mirror});
 }
 
 function escapedPath(text) {

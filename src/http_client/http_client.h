@@ -70,8 +70,9 @@ struct Request {
 
 struct Response {
   int status = 0;
-  std::string body{};  // Cut at `body_bytes_max` unless the status is 2xx.
-  std::string etag{};  // As the server wrote it.
+  std::string body{};      // Cut at `body_bytes_max` unless the status is 2xx.
+  std::string etag{};      // As the server wrote it.
+  std::string location{};  // Where a redirect leads, as an absolute URL. It may have a password.
   std::chrono::seconds retry_after{0};
   std::optional<std::chrono::sys_seconds> date{};   // The server's clock, if it says so.
   std::optional<std::chrono::seconds> stale_age{};  // base/stale_answer.h

@@ -3,15 +3,34 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
+#include <cstddef>
 #include <memory>
+#include <utility>
+
+#include "base/percent.h"
 
 namespace quorate::http_client {
 namespace {
 
+using ParsedUrl = std::unique_ptr<CURLU, void (*)(CURLU*)>;
+
+// Null: it is no http:// or https:// URL.
+ParsedUrl ParseUrl(const std::string& url) {
+  ParsedUrl parsed(curl_url(), curl_url_cleanup);
+  if (!(url.starts_with("http://") || url.starts_with("https://")) ||
+      url.find('\0') != std::string::npos ||
+      curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) {
+    parsed.reset();
+  }
+  return parsed;
+}
+
 // Empty if the URL lacks it.
-std::string PartOf(CURLU* url, CURLUPart part) {
+std::string PartOf(CURLU* url, CURLUPart part, unsigned flags = CURLU_DEFAULT_PORT) {
   char* text = nullptr;
-  curl_url_get(url, part, &text, CURLU_DEFAULT_PORT);
+  curl_url_get(url, part, &text, flags);
   const std::unique_ptr<char, void (*)(void*)> owned(text, curl_free);
   return text == nullptr ? "" : text;
 }
@@ -19,10 +38,7 @@ std::string PartOf(CURLU* url, CURLUPart part) {
 }  // namespace
 
 Result<HostPort> EndpointOf(const std::string& url) {
-  const std::unique_ptr<CURLU, void (*)(CURLU*)> parsed(curl_url(), curl_url_cleanup);
-  if ((url.starts_with("http://") || url.starts_with("https://")) &&
-      url.find('\0') == std::string::npos &&
-      curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK) {
+  if (const ParsedUrl parsed = ParseUrl(url)) {
     Result<HostPort> endpoint = ParseHostPort(PartOf(parsed.get(), CURLUPART_HOST) + ":" +
                                               PartOf(parsed.get(), CURLUPART_PORT));
     if (endpoint) {
@@ -30,6 +46,34 @@ Result<HostPort> EndpointOf(const std::string& url) {
     }
   }
   return Error(Code::kInvalidArgument, fmt::format("'{}' is not an http:// or https:// URL", url));
+}
+
+bool HaveOneOrigin(const std::string& url, const std::string& other) {
+  const Result<HostPort> a = EndpointOf(url);
+  const Result<HostPort> b = EndpointOf(other);
+  const auto lower = [](unsigned char c) { return std::tolower(c); };
+  return a && b && url.starts_with("https:") == other.starts_with("https:") && a->port == b->port &&
+         std::ranges::equal(a->host, b->host, {}, lower, lower);
+}
+
+bool HasCredential(const std::string& url) {
+  const ParsedUrl parsed = ParseUrl(url);
+  return parsed && !(PartOf(parsed.get(), CURLUPART_USER).empty() &&
+                     PartOf(parsed.get(), CURLUPART_PASSWORD).empty());
+}
+
+std::optional<std::string> PublicUrl(const std::string& url) {
+  constexpr std::size_t kBytesMax = 1000;
+  const ParsedUrl parsed = ParseUrl(url);
+  if (!parsed) {
+    return std::nullopt;
+  }
+  for (const CURLUPart part : {CURLUPART_USER, CURLUPART_PASSWORD, CURLUPART_OPTIONS,
+                               CURLUPART_QUERY, CURLUPART_FRAGMENT}) {
+    curl_url_set(parsed.get(), part, nullptr, 0);
+  }
+  std::string shown = PercentEncode(PartOf(parsed.get(), CURLUPART_URL, 0), "%:/[]@!$&()*+,;=");
+  return shown.empty() || shown.size() > kBytesMax ? std::nullopt : std::optional(std::move(shown));
 }
 
 }  // namespace quorate::http_client

@@ -1,6 +1,7 @@
 // The parts of URLs, as HttpClient reads them. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/host_port.h"
@@ -11,5 +12,15 @@ namespace quorate::http_client {
 // Where a request to `url` goes. An IPv6 address has no brackets, and an IPv4 address has its usual form, however the
 // URL spells it. kInvalidArgument: it is no http:// or https:// URL.
 Result<HostPort> EndpointOf(const std::string& url);
+
+// Whether both have the same protocol, host and port.
+bool HaveOneOrigin(const std::string& url, const std::string& other);
+
+// Whether it has a user or a password.
+bool HasCredential(const std::string& url);
+
+// For messages: without user, password, query and fragment, and safe between a shell's single quotes. Nothing: it is
+// no http:// or https:// URL, or has more than 1,000 bytes.
+std::optional<std::string> PublicUrl(const std::string& url);
 
 }  // namespace quorate::http_client

@@ -25,5 +25,27 @@ TEST(UrlTest, RefusesWhatIsNoHttpUrl) {
   EXPECT_EQ(Endpoint(std::string("http://x\0y", 10)), "refused");
 }
 
+TEST(UrlTest, AnOriginIsProtocolHostAndPort) {
+  EXPECT_TRUE(HaveOneOrigin("https://ci.example/a", "https://u:p@CI.example:443/b?c"));
+  for (const char* other : {"http://ci.example:443/a", "https://ci.example:8443/a",
+                            "https://ci.example@other.example/a", "ci.example"}) {
+    EXPECT_FALSE(HaveOneOrigin("https://ci.example/a", other)) << other;
+  }
+}
+
+TEST(UrlTest, AUserOrAPasswordIsACredential) {
+  EXPECT_TRUE(HasCredential("https://user@ci.example/"));
+  EXPECT_TRUE(HasCredential("https://:password@ci.example/"));
+  EXPECT_FALSE(HasCredential("https://ci.example/a@b?c@d"));
+}
+
+TEST(UrlTest, APublicUrlHasNoSecretAndNoQuote) {
+  EXPECT_EQ(PublicUrl("https://u:p@ci.example/a%20b/?token=1#2"), "https://ci.example/a%20b/");
+  EXPECT_EQ(PublicUrl("http://[::1]:81/it's`x`"), "http://[::1]:81/it%27s%60x%60");
+  EXPECT_FALSE(PublicUrl(""));
+  EXPECT_FALSE(PublicUrl("ftp://ci.example/"));
+  EXPECT_FALSE(PublicUrl("http://ci.example/" + std::string(1000, 'a')));
+}
+
 }  // namespace
 }  // namespace quorate::http_client

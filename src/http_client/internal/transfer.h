@@ -155,6 +155,9 @@ class Transfer {
     curl_off_t seconds = 0;
     curl_easy_getinfo(curl_, CURLINFO_RETRY_AFTER, &seconds);
     response_.retry_after = std::chrono::seconds(seconds);
+    const char* location = nullptr;
+    curl_easy_getinfo(curl_, CURLINFO_REDIRECT_URL, &location);
+    response_.location = location == nullptr ? "" : location;
     curl_header* etag = nullptr;
     if (curl_easy_header(curl_, "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK) {
       response_.etag = etag->value;

@@ -1256,12 +1256,31 @@ paths:
                 url: {type: string}
                 scope: {$ref: '#/components/schemas/Scope'}
                 secret: {type: string}
+                authorization: {type: string, description: 'The value of the Authorization header, such as "Bearer TOKEN". Empty: none'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks/{webhook}:
     parameters: [{$ref: '#/components/parameters/webhook'}]
+    patch:
+      operationId: changeWebhook
+      tags: [hooks]
+      summary: Change a webhook, and keep its waiting events
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                url: {type: string}
+                secret: {type: string, nullable: true}
+                authorization: {type: string, nullable: true}
+                on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
+        default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeWebhook
       tags: [hooks]
@@ -2186,6 +2205,8 @@ components:
         url: {type: string}
         scope: {$ref: '#/components/schemas/Scope'}
         signed: {type: boolean}
+        has_authorization: {type: boolean}
+        warning: {type: string, description: Only in the answer to a change}
         on_refusal: {$ref: '#/components/schemas/OnRefusal'}
         created_unix: {type: integer}
         owner: {type: string, nullable: true}

@@ -22,7 +22,7 @@ namespace {
 constexpr std::size_t kStoredTokensMax =
     2 * kTokensMax;                                 // With expired ones that cannot be removed yet.
 constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
-constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of the secret.
+constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of each secret.
 constexpr std::int64_t kDaySeconds = 86'400;
 
 Key UserKey(std::string_view name) {
@@ -142,6 +142,17 @@ Status RemoveSubject(txn::Transaction& transaction, const std::string& name) {
       QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kMember), [&name](const Key& member) {
         return member.first == name || member.second == name;
       })));
+}
+
+Status CheckWebhookSize(const Webhook& webhook) {
+  if (std::max({webhook.url.size(), webhook.secret.size(), webhook.authorization.size()}) >
+      kWebhookTextBytesMax) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the URL, the secret and the Authorization header of a webhook have "
+                             "at most {} bytes each",
+                             kWebhookTextBytesMax));
+  }
+  return Ok();
 }
 
 // A later user of the same name must not look like the owner.
@@ -501,11 +512,7 @@ Status AccessChanges::RemoveKey(std::string_view user, std::string_view name) {
 
 Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) {
   const Key key{.kind = Key::Kind::kWebhook, .first = QUORATE_TRY(ParseName(name))};
-  if (std::max(webhook.url.size(), webhook.secret.size()) > kWebhookTextBytesMax) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("the URL and the secret of a webhook have at most {} bytes each",
-                             kWebhookTextBytesMax));
-  }
+  QUORATE_TRY(CheckWebhookSize(webhook));
   Webhook record = webhook;
   record.scope = QUORATE_TRY(ParseScope(webhook.scope));
   record.created_unix_micros = clock_.Now().count();
@@ -514,6 +521,24 @@ Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) 
       return Error(Code::kAlreadyExists, fmt::format("there is a webhook {} already", key.first));
     }
     return Put(transaction, key, Encode(record));
+  });
+}
+
+Status AccessChanges::ReplaceWebhook(std::string_view name, const Webhook& former,
+                                     const Webhook& changed) {
+  const Key key{.kind = Key::Kind::kWebhook, .first = QUORATE_TRY(ParseName(name))};
+  QUORATE_TRY(CheckWebhookSize(changed));
+  return Run([&](txn::Transaction& transaction) -> Status {
+    const auto value = QUORATE_TRY(transaction.FindKey(key.Encode()));
+    if (!value) {
+      return Missing("webhook", key.first);
+    }
+    const std::string stored = Encode(QUORATE_TRY(DecodeWebhook(*value)));
+    if (stored != Encode(former) && stored != Encode(changed)) {
+      return Error(Code::kConflict,
+                   fmt::format("webhook {} was changed meanwhile; try again", key.first));
+    }
+    return Put(transaction, key, Encode(changed));
   });
 }
 

@@ -100,6 +100,8 @@ class AccessChanges {
   Status RemoveKey(std::string_view user, std::string_view name);
 
   Status AddWebhook(std::string_view name, const Webhook& webhook);
+  // kConflict: the stored one is no longer `former`.
+  Status ReplaceWebhook(std::string_view name, const Webhook& former, const Webhook& changed);
   Status RemoveWebhook(std::string_view name);
 
   // `event` is one of kScriptEvents. Replaces the script that was there.

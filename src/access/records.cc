@@ -206,6 +206,7 @@ std::string Encode(const Webhook& webhook) {
   record.set_created_unix_micros(webhook.created_unix_micros);
   record.set_owner(webhook.owner);
   record.set_skips_refused(webhook.skips_refused);
+  record.set_authorization(webhook.authorization);
   return record.SerializeAsString();
 }
 
@@ -216,7 +217,8 @@ Result<Webhook> DecodeWebhook(std::string_view bytes) {
                  .scope = record.scope(),
                  .created_unix_micros = record.created_unix_micros(),
                  .owner = record.owner(),
-                 .skips_refused = record.skips_refused()};
+                 .skips_refused = record.skips_refused(),
+                 .authorization = record.authorization()};
 }
 
 std::string Encode(const Script& script) {

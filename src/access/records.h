@@ -62,7 +62,8 @@ struct Webhook {
   std::int64_t created_unix_micros = 0;
   // The user who added it, or kNoOwner. Empty: the cluster version did not allow to record that.
   std::string owner{};
-  bool skips_refused = false;  // An event that the receiver refuses is not sent again.
+  bool skips_refused = false;   // An event that the receiver refuses is not sent again.
+  std::string authorization{};  // The value of that header, a secret. Empty: none is sent.
 };
 // The webhook was added through the socket or before the first user, or its owner was deleted.
 inline constexpr std::string_view kNoOwner = "-";

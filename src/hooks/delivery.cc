@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/hmac.h"
+#include "http_client/certificate_faults.h"
 #include "http_client/local_addresses.h"
 #include "http_client/url.h"
 
@@ -32,6 +33,9 @@ std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_un
                       HexEncode(HmacSha256(delivery.secret, delivery.body)));
     headers.push_back("webhook-signature: v1," +
                       Base64Encode(HmacSha256(delivery.secret, stamped)));
+  }
+  if (!delivery.authorization.empty()) {
+    headers.push_back("Authorization: " + delivery.authorization);
   }
   return headers;
 }
@@ -55,6 +59,13 @@ Result<std::string> HostOf(const std::string& url) {
 Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts& allowed,
                                    std::int64_t now_unix, const std::atomic<bool>& stopping) {
   const std::string host = QUORATE_TRY(HostOf(delivery.url));
+  if (!delivery.authorization.empty() && !delivery.proxy.empty() &&
+      !delivery.url.starts_with("https://")) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("the proxy could read the Authorization header; give the webhook an "
+                             "https:// URL, or add {} to [webhooks] no_proxy",
+                             host));
+  }
   http_client::ClientOptions options{
       .timeout = kDeliveryTimeout, .drop_body = true, .proxy = delivery.proxy};
   if (delivery.proxy.empty() && !IsAllowed(delivery.url, allowed)) {
@@ -73,6 +84,11 @@ Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts&
                  .cancelled = [&stopping] { return stopping.load(); }});
   if (!response && response.error().code() == Code::kPermissionDenied) {
     return Error(Code::kInvalidArgument, NotAllowedMessage(host));
+  }
+  if (!response) {
+    return Error(
+        response.error().code(),
+        http_client::WithCertificateRemedy(response.error().message(), http_client::kTrustOnNodes));
   }
   return response;
 }

@@ -14,15 +14,16 @@ namespace quorate::hooks {
 
 struct Delivery {
   std::string url;
-  std::string secret;   // Empty: without signatures.
-  std::string id;       // The same in every attempt.
-  std::string body;     // JSON
-  std::string proxy{};  // Empty: the node connects by itself.
+  std::string secret;           // Empty: without signatures.
+  std::string id;               // The same in every attempt.
+  std::string body;             // JSON
+  std::string proxy{};          // Empty: the node connects by itself.
+  std::string authorization{};  // The value of that header. Empty: none.
 };
 
 // Returns the answer, whatever its status. Blocks for ten seconds at most, or until `stopping`.
 //   kUnavailable       no answer
-//   kInvalidArgument   the address may not be called
+//   kInvalidArgument   the address may not be called, or the proxy could read `authorization`
 Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts& allowed,
                                    std::int64_t now_unix, const std::atomic<bool>& stopping);
 

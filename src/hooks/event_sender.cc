@@ -3,12 +3,16 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
 #include "base/digest.h"
+#include "hooks/redirect.h"
 #include "hooks/refusal.h"
+#include "http_client/url.h"
 
 namespace quorate::hooks {
 namespace {
@@ -51,6 +55,10 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
   }
   retry_after = response.retry_after.count();
   std::string reason = fmt::format("it answered with status {}", response.status);
+  if (std::optional<std::string> url = http_client::PublicUrl(response.location)) {
+    return Error(Code::kUnavailable, std::move(reason))
+        .WithDetail(std::make_shared<RedirectDetail>(*std::move(url)));
+  }
   return Refuses(response) ? Refusal(std::move(reason))
                            : Error(Code::kUnavailable, std::move(reason));
 }
@@ -63,7 +71,8 @@ Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits,
                           .secret = event.webhook.secret,
                           .id = HexEncode(Sha256(id).view().substr(0, 16)),
                           .body = std::move(body),
-                          .proxy = event.proxy};
+                          .proxy = event.proxy,
+                          .authorization = event.webhook.authorization};
   Result<http_client::Response> response =
       send_(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
   metrics_

@@ -106,7 +106,8 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                         .skipped = {.count = record.refused(),
                                     .last = Lsn{record.last_refused()},
                                     .reason = record.last_refusal()},
-                        .failed_unix = record.failed_unix()};
+                        .failed_unix = record.failed_unix(),
+                        .redirect = record.redirect()};
   }
   return WebhookState{.delivered = QUORATE_TRY(LastChangeBefore(snapshot, repository,
                                                                 webhook.created_unix_micros, now))};
@@ -126,6 +127,7 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
   record.set_next_unix(state.next_unix);
   record.set_failed_unix(state.failed_unix);
   record.set_reason(state.reason);
+  record.set_redirect(state.redirect);
   record.set_refused(state.skipped.count);
   record.set_last_refused(state.skipped.last.value);
   record.set_last_refusal(state.skipped.reason);

@@ -36,6 +36,7 @@ struct WebhookState {
   std::string reason{};        // Why the last one failed.
   SkippedEvents skipped{};
   std::int64_t failed_unix = 0;  // When the last attempt failed.
+  std::string redirect{};        // Where the receiver has redirected it (redirect.h).
 
   // Continues at another position. This forgets the failures: a target that makes progress gets the shortest pause.
   void MoveTo(Lsn change, std::uint64_t moves = 0) {

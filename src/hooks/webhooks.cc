@@ -12,6 +12,7 @@
 #include "git/rules/held_refs.h"
 #include "hooks/delivery.h"
 #include "hooks/push_event.h"
+#include "hooks/redirect.h"
 #include "hooks/refusal.h"
 
 namespace quorate::hooks {
@@ -167,6 +168,8 @@ void Webhooks::NoteFailure(Task& task, const Error& error) {
   state.next_unix = state.failed_unix + PauseAfter(state.attempts, task.retry_after, seed);
   state.attempts += 1;
   state.reason = error.message();
+  const auto* const redirect = dynamic_cast<const RedirectDetail*>(error.detail());
+  state.redirect = redirect == nullptr ? "" : redirect->url;
   if (IsRefusal(error)) {
     state.reason += fmt::format(
         " (later events wait: `quorate webhook skip '{}' '{}'` skips this one, and `--on-refusal "

@@ -148,6 +148,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/webhooks/{webhook}/redeliver?repository={repository}", kManageWebhooks, kAtReplica, &PostRedelivery, kJson, 202},
     {"POST",   "/api/v1/webhooks/{webhook}/redeliver", kManageWebhooks, kHere, &PostRedelivery, kJson, 202},
     {"POST",   "/api/v1/webhooks/{webhook}/skip?repository={repository}", kManageWebhooks, kAtReplica, &PostSkip},
+    {"PATCH",  "/api/v1/webhooks/{webhook}", kManageWebhooks, kHere, &PatchWebhook, kJson},
     {"DELETE", "/api/v1/webhooks/{webhook}", kManageWebhooks, kHere, &DeleteWebhook},
 
     {"GET",    "/api/v1/hooks", kReadScripts, kWithoutMajority, &ListScripts},

@@ -91,6 +91,7 @@ std::map<std::string, Expectation> Expectations() {
       R"({"subject":"reader","level":"read","scope":"team/"})");
   add(Need::kAdminButNoJob, api, {"POST webhooks"},
       R"({"name":"ci","url":"https://ci.example/","scope":"team/"})");
+  add(Need::kAdminButNoJob, api, {"PATCH webhooks/{webhook}"}, R"({"secret":"new"})");
   add(Need::kAdminButNoJob, api + "webhooks/{webhook}",
       {"DELETE ", "POST /redeliver", "POST /redeliver?repository={repository}",
        "POST /skip?repository={repository}"},

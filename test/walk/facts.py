@@ -61,6 +61,7 @@ def access(case):
             yield from [kind] * len(get(case, f"/users/$id/{kind}s")[f"{kind}s"])
     for kind in ("group", "grant", "webhook", "hook"):
         yield from [kind] * len(listed(case, f"{kind}s"))
+    yield from ("webhook with a header" for webhook in listed(case, "webhooks") if webhook["has_authorization"])
 
 
 def mirrors(case):

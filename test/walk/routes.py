@@ -300,6 +300,7 @@ INTEGRATIONS = [
     write(
         f"POST {WEBHOOK}/skip{OF_REPOSITORY}", ["+skipped event"], prepare=[ADD_WEBHOOK, REDELIVER, await_failed_event], observe=[facts.deliveries]
     ),
+    access_write(f"PATCH {WEBHOOK}", ["+webhook with a header"], {"authorization": "Bearer walk"}, prepare=[ADD_WEBHOOK], **AGREES),
     access_write(f"DELETE {WEBHOOK}", ["-webhook"], prepare=[ADD_WEBHOOK]),
     server_read(f"GET {API}/hooks", "$id", prepare=[SET_HOOK]),
     server_read(f"GET {API}/hooks/{{event}}", "/bin/sh", prepare=[SET_HOOK], **HOOK),

@@ -8,19 +8,39 @@
 #include <tuple>
 #include <utility>
 
+#include "access/records.h"
+
 namespace quorate::archive {
 namespace {
 
-constexpr std::string_view kFormerServerLine = "quorate server 1";
-constexpr std::string_view kServerLine = "quorate server 2";
-// Release 0.2.0 must refuse such a file, because it would restore the repositories without their rules.
-constexpr std::string_view kServerLineWithRules = "quorate server 3";
+// The numbers in a file's first line. A release must refuse a file of which it would restore only a part.
+constexpr int kFormerServerFormat = 1;
+constexpr int kManifestFormat = 2;
+constexpr int kFormatWithRules = 3;         // Release 0.2.0 would drop them.
+constexpr int kFormatWithRemoteAccess = 4;  // Release 0.3.0 would drop what cluster version 6 adds.
 constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ManifestFileName>;
 
-bool IsKeyOfRules(std::string_view key) {
-  return key.starts_with("rules/");
+std::string ServerLine(int format) {
+  return fmt::format("quorate server {}", format);
+}
+
+bool IsKnownServerLine(const std::optional<std::string>& line) {
+  for (int format = kFormerServerFormat; format <= kFormatWithRemoteAccess; ++format) {
+    if (line == ServerLine(format)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+int FormatOfRecord(std::string_view key, std::string_view value) {
+  if (key.starts_with("webhook/")) {
+    const Result<access::Webhook> webhook = access::DecodeWebhook(value);
+    return webhook && !webhook->authorization.empty() ? kFormatWithRemoteAccess : kManifestFormat;
+  }
+  return key.starts_with("rules/") ? kFormatWithRules : kManifestFormat;
 }
 
 void AppendSetLine(std::string& text, std::string_view key, std::string_view value) {
@@ -43,14 +63,15 @@ std::string LinesOfChanges(const RecordChanges& changes) {
   return text;
 }
 
-std::string_view FirstLineOf(const ManifestFile& file) {
+std::string FirstLineOf(const ManifestFile& file) {
   if (!file.is_manifest) {
-    return kFormerServerLine;
+    return ServerLine(kFormerServerFormat);
   }
-  const auto is_of_rules = [](const auto& change) { return IsKeyOfRules(change.first); };
-  const bool has_rules =
-      (file.packed && file.packed->has_rules()) || std::ranges::any_of(file.changes, is_of_rules);
-  return has_rules ? kServerLineWithRules : kServerLine;
+  int format = std::max(kManifestFormat, file.packed ? file.packed->format() : 0);
+  for (const auto& [key, value] : file.changes) {
+    format = std::max(format, FormatOfRecord(key, value ? *value : std::string_view()));
+  }
+  return ServerLine(format);
 }
 
 // Takes a file in pieces, and holds only the keys that its caller keeps.
@@ -71,13 +92,13 @@ class ManifestParser {
     if (rest_ != end.line || (!name_.digest.empty() && name_.digest != end.digest_of_file)) {
       return Damaged(name_.path(), "its bytes have changed");
     }
-    if (first_ != kServerLine && first_ != kServerLineWithRules && first_ != kFormerServerLine) {
+    if (!IsKnownServerLine(first_)) {
       return Error(Code::kInvalidArgument, name_.path() + " was written by a newer release");
     }
     if (!is_readable_) {
       return Damaged(name_.path(), "a line cannot be read");
     }
-    file_.is_manifest = first_ != kFormerServerLine;
+    file_.is_manifest = first_ != ServerLine(kFormerServerFormat);
     return std::move(file_);
   }
 
@@ -240,7 +261,7 @@ void PackedRecords::Add(std::string_view key, std::string_view value) {
   }
   AppendSetLine(pieces_.back(), key, value);
   ++size_;
-  has_rules_ = has_rules_ || IsKeyOfRules(key);
+  format_ = std::max(format_, FormatOfRecord(key, value));
 }
 
 ServerRecords PackedRecords::Unpack() const {

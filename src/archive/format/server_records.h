@@ -48,12 +48,13 @@ class PackedRecords {
 
   const std::vector<std::string>& pieces() const { return pieces_; }
   std::size_t size() const { return size_; }
-  bool has_rules() const { return has_rules_; }
+  // The lowest number of a manifest that may have these keys, or 0 without keys.
+  int format() const { return format_; }
 
  private:
   std::vector<std::string> pieces_;  // Of whole lines.
   std::size_t size_ = 0;
-  bool has_rules_ = false;
+  int format_ = 0;
 };
 
 // The keys of nodes are none, because they belong to one cluster.

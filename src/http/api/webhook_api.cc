@@ -1,11 +1,15 @@
 #include "http/api/webhook_api.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "base/secret_text.h"
 #include "cluster/common/no_local_replica.h"
 #include "hooks/allowed_hosts.h"
+#include "hooks/redirect.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "http/common/json_request.h"
@@ -18,16 +22,55 @@ namespace {
 
 constexpr std::size_t kWaitingMax = 1000;  // More are not counted.
 
-// The secret stays on the server.
+// The secrets stay on the server.
 Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
   const bool has_owner = !webhook.owner.empty() && webhook.owner != access::kNoOwner;
   return {{"name", name},
           {"url", webhook.url},
           {"scope", webhook.scope},
           {"signed", !webhook.secret.empty()},
+          {"has_authorization", !webhook.authorization.empty()},
           {"on_refusal", webhook.skips_refused ? "skip" : "retry"},
           {"created_unix", webhook.created_unix_micros / 1'000'000},
           {"owner", has_owner ? Json(webhook.owner) : Json()}};
+}
+
+// A header cannot begin or end with a blank.
+Result<std::optional<std::string>> AuthorizationIn(const JsonRequest& json) {
+  std::optional<std::string> value = QUORATE_TRY(json.Text("authorization"));
+  if (!value || value->empty()) {
+    return value;
+  }
+  const std::string_view trimmed = TrimSecret(*value);
+  if (trimmed.empty()) {
+    return Error(Code::kInvalidArgument, "'authorization' has only blanks");
+  }
+  return std::optional(std::string(trimmed));
+}
+
+// Only null removes a secret, because an empty text may come of a variable that is not set.
+Result<std::optional<std::string>> SecretChange(const JsonRequest& json, const std::string& member,
+                                                Result<std::optional<std::string>> value) {
+  if (json.IsNull(member)) {
+    return std::optional<std::string>("");
+  }
+  if (value && *value == "") {
+    return Error(Code::kInvalidArgument, "'" + member + "' is empty; null removes the stored one");
+  }
+  return value;
+}
+
+Result<service::WebhookChange> ParseWebhookChange(std::string_view body) {
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(body, {"url", "secret", "authorization", "on_refusal"}));
+  service::WebhookChange change;
+  change.url = QUORATE_TRY(json.Text("url"));
+  change.secret = QUORATE_TRY(SecretChange(json, "secret", json.Text("secret")));
+  change.authorization = QUORATE_TRY(SecretChange(json, "authorization", AuthorizationIn(json)));
+  if (QUORATE_TRY(json.Text("on_refusal"))) {
+    change.skips_refused = QUORATE_TRY(SkipsRefused(json));
+  }
+  return change;
 }
 
 }  // namespace
@@ -57,14 +100,17 @@ Result<Json> ShowWebhookStates(Request& request) {
         view.snapshot, {.repository = view.info.id, .name = hook, .acknowledged = state.delivered},
         kWaitingMax, txn::ChangeKinds::kWithoutLfs));
     Json json = WebhookJson(hook, webhook);
+    std::string reason = state.reason;
     if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
       json["url"] = "";  // It may contain a password.
+    } else if (!state.redirect.empty()) {
+      reason += ": " + hooks::AdviseOnRedirect(hook, webhook, state.redirect);
     }
     json["delivered"] = state.delivered.value;
     json["waiting"] = waiting.size();
     json["attempts"] = state.attempts;
     json["next_unix"] = state.attempts == 0 ? Json() : Json(state.next_unix);
-    json["reason"] = state.attempts == 0 ? Json() : Json(state.reason);
+    json["reason"] = state.attempts == 0 ? Json() : Json(reason);
     json["refused"] = state.skipped.count;
     json["last_refused"] = state.skipped.count == 0 ? Json()
                                                     : Json{{"lsn", state.skipped.last.value},
@@ -75,12 +121,13 @@ Result<Json> ShowWebhookStates(Request& request) {
 }
 
 Result<Json> PostWebhook(Request& request) {
-  const auto json = QUORATE_TRY(
-      JsonRequest::Parse(request.body, {"name", "url", "secret", "scope", "on_refusal"}));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      request.body, {"name", "url", "secret", "authorization", "scope", "on_refusal"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   access::Webhook webhook;
   webhook.url = QUORATE_TRY(json.RequiredText("url"));
   webhook.secret = QUORATE_TRY(json.Text("secret")).value_or("");
+  webhook.authorization = QUORATE_TRY(AuthorizationIn(json)).value_or("");
   webhook.scope = QUORATE_TRY(json.RequiredText("scope"));
   webhook.skips_refused = QUORATE_TRY(SkipsRefused(json));
   QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
@@ -91,6 +138,18 @@ Result<Json> PostWebhook(Request& request) {
   if (of_scope || of_url) {
     answer["warning"] =
         of_scope.value_or("") + (of_scope && of_url ? "\n" : "") + of_url.value_or("");
+  }
+  return answer;
+}
+
+Result<Json> PatchWebhook(Request& request) {
+  const std::string& name = request.arguments[0];
+  const service::WebhookChange change = QUORATE_TRY(ParseWebhookChange(request.body));
+  const access::Webhook webhook =
+      QUORATE_TRY(service::ChangeWebhook(request.services, request.context, name, change));
+  Json answer = WebhookJson(QUORATE_TRY(access::ParseName(name)), webhook);
+  if (const auto warning = hooks::WarningFor(webhook.url, request.services.options.webhook_hosts)) {
+    answer["warning"] = *warning;
   }
   return answer;
 }

@@ -9,6 +9,7 @@ namespace quorate::http {
 Result<Json> ListWebhooks(Request& request);
 Result<Json> ShowWebhookStates(Request& request);
 Result<Json> PostWebhook(Request& request);
+Result<Json> PatchWebhook(Request& request);
 Result<Json> DeleteWebhook(Request& request);
 Result<Json> PostRedelivery(Request& request);
 

@@ -9,6 +9,7 @@
 #include "env/wait.h"
 #include "git/rules/held_refs.h"
 #include "hooks/allowed_hosts.h"
+#include "hooks/authorization.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "service/commands/change_access.h"
@@ -67,25 +68,42 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
                .state = std::move(state)};
 }
 
-}  // namespace
-
-Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
-                  access::Webhook webhook) {
+// Validates the webhook, and raises the cluster version as far as it needs. Returns the action that storing it is.
+Result<Action> AdmitWebhook(const Services& services, const RequestContext& context,
+                            const access::Webhook& webhook) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
-  webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
+  QUORATE_TRY(hooks::CheckAuthorization(webhook));
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const Action action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost;
   if (Status may = is_allowed ? Ok() : Authorize(node.access(), context, action); !may) {
     return std::move(may).error().Wrap("the host is not in [webhooks] allow");
   }
-  if (webhook.skips_refused) {
+  if (webhook.skips_refused || !webhook.authorization.empty()) {
     QUORATE_TRY(Authorize(node.access(), context, action, webhook.scope));
-    QUORATE_TRY(node.RequireVersion(cluster::kVersionOfServiceLayer));
+    QUORATE_TRY(node.RequireVersion(webhook.authorization.empty()
+                                        ? cluster::kVersionOfServiceLayer
+                                        : cluster::kVersionOfRemoteAccess));
   }
+  return action;
+}
+
+void TakeOwnership(const cluster::Node& node, const RequestContext& context,
+                   access::Webhook& webhook) {
   if (node.version_in_use() >= cluster::kVersionOfServiceLayer) {
     webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
   }
+}
+
+}  // namespace
+
+Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
+                  access::Webhook webhook) {
+  cluster::Node& node = services.deps.node;
+  webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
+  QUORATE_TRY(access::ParseName(name));  // Before the cluster version rises.
+  const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
+  TakeOwnership(node, context, webhook);
   const AccessChange change{.action = action,
                             .scope = webhook.scope,
                             .what = fmt::format("add webhook {} for {}", name, webhook.scope)};
@@ -95,6 +113,38 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
         return changes.AddWebhook(name, webhook);
       }));
   return Ok();
+}
+
+Result<access::Webhook> ChangeWebhook(const Services& services, const RequestContext& context,
+                                      const std::string& name, const WebhookChange& change) {
+  const cluster::Node& node = services.deps.node;
+  const hooks::Target target = QUORATE_TRY(FindManaged(services, context, name));
+  if (target.script) {
+    return Error(Code::kInvalidArgument, name + " is a script, which `quorate hook set` changes");
+  }
+  const access::Webhook& former = target.webhook;
+  access::Webhook webhook = former;
+  webhook.url = change.url.value_or(former.url);
+  webhook.secret = change.secret.value_or(former.secret);
+  webhook.authorization = change.authorization.value_or(former.authorization);
+  webhook.skips_refused = change.skips_refused.value_or(former.skips_refused);
+  if (!change.authorization) {
+    QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
+    const bool is_administrator =
+        Authorize(node.access(), context, Action::kCallAnyHost).has_value();
+    QUORATE_TRY(hooks::CheckAuthorizationMayMove(former, webhook.url, is_administrator));
+  }
+  const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
+  if (webhook.url != former.url) {
+    TakeOwnership(node, context, webhook);  // The owner decides whether it may use the proxy.
+  }
+  QUORATE_TRY(
+      ChangeAccess(services, context,
+                   {.action = action, .scope = webhook.scope, .what = "change webhook " + name},
+                   [&](access::AccessChanges& changes) {
+                     return changes.ReplaceWebhook(name, former, webhook);
+                   }));
+  return webhook;
 }
 
 Status RemoveWebhook(const Services& services, const RequestContext& context,

@@ -1,8 +1,9 @@
-// Adds and removes webhooks, and has their events delivered again. The administrators of a scope
+// Adds, changes and removes webhooks, and has their events delivered again. The administrators of a scope
 // manage its webhooks. All calls block.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "access/records.h"
@@ -15,6 +16,17 @@ namespace quorate::service {
 // Only administrators of the whole server may have it call a host that `[webhooks] allow` lacks.
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook);
+
+// An absent member stays as it is. An empty `secret` or `authorization` removes the stored one.
+struct WebhookChange {
+  std::optional<std::string> url{};
+  std::optional<std::string> secret{};
+  std::optional<std::string> authorization{};
+  std::optional<bool> skips_refused{};
+};
+// The webhook keeps its position in every repository. The caller needs the right to add the result, which it returns.
+Result<access::Webhook> ChangeWebhook(const Services& services, const RequestContext& context,
+                                      const std::string& name, const WebhookChange& change);
 
 Status RemoveWebhook(const Services& services, const RequestContext& context,
                      const std::string& name);

@@ -88,8 +88,7 @@ Result<Action> AdmitWebhook(const Services& services, const RequestContext& cont
   return action;
 }
 
-void TakeOwnership(const cluster::Node& node, const RequestContext& context,
-                   access::Webhook& webhook) {
+void TakeOwnership(cluster::Node& node, const RequestContext& context, access::Webhook& webhook) {
   if (node.version_in_use() >= cluster::kVersionOfServiceLayer) {
     webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
   }
@@ -117,7 +116,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
 
 Result<access::Webhook> ChangeWebhook(const Services& services, const RequestContext& context,
                                       const std::string& name, const WebhookChange& change) {
-  const cluster::Node& node = services.deps.node;
+  cluster::Node& node = services.deps.node;
   const hooks::Target target = QUORATE_TRY(FindManaged(services, context, name));
   if (target.script) {
     return Error(Code::kInvalidArgument, name + " is a script, which `quorate hook set` changes");

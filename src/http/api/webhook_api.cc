@@ -60,7 +60,7 @@ Result<std::optional<std::string>> SecretChange(const JsonRequest& json, const s
   return value;
 }
 
-Result<service::WebhookChange> ParseWebhookChange(std::string_view body) {
+Result<service::WebhookChange> ParseWebhookChange(const std::string& body) {
   const auto json =
       QUORATE_TRY(JsonRequest::Parse(body, {"url", "secret", "authorization", "on_refusal"}));
   service::WebhookChange change;

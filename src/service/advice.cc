@@ -4,29 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 #include <optional>
 #include <vector>
 
 #include "access/own_rights.h"
+#include "base/shell_word.h"
 
 namespace quorate::service {
 namespace {
-
-// A repository's name may have characters that a shell would execute.
-std::string ShellWord(std::string_view text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
-  };
-  if (std::ranges::all_of(text, is_plain)) {
-    return std::string(text);
-  }
-  std::string word = "'";
-  for (const char c : text) {
-    word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  }
-  return word + "'";
-}
 
 std::string LevelOption(access::Level level) {
   return level == access::Level::kAdmin ? "" : fmt::format(" --level {}", access::LevelName(level));

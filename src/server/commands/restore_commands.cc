@@ -14,6 +14,7 @@
 
 #include "archive/restore/check_files.h"
 #include "archive/restore/server_restore.h"
+#include "base/shell_word.h"
 #include "cli/common/terminal.h"
 #include "server/data/local_node.h"
 #include "server/data/restore_mark.h"
@@ -117,20 +118,6 @@ void PrintAgeOfManifest(const archive::ManifestFileName& manifest) {
                                                 : fmt::format("{} hours", seconds / kHour);
   cli::Print("the manifest is of {} UTC, {} old{}\n", MomentText(manifest.unix_micros), age,
              seconds < 2 * kHour ? "" : "; a running server writes one each hour");
-}
-
-// As a shell takes it for one word.
-std::string ShellWord(const std::string& text) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+:@%";
-  if (!text.empty() && text.find_first_not_of(kPlain) == std::string::npos) {
-    return text;
-  }
-  std::string word = "'";
-  for (const char c : text) {
-    word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  }
-  return word + "'";
 }
 
 Status FailIfIncomplete(const Totals& totals, const archive::ServerState& server) {

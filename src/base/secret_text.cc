@@ -1,9 +1,12 @@
 #include "base/secret_text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <optional>
 
+#include "base/bytes.h"
 #include "base/to_utf8.h"
 #include "base/utf8.h"
 
@@ -100,6 +103,25 @@ std::string KeyFileText(std::string_view file) {
     }
   }
   return plain;
+}
+
+std::optional<std::string> RemoveArmour(std::string_view text, std::string_view label) {
+  const std::string first = fmt::format("-----BEGIN {}-----", label);
+  const std::size_t begin = text.find(first);
+  const std::size_t end = text.find(fmt::format("\n-----END {}-----", label), begin);
+  if (end == std::string_view::npos) {
+    return std::nullopt;
+  }
+  std::string base64;
+  for (std::string_view lines = text.substr(begin + first.size(), end - begin - first.size());
+       !lines.empty();) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(std::min(lines.size(), line.size() + 1));
+    if (!line.starts_with('=') && line.find(':') == std::string_view::npos) {
+      base64 += line.substr(0, line.find_first_of("\r= "));
+    }
+  }
+  return Base64Decode(base64);
 }
 
 }  // namespace quorate

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,5 +22,8 @@ std::vector<std::string> SecretLines(std::string_view file, Blanks blanks = Blan
 
 // For PEM and the other formats of keys: returns UTF-8 with line feeds and ordinary spaces. A binary file stays as it is.
 std::string KeyFileText(std::string_view file);
+
+// The bytes between "-----BEGIN LABEL-----" and "-----END LABEL-----", without OpenPGP's headers and checksum.
+std::optional<std::string> RemoveArmour(std::string_view text, std::string_view label);
 
 }  // namespace quorate

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/secret_text.h"
 #include "gitlab/signing/signing_key.h"
 #include "query/common/repo.h"
 

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -41,8 +40,5 @@ Result<std::shared_ptr<const SigningKey>> LoadOpenPgpKey(std::string_view file,
 Result<std::shared_ptr<const SigningKey>> LoadSigningKey(std::string_view file,
                                                          env::ChildLauncher& children,
                                                          const std::string& path_variable);
-
-// The bytes between "-----BEGIN LABEL-----" and "-----END LABEL-----", without OpenPGP's headers and checksum.
-std::optional<std::string> RemoveArmour(std::string_view text, std::string_view label);
 
 }  // namespace quorate::gitlab

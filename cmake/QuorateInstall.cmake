@@ -91,7 +91,7 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_NAME quorate)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SECTION vcs)
 set(CPACK_DEBIAN_SERVER_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "git (>= 1:2.39), bzip2, tzdata, ca-certificates, procps, systemd | systemd-sysusers | adduser")
-set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS "git-filter-repo, openssh-client, sqop")
+set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS "git-filter-repo, libnss-wrapper, openssh-client, sqop")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA
   "${packaging}/debian/conffiles;${packaging}/debian/postinst;${packaging}/debian/prerm;${packaging}/debian/postrm")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -10,6 +10,7 @@ quorate_module(env
     file_system.h
     logger.h
     metrics.h
+    posix/accounts.h
     posix/child.h
     posix/child_limits.h
     posix/clock.h
@@ -33,6 +34,7 @@ quorate_module(env
     wait.h
     wall_clock.h
   SOURCES
+    posix/accounts.cc
     posix/child.cc
     posix/child_limits.cc
     posix/clock.cc

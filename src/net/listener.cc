@@ -1,7 +1,6 @@
 #include "net/listener.h"
 
 #include <fmt/format.h>
-#include <pwd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -19,6 +18,7 @@
 
 #include "base/host_port.h"
 #include "base/mutex.h"
+#include "env/posix/accounts.h"
 #include "env/thread.h"
 #include "net/context_life.h"
 #include "peer/listen.h"
@@ -48,11 +48,7 @@ Peer PeerAt(const asio::ip::tcp::endpoint& remote) {
 }  // namespace
 
 std::string NameOfAccount(uid_t uid) {
-  std::array<char, 4096> buffer{};
-  passwd entry{};
-  passwd* found = nullptr;
-  const int failed = ::getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
-  return failed == 0 && found != nullptr ? std::string(found->pw_name) : fmt::format("uid-{}", uid);
+  return env::FindAccount(uid).value_or(fmt::format("uid-{}", uid));
 }
 
 class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {

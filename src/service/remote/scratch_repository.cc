@@ -1,6 +1,7 @@
 #include "service/remote/scratch_repository.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -14,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/posix/accounts.h"
 #include "git/command.h"
 #include "git/complaints.h"
 #include "git/view.h"
@@ -94,7 +96,21 @@ Result<std::unique_ptr<ScratchRepository>> ScratchRepository::Open(Worker& worke
   if (remote != nullptr && !remote->known_hosts.empty()) {
     QUORATE_TRY(scratch->WriteFile(kKnownHostsFile, remote->known_hosts));
   }
+  if (scratch->access_.scheme == "ssh" && !env::FindAccount(::getuid())) {
+    QUORATE_TRY(scratch->LendAccount());
+  }
   return scratch;
+}
+
+// `ssh` does not start under a user id without an account, as containers often have. nss_wrapper answers from these files.
+Status ScratchRepository::LendAccount() {
+  QUORATE_TRY(WriteFile(
+      "passwd", fmt::format("quorate:x:{}:{}::/nonexistent:/bin/sh\n", ::getuid(), ::getgid())));
+  QUORATE_TRY(WriteFile("group", fmt::format("quorate:x:{}:\n", ::getgid())));
+  access_.environment.insert(access_.environment.end(), {"LD_PRELOAD=libnss_wrapper.so",
+                                                         "NSS_WRAPPER_PASSWD=" + PathOf("passwd"),
+                                                         "NSS_WRAPPER_GROUP=" + PathOf("group")});
+  return Ok();
 }
 
 std::string ScratchRepository::PathOf(std::string_view name) const {

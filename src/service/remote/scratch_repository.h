@@ -75,13 +75,14 @@ class ScratchRepository {
   static Error FailureOf(const Job& job, const query::GitOutcome& outcome);
 
  private:
+  Status LendAccount();
   std::vector<std::string> EnvironmentOf(const Job& job) const;
   Status CheckMayContinue() const;
   void ExamineLenders(const Job& job, const query::GitOutcome& failure) const;
 
   Worker& worker_;
   const ScratchOptions options_;
-  const RemoteAccess access_;
+  RemoteAccess access_;
   const Admission::Grant permit_;
   const std::string folder_;
   const std::chrono::nanoseconds began_;

@@ -1,6 +1,7 @@
 #include "service/remote/remote.h"
 
 #include <fmt/format.h>
+#include <strings.h>
 
 #include <algorithm>
 #include <cctype>
@@ -14,29 +15,38 @@
 #include "base/bytes.h"
 #include "base/network_range.h"
 #include "base/percent.h"
+#include "git/object/parsed_object.h"
 
 namespace quorate::service {
 namespace {
 
 constexpr std::uint16_t kSshPort = 22;
 
+std::string Bracketed(std::string_view host) {
+  return host.find(':') == std::string_view::npos ? std::string(host) : fmt::format("[{}]", host);
+}
+
 struct UrlParts {
   std::string scheme{};  // Empty for HOST:PATH.
   std::string_view user_info{};
-  std::string_view host{};  // An IPv6 address has its brackets.
+  std::string_view host{};  // Without brackets.
   std::optional<std::uint16_t> port{};
   std::string_view path{};  // With the character that separates it from the host.
 
+  bool is_ssh() const { return scheme.empty() || scheme == "ssh"; }
   HostPort Endpoint() const {
     const std::uint16_t usual = scheme == "http"    ? 80
                                 : scheme == "https" ? 443
                                 : scheme == "git"   ? 9418
                                                     : kSshPort;
-    return {.host = std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host),
-            .port = port.value_or(usual)};
+    return {.host = std::string(host), .port = port.value_or(usual)};
   }
   std::string HostAndPort(std::string_view name) const {
-    return port ? fmt::format("{}:{}", name, *port) : std::string(name);
+    if (!port) {
+      return Bracketed(name);
+    }
+    return scheme.empty() ? fmt::format("[{}:{}]", name, *port)
+                          : fmt::format("{}:{}", Bracketed(name), *port);
   }
 };
 
@@ -60,50 +70,69 @@ bool IsPlainWord(std::string_view text) {
   });
 }
 
-bool IsHostName(std::string_view host) {
-  return host.starts_with('[') && host.ends_with(']') ? IsIpAddress(host.substr(1, host.size() - 2))
-                                                      : IsPlainWord(host);
+// Takes "", ":" and ":PORT".
+bool ParsePort(std::string_view text, UrlParts& parts) {
+  if (text.empty() || text == ":") {
+    return true;
+  }
+  const char* const end = text.data() + text.size();
+  return text.starts_with(':') &&
+         std::from_chars(text.data() + 1, end, parts.port.emplace()).ptr == end && parts.port != 0;
 }
 
-// Takes "USER_INFO@HOST" from the front of `rest`. The user's part ends before `limit`.
-void TakeUserAndHost(std::string_view& rest, std::size_t limit, UrlParts& parts) {
-  if (const std::size_t at = rest.substr(0, limit).rfind('@'); at != std::string_view::npos) {
-    parts.user_info = rest.substr(0, at);
-    rest.remove_prefix(at + 1);
+// Takes [USER_INFO@]HOST[:PORT]. For SSH, Git also allows brackets around the user and the port, and IPv6 without them.
+bool ParseAuthority(std::string_view text, UrlParts& parts) {
+  const auto take_bracket = [&text] { return git::TakePrefix(text, "["); };
+  bool has_brackets = parts.is_ssh() && take_bracket();
+  if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
+    parts.user_info = text.substr(0, at);
+    text.remove_prefix(at + 1);
   }
-  parts.host =
-      rest.substr(0, rest.starts_with('[') ? rest.find(']') + 1 : rest.find_first_of(":/"));
-  rest.remove_prefix(parts.host.size());
+  has_brackets = has_brackets || take_bracket();
+  const std::size_t close = text.find(']');
+  if (has_brackets != (close != std::string_view::npos)) {
+    return false;
+  }
+  const std::string_view inner = text.substr(0, close);
+  const std::string_view after = has_brackets ? text.substr(close + 1) : "";
+  if ((has_brackets || parts.is_ssh()) && IsIpAddress(inner)) {
+    parts.host = inner;
+    return ParsePort(after, parts);
+  }
+  parts.host = inner.substr(0, inner.find(':'));
+  const std::string_view port = inner.substr(parts.host.size());
+  return IsPlainWord(parts.host) && (parts.is_ssh() || !has_brackets) &&
+         (port.empty() || after.empty()) && ParsePort(port.empty() ? after : port, parts);
+}
+
+// Of HOST:PATH. A colon within brackets belongs to the host.
+std::size_t FindColonAfterHost(std::string_view url) {
+  const std::size_t first = url.find_first_of("[:");
+  return first != std::string_view::npos && url[first] == '[' ? url.find(':', url.find(']'))
+                                                              : first;
 }
 
 Result<UrlParts> SplitUrl(std::string_view rest) {
   UrlParts parts;
   const std::size_t mark = rest.find("://");
-  if (mark != std::string_view::npos) {
+  const bool has_scheme = mark != std::string_view::npos;
+  if (has_scheme) {
     for (const char c : rest.substr(0, mark)) {
       parts.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     }
+    parts.scheme = parts.scheme == "git+ssh" || parts.scheme == "ssh+git" ? "ssh" : parts.scheme;
     rest.remove_prefix(mark + 3);
   }
-  TakeUserAndHost(rest, rest.find(mark != std::string_view::npos ? '/' : ':'), parts);
-  if (mark != std::string_view::npos && rest.starts_with(':')) {
-    const char* const end =
-        std::from_chars(rest.data() + 1, rest.data() + rest.size(), parts.port.emplace()).ptr;
-    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
-  }
-  parts.path = rest;
+  const std::string_view authority =
+      rest.substr(0, has_scheme ? rest.find('/') : FindColonAfterHost(rest));
+  parts.path = rest.substr(authority.size());
   // NAME::ADDRESS would start a helper program.
-  const bool has_path = mark == std::string_view::npos
-                            ? rest.starts_with(':') && !rest.starts_with("::")
-                            : !parts.scheme.empty() && (rest.empty() || rest.starts_with('/'));
-  if (!has_path || !IsHostName(parts.host) || parts.port == 0 || HasControlByte(rest)) {
+  const bool is_remote = has_scheme ? !parts.scheme.empty()
+                                    : parts.path.starts_with(':') && !parts.path.starts_with("::");
+  if (!is_remote || !ParseAuthority(authority, parts) || HasControlByte(parts.path)) {
     return BadRemote("URL is malformed, or is not one of http, https, git and ssh");
   }
   return parts;
-}
-
-std::string Bracketed(const std::string& address) {
-  return address.find(':') == std::string::npos ? address : "[" + address + "]";
 }
 
 RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
@@ -139,8 +168,8 @@ RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
 }
 
 RemoteAccess OverGit(const Remote& remote, const UrlParts& parts) {
-  const std::string host = remote.resolved_address.empty() ? std::string(parts.host)
-                                                           : Bracketed(remote.resolved_address);
+  const std::string_view host =
+      remote.resolved_address.empty() ? parts.host : remote.resolved_address;
   return {.url = fmt::format("git://{}{}", parts.HostAndPort(host), parts.path),
           .environment = {"GIT_OVERRIDE_VIRTUAL_HOST=" + parts.HostAndPort(parts.host)}};
 }
@@ -151,11 +180,28 @@ std::string HostKeyName(const UrlParts& parts) {
   return port == kSshPort ? name : fmt::format("[{}]:{}", name, port);
 }
 
+// Directory services have names such as ann@example.org and CORP\ann. Neither Git nor `ssh` finds a host or an option in one.
+bool IsSshUser(std::string_view name) {
+  return !name.starts_with('-') && std::ranges::all_of(name, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c >= 0x80 ||
+           std::string_view("._-+@\\$=,~").find(static_cast<char>(c)) != std::string_view::npos;
+  });
+}
+
 // It offers only the given key, and never one of the node's own account.
 Result<RemoteAccess> OverSsh(const Remote& remote, const UrlParts& parts) {
   const std::string_view user = parts.user_info.substr(0, parts.user_info.find(':'));
-  if (!user.empty() && !IsPlainWord(user)) {
+  // Git decodes a URL before it splits it, but leaves HOST:PATH as it is.
+  const auto decoded = [&parts](std::string_view text) {
+    return parts.scheme.empty() ? std::string(text) : PercentDecodeLeniently(text);
+  };
+  if (!IsSshUser(decoded(user))) {
     return BadRemote("URL has a malformed user");
+  }
+  const std::string path = decoded(parts.path.substr(parts.scheme.empty() ? 1 : 0));
+  // Git takes what follows "@[" for the host, wherever it stands.
+  if (HasControlByte(path) || path.find("@[") != std::string::npos) {
+    return BadRemote("URL has a control character or @[ in its path");
   }
   std::string command = fmt::format(
       "ssh -F /dev/null -oBatchMode=yes -oLogLevel=ERROR -oStrictHostKeyChecking=yes "
@@ -173,7 +219,9 @@ Result<RemoteAccess> OverSsh(const Remote& remote, const UrlParts& parts) {
       .url = fmt::format("{}{}{}{}{}", parts.scheme.empty() ? "" : "ssh://", user,
                          user.empty() ? "" : "@", parts.HostAndPort(parts.host), parts.path),
       .environment = {"GIT_SSH_COMMAND=" + command, "GIT_SSH_VARIANT=ssh"},
-      .ssh_command = command};
+      .path = path,
+      .ssh_command = command,
+      .ssh_user = decoded(user)};
 }
 
 Result<RemoteAccess> OverItsProtocol(const Remote& remote, const UrlParts& parts) {
@@ -189,7 +237,7 @@ Result<RemoteAccess> OverItsProtocol(const Remote& remote, const UrlParts& parts
   if (parts.scheme == "git") {
     return OverGit(remote, parts);
   }
-  if (parts.scheme == "ssh" || parts.scheme.empty()) {
+  if (parts.is_ssh()) {
     return OverSsh(remote, parts);
   }
   return BadRemote("URL is not one of http, https, git and ssh");
@@ -203,8 +251,15 @@ Result<RemoteAccess> AccessOf(const Remote& remote) {
   access.scheme = parts.scheme.empty() ? "ssh" : parts.scheme;
   access.endpoint = parts.Endpoint();
   access.user_info = parts.user_info;
-  access.path = parts.path.substr(parts.scheme.empty() ? 1 : 0);
+  if (!parts.is_ssh()) {
+    access.path = parts.path;
+  }
   return access;
+}
+
+bool IsSameServer(const RemoteAccess& a, const RemoteAccess& b) {
+  return a.scheme == b.scheme && a.endpoint.port == b.endpoint.port &&
+         ::strcasecmp(a.endpoint.host.c_str(), b.endpoint.host.c_str()) == 0;
 }
 
 void Conceal(std::string& text, std::string_view secret, std::string_view shown) {

@@ -12,7 +12,7 @@
 namespace quorate::service {
 
 struct Remote {
-  // http://, https://, git://, ssh:// or [USER@]HOST:PATH. For HTTP it may contain USER:PASSWORD.
+  // http://, https://, git:// or any of Git's spellings for SSH. For HTTP it may contain USER:PASSWORD.
   std::string url;
   std::string authorization{};  // The value of that HTTP header. A user in `url` takes its place.
   std::string resolved_address{};  // The IP address to use for the host. Empty: ask DNS.
@@ -36,13 +36,17 @@ struct RemoteAccess {
   // For other programs than Git.
   std::string scheme{};  // "http", "https", "git" or "ssh".
   HostPort endpoint{};
-  std::string user_info{};  // As the URL had it.
-  std::string path{};
+  std::string user_info{};    // As the URL had it.
+  std::string path{};         // For SSH without percent-encoding, like the user.
   std::string ssh_command{};  // For a shell, without port and host.
+  std::string ssh_user{};
 };
 
 // kInvalidArgument: a field is malformed, or the URL has another protocol. The message quotes no field.
 Result<RemoteAccess> AccessOf(const Remote& remote);
+
+// Compares the protocol, the host and the port.
+bool IsSameServer(const RemoteAccess& a, const RemoteAccess& b);
 
 // Replaces each occurrence of `secret`.
 void Conceal(std::string& text, std::string_view secret, std::string_view shown);

@@ -34,6 +34,19 @@ bool Complains(std::string_view errors, Complaint complaint) {
     case Complaint::
         kNeedsCredential:  // Without a credential, Git only says that it cannot ask for one.
       return has("fatal: could not read Username") || has("fatal: Authentication failed");
+    case Complaint::kRedirected:
+      return has("The requested URL returned error: 30") || has("RPC failed; HTTP 30");
+    case Complaint::kCertificateRefused:  // The words depend on libcurl and its TLS library.
+      return has("fatal: unable to access") &&
+             (has("certificate") || has("server verification failed"));
+    case Complaint::kHostKeyRefused:
+      return has("Host key verification failed");
+    case Complaint::kOwnKeyRefused:
+      return has("Permission denied (") && has("publickey");
+    case Complaint::kNoAccount:
+      return has("No user exists for uid");
+    case Complaint::kSshMissing:
+      return has("ssh: not found") || has("ssh: command not found");
     case Complaint::kMergeOverwrites:
       return has("would be overwritten by merge");
     case Complaint::kFilterRepoMissing:

@@ -16,10 +16,16 @@ enum class Complaint : std::uint8_t {
   kObjectTooLarge,  // For GIT_ALLOC_LIMIT.
   kObjectRepeated,  // Within one pack.
   kStoredObjectDamaged,
-  kPackTooLarge,       // The server of a push has refused its size.
-  kPackNotUnpacked,    // The server of a push could not read it.
-  kNoSuchRemote,       // The server has answered 404.
-  kNeedsCredential,    // The server has answered 401.
+  kPackTooLarge,     // The server of a push has refused its size.
+  kPackNotUnpacked,  // The server of a push could not read it.
+  kNoSuchRemote,     // The server has answered 404.
+  kNeedsCredential,  // The server has answered 401.
+  kRedirected,
+  kCertificateRefused,  // Git has not accepted that of the server.
+  kHostKeyRefused,      // By `ssh`, like the next three.
+  kOwnKeyRefused,
+  kNoAccount,
+  kSshMissing,
   kMergeOverwrites,    // A patch cannot be merged without a work tree.
   kFilterRepoMissing,  // git-filter-repo is not installed.
 };

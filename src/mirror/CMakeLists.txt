@@ -12,6 +12,7 @@ quorate_module(mirror COLD
     leases.h
     lfs_batch.h
     lfs_client.h
+    lfs_config.h
     lfs_files.h
     mirrors.h
     missing_files.h
@@ -20,6 +21,7 @@ quorate_module(mirror COLD
     push_follower.h
     push_plan.h
     records.h
+    remedies.h
     run.h
     runner.h
     schedule.h
@@ -34,6 +36,7 @@ quorate_module(mirror COLD
     leases.cc
     lfs_batch.cc
     lfs_client.cc
+    lfs_config.cc
     lfs_files.cc
     mirrors.cc
     missing_files.cc
@@ -42,12 +45,13 @@ quorate_module(mirror COLD
     push_follower.cc
     push_plan.cc
     records.cc
+    remedies.cc
     run.cc
     runner.cc
     schedule.cc
     ssh_keys.cc
     status.cc
-  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc missing_files_test.cc push_plan_test.cc schedule_test.cc status_test.cc
+  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc lfs_config_test.cc missing_files_test.cc push_plan_test.cc remedies_test.cc schedule_test.cc status_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client net git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "cluster/common/versions.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/wait.h"
 #include "mirror/calls.h"
@@ -150,7 +149,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
     mirrors.push_back(mirror);
     return Ok();
   };
-  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMirrors));
+  QUORATE_TRY(node.RequireVersion(VersionNeededBy(mirror)));
   QUORATE_TRY(
       ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
                     fmt::format("add mirror {} ({})", mirror.name, mirror.url),
@@ -166,6 +165,10 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
   const access::Mirror before = QUORATE_TRY(FindNamed(subject, name));
   const bool is_privileged = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
   access::Mirror mirror = QUORATE_TRY(Redefine(before, change, is_privileged));
+  if (access::Mirror claimed = mirror; mirror.url != before.url) {
+    QUORATE_TRY(ClaimUrl(subject, claimed));  // A refused change must not raise the version.
+  }
+  QUORATE_TRY(node.RequireVersion(VersionNeededBy(mirror)));
   const auto set = [&](std::vector<access::Mirror>& mirrors) -> Status {
     const auto stored = std::ranges::find(mirrors, before.id, &access::Mirror::id);
     // The caller's credential is meant for the URL that it has seen.

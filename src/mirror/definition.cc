@@ -9,6 +9,8 @@
 
 #include "base/check.h"
 #include "base/percent.h"
+#include "base/secret_text.h"
+#include "cluster/common/versions.h"
 #include "git/ref_name.h"
 #include "http_client/local_addresses.h"
 #include "mirror/ssh_keys.h"
@@ -19,6 +21,12 @@ namespace {
 
 Error BadMirror(std::string why) {
   return {Code::kInvalidArgument, std::move(why)};
+}
+
+bool HasOnlyAlnumAnd(std::string_view text, std::string_view others) {
+  return std::ranges::all_of(text, [others](unsigned char c) {
+    return std::isalnum(c) != 0 || others.find(static_cast<char>(c)) != std::string_view::npos;
+  });
 }
 
 Status CheckRefPatterns(const std::vector<std::string>& patterns) {
@@ -43,14 +51,14 @@ Status CheckRefPatterns(const std::vector<std::string>& patterns) {
 
 Result<service::RemoteAccess> ParseMirrorUrl(const std::string& url) {
   constexpr std::size_t kBytesMax = 2048;
-  Result<service::RemoteAccess> access = service::AccessOf({.url = url});
+  Result<service::RemoteAccess> access = service::AccessOf({.url = std::string(TrimSecret(url))});
   if (!access || access->scheme == "git" || url.size() > kBytesMax ||
       http_client::IsMulticast(access->endpoint.host)) {
     return BadMirror(
         "a mirror needs a URL of the form http://HOST/PATH, https://HOST/PATH, "
-        "ssh://USER@HOST/PATH or USER@HOST:PATH");
+        "ssh://USER@HOST/PATH or USER@HOST:PATH, with a host name in ASCII");
   }
-  if (access->path.find_first_of("?#") != std::string::npos) {
+  if (access->scheme != "ssh" && access->path.find_first_of("?#") != std::string::npos) {
     return BadMirror(
         "the URL of a mirror is shown to its users, so it cannot have a query; give a token with "
         "--credential-file");
@@ -61,8 +69,9 @@ Result<service::RemoteAccess> ParseMirrorUrl(const std::string& url) {
 Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
                   access::Mirror& mirror) {
   constexpr std::size_t kBytesMax = 8192;
-  if (!wanted.host_key.empty()) {
-    return BadMirror("--host-key is only for SSH");
+  if (!wanted.host_key.empty() || !wanted.private_key.empty()) {
+    return BadMirror(fmt::format("{} is only for SSH",
+                                 wanted.host_key.empty() ? "--private-key" : "--host-key"));
   }
   const std::string in_url = PercentDecodeLeniently(access.user_info);
   const std::string given =
@@ -85,30 +94,31 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
   return Ok();
 }
 
+// Release 0.3.0 refuses other users and ports in brackets, and passes other paths to a shell without quotes.
+bool IsUsualSshUrl(const service::RemoteAccess& access) {
+  const std::string in_brackets =
+      fmt::format("[{}:{}]", access.endpoint.host, access.endpoint.port);
+  return HasOnlyAlnumAnd(access.user_info, "._-") && IsPlainSshPath(access.path) &&
+         access.url.find('%') == std::string::npos &&
+         access.url.find(in_brackets) == std::string::npos;
+}
+
 Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
                  access::Mirror& mirror) {
   if (!wanted.credential.empty() || access.user_info.find(':') != std::string::npos) {
-    return BadMirror("SSH takes no password: the server makes a key for the mirror");
+    return BadMirror(
+        "SSH takes no password: the server makes a key for the mirror, or takes --private-key");
   }
-  // git-lfs-authenticate gets the path without quotes.
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("._-/~+@").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  if (access.path.empty() || access.path.starts_with('-') ||
-      !std::ranges::all_of(access.path, is_plain)) {
-    return BadMirror("the path of an SSH URL consists of letters, digits and ._-/~+@");
+  if (access.path.empty() || access.path.starts_with('-')) {
+    return BadMirror("an SSH URL needs a path that does not begin with a hyphen");
   }
+  mirror.has_unusual_url = !IsUsualSshUrl(access);
   mirror.known_hosts = QUORATE_TRY(KnownHostsOf(wanted.host_key));
-  const KeyPair key = QUORATE_TRY(MakeKeyPair());
+  const KeyPair key =
+      QUORATE_TRY(wanted.private_key.empty() ? MakeKeyPair() : AdoptKeyPair(wanted.private_key));
   mirror.credential = key.private_file;
   mirror.public_key = fmt::format("{} quorate-mirror-{}", key.public_line, mirror.name);
   return Ok();
-}
-
-bool IsSameServer(const service::RemoteAccess& a, const service::RemoteAccess& b) {
-  return a.scheme == b.scheme && a.endpoint.host == b.endpoint.host &&
-         a.endpoint.port == b.endpoint.port;
 }
 
 // Returns NewMirror::credential for HTTP. `stored` is USER:PASSWORD, TOKEN: or empty.
@@ -147,7 +157,8 @@ Result<access::Mirror> Define(const NewMirror& wanted) {
                         .pushes = wanted.pushes,
                         .url = access.url,
                         .refs = wanted.refs,
-                        .every_seconds = wanted.every_seconds.value_or(kEveryUsual)};
+                        .every_seconds = wanted.every_seconds.value_or(kEveryUsual),
+                        .skips_lfs = wanted.skips_lfs};
   if (mirror.every_seconds < 1 || mirror.every_seconds > kEveryMax) {
     return BadMirror("the interval of a mirror is between 1 second and 30 days");
   }
@@ -165,7 +176,9 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
                    .url = change.url.value_or(mirror.url),
                    .refs = change.refs.value_or(mirror.refs),
                    .every_seconds = change.every_seconds.value_or(mirror.every_seconds),
-                   .credential = change.credential.value_or("")};
+                   .credential = change.credential.value_or(""),
+                   .private_key = change.private_key.value_or(""),
+                   .skips_lfs = change.skips_lfs.value_or(mirror.skips_lfs)};
   const service::RemoteAccess before = QUORATE_TRY(ParseMirrorUrl(mirror.url));
   const service::RemoteAccess after = QUORATE_TRY(ParseMirrorUrl(wanted.url));
   const bool may_keep = may_reuse_credential || after.url == mirror.url;
@@ -177,7 +190,8 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
   const access::Mirror fresh = QUORATE_TRY(Define(wanted));
   // Define() would trim a stored password that ends with a space.
   const bool keeps_password = !wanted.credential.empty() && !change.credential;
-  const bool keeps_key = before.scheme == "ssh" && after.scheme == "ssh" && may_keep;
+  const bool keeps_key =
+      before.scheme == "ssh" && after.scheme == "ssh" && may_keep && !change.private_key;
   if (!keeps_password && !keeps_key) {
     mirror.credential = fresh.credential;
     mirror.public_key = fresh.public_key;
@@ -186,15 +200,26 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
     mirror.stopped.clear();  // The next run judges the new source.
   }
   mirror.url = fresh.url;
+  mirror.has_unusual_url = fresh.has_unusual_url;
   mirror.refs = fresh.refs;
   mirror.every_seconds = fresh.every_seconds;
   mirror.known_hosts = fresh.known_hosts;
+  mirror.skips_lfs = fresh.skips_lfs;
   return mirror;
 }
 
 bool HasSameSettings(const access::Mirror& a, const access::Mirror& b) {
   return a.url == b.url && a.refs == b.refs && a.every_seconds == b.every_seconds &&
-         a.credential == b.credential && a.known_hosts == b.known_hosts;
+         a.credential == b.credential && a.known_hosts == b.known_hosts &&
+         a.skips_lfs == b.skips_lfs;
+}
+
+bool IsPlainSshPath(std::string_view path) {
+  return HasOnlyAlnumAnd(path, "._-/~+@");
+}
+
+std::uint32_t VersionNeededBy(const access::Mirror& mirror) {
+  return mirror.has_later_settings() ? cluster::kVersionOfRemoteAccess : cluster::kVersionOfMirrors;
 }
 
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {

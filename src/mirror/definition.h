@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "access/mirrors.h"
@@ -17,11 +18,13 @@ struct NewMirror {
   std::string url{};                // For HTTP it may contain USER:PASSWORD.
   std::vector<std::string> refs{};  // None: branches and tags.
   std::optional<std::int64_t> every_seconds{};
-  std::string credential{};  // For HTTP: USER:PASSWORD, or a token.
-  std::string host_key{};    // For SSH: public keys, or lines of ssh-keyscan.
+  std::string credential{};   // For HTTP: USER:PASSWORD, or a token.
+  std::string host_key{};     // For SSH: public keys, or lines of ssh-keyscan.
+  std::string private_key{};  // For SSH. Empty: the mirror gets a new one.
+  bool skips_lfs = false;
 };
 
-// Makes the id, and for SSH a key. kInvalidArgument; the message has no secret.
+// Makes the id, and for SSH perhaps a key. kInvalidArgument; the message has no secret.
 Result<access::Mirror> Define(const NewMirror& wanted);
 
 // The members of NewMirror that can change. An empty credential removes the stored one.
@@ -31,6 +34,8 @@ struct MirrorChange {
   std::optional<std::int64_t> every_seconds{};
   std::optional<std::string> credential{};
   std::optional<std::string> host_key{};
+  std::optional<std::string> private_key{};
+  std::optional<bool> skips_lfs{};
 };
 
 // Keeps the id. A stored password never passes to another host. A credential may open other repositories too, so it passes
@@ -39,6 +44,11 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
                                 bool may_reuse_credential);
 // Compares what Redefine() can change.
 bool HasSameSettings(const access::Mirror& a, const access::Mirror& b);
+
+// The cluster version from which on every node can run the mirror.
+std::uint32_t VersionNeededBy(const access::Mirror& mirror);
+// Whether a shell at the other server needs no quotes around this path.
+bool IsPlainSshPath(std::string_view path);
 
 // Whether `mirror` may join the others of its repository. kAlreadyExists, kInvalidArgument, kResourceExhausted.
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror);

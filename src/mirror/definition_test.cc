@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "access/ssh_keys.h"
+#include "cluster/common/versions.h"
 #include "mirror/ssh_keys.h"
 
 namespace quorate::mirror {
@@ -29,7 +30,7 @@ TEST(DefinitionTest, RefusesOtherUrlsWithoutQuotingThem) {
   const std::string host_key = MakeKeyPair()->public_line;
   for (const char* url : {"/srv/s3cret", "file:///s3cret", "git://old.example/s3cret",
                           "ext::s3cret", "https://old.example/a?token=s3cret",
-                          "ssh://ann:s3cret@old.example/a", "git@old.example:a s3cret"}) {
+                          "ssh://ann:s3cret@old.example/a", "git@old.example:-s3cret"}) {
     for (const std::string& key : {std::string(), host_key}) {
       const auto mirror = Define({.name = "old", .url = url, .host_key = key});
       ASSERT_FALSE(mirror) << url;
@@ -47,6 +48,37 @@ TEST(DefinitionTest, SshNeedsTheKeyOfTheHostAndGetsItsOwn) {
     ASSERT_TRUE(mirror);
     EXPECT_EQ(mirror->known_hosts, "* " + key + "\n");
     EXPECT_TRUE(access::ParsePublicKey(mirror->public_key));
+  }
+}
+
+TEST(DefinitionTest, OnlyWhatTheFormerReleaseLacksNeedsTheNextVersion) {
+  const std::string key = MakeKeyPair()->public_line;
+  const auto version = [&key](const char* url, bool skips_lfs = false) {
+    return VersionNeededBy(
+        Define({.name = "old", .url = url, .host_key = key, .skips_lfs = skips_lfs}).value());
+  };
+  for (const char* url :
+       {"git@old.example:~a/b.git", "git@[::1]:a", "git+ssh://[git@old.example]:23/a"}) {
+    EXPECT_EQ(version(url), cluster::kVersionOfMirrors) << url;
+    EXPECT_EQ(version(url, /*skips_lfs=*/true), cluster::kVersionOfRemoteAccess);
+  }
+  for (const char* url : {"git@old.example:a;b", "ssh://old.example/%61", "a@b@old.example:a",
+                          "[old.example:23]:a"}) {
+    EXPECT_EQ(version(url), cluster::kVersionOfRemoteAccess) << url;
+  }
+}
+
+TEST(DefinitionTest, AnExistingKeyReplacesTheOwnAndNoPartOfItIsTaken) {
+  const KeyPair key = MakeKeyPair().value();
+  const access::Mirror old =
+      Define({.name = "old", .url = "git@old.example:a", .host_key = key.public_line}).value();
+  const access::Mirror changed = Redefine(old, {.private_key = key.private_file}, false).value();
+  EXPECT_EQ(changed.credential, key.private_file);
+  EXPECT_TRUE(changed.public_key.starts_with(key.public_line));
+  EXPECT_FALSE(
+      Redefine(old, {.url = "https://old.example/a", .private_key = key.private_file}, true));
+  for (std::size_t size = 1; size < key.private_file.size(); ++size) {
+    EXPECT_FALSE(AdoptKeyPair(key.private_file.substr(0, size)));
   }
 }
 

@@ -7,9 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "git/object/source_faults.h"
 #include "http_client/cut_answer.h"
 #include "http_client/url.h"
+#include "mirror/definition.h"
 
 namespace quorate::mirror {
 namespace {
@@ -32,10 +34,11 @@ void AddMissingHeaders(const std::vector<std::string>& more, std::vector<std::st
 }
 
 Error RefusalOf(const http_client::Response& response, const HostPort& endpoint) {
-  const bool is_absent = git::JudgeLfsBatch(response.status) == git::LfsFault::kNoApi;
   const std::string message =
       response.status / 100 == 3 ? "a mirror follows no redirect" : LfsMessageOf(response.body);
-  return {is_absent ? Code::kNotFound : Code::kUnavailable,
+  return {git::JudgeLfsBatch(response.status) == git::LfsFault::kNoApi ? Code::kNotFound
+          : response.status == 401 || response.status == 403           ? Code::kPermissionDenied
+                                                                       : Code::kUnavailable,
           fmt::format("the LFS server {} answers {}{}{}", endpoint.host, response.status,
                       message.empty() ? "" : ": ", message)};
 }
@@ -68,10 +71,12 @@ Result<LfsLink> LfsClient::FindServer(std::string_view operation) {
 Result<LfsLink> LfsClient::AskOverSsh(std::string_view operation) {
   constexpr std::size_t kBytesMax = 64 << 10;
   const service::RemoteAccess& access = scratch_.access();
+  // Like Git LFS, it sends a usual path without quotes. A shell would split or execute any other.
+  const std::string path = IsPlainSshPath(access.path) ? access.path : ShellWord(access.path);
   const service::ScratchRepository::Job job{
       .arguments = {"ask-for-lfs", "-p", std::to_string(access.endpoint.port),
-                    access.user_info + (access.user_info.empty() ? "" : "@") + access.endpoint.host,
-                    fmt::format("git-lfs-authenticate {} {}", access.path, operation)},
+                    access.ssh_user + (access.ssh_user.empty() ? "" : "@") + access.endpoint.host,
+                    fmt::format("git-lfs-authenticate {} {}", path, operation)},
       .config = {{"alias.ask-for-lfs", "!" + access.ssh_command}}};
   std::string output;
   const query::GitOutcome outcome =
@@ -82,12 +87,16 @@ Result<LfsLink> LfsClient::AskOverSsh(std::string_view operation) {
                    : Ok();
       }));
   if (outcome.status != 0) {
-    // A shell ends with 127 for an unknown command, and git-shell with 128.
+    // `ssh` ends with 255 for its own failures. Each server has its own status for an unknown command, gitolite even that one.
+    constexpr int kStatusOfSsh = 255;
+    const bool has_answered = outcome.status != kStatusOfSsh ||
+                              outcome.errors.find("git-lfs-authenticate") != std::string::npos;
     return Error(
-        outcome.status == 127 || outcome.status == 128 ? Code::kNotFound : Code::kUnavailable,
+        has_answered ? Code::kNotFound : Code::kUnavailable,
         "git-lfs-authenticate has failed: " + outcome.errors.substr(0, outcome.errors.find('\n')));
   }
-  return ParseLfsLink(output);
+  const Result<LfsLink> link = ParseLfsLink(output);
+  return link ? link : Error(Code::kNotFound, "git-lfs-authenticate names no LFS server");
 }
 
 Status LfsClient::Connect(const HostPort& endpoint) {

@@ -19,7 +19,7 @@ class LfsClient {
   // Both outlive it.
   LfsClient(Run& run, service::ScratchRepository& scratch) : run_(run), scratch_(scratch) {}
 
-  // kNotFound: the other server has no LFS.
+  // kNotFound: the other server has no LFS. kPermissionDenied: it refuses the mirror.
   Result<std::map<Sha256Digest, LfsActions>> Batch(std::string_view operation,
                                                    const LfsSizes& files);
   // Sends `request` to a link of the last batch. Returns the body of a 2xx answer. kNotFound: the answer is 404 or the like.

@@ -13,6 +13,8 @@
 #include "git/object/small_blobs.h"
 #include "git/object/source_faults.h"
 #include "mirror/lfs_client.h"
+#include "mirror/lfs_config.h"
+#include "mirror/remedies.h"
 #include "objects/lfs_store.h"
 #include "service/lfs/transfers.h"
 #include "service/lfs/upload_space.h"
@@ -23,6 +25,8 @@
 namespace quorate::mirror {
 namespace {
 
+using Cause = MissingFiles::Cause;
+
 void LeaveOutLfsFiles(const std::string& why, Outcome& outcome) {
   outcome.left_out = JoinReasons(outcome.left_out, "cannot copy LFS files: " + why);
   outcome.basis.clear();
@@ -30,20 +34,21 @@ void LeaveOutLfsFiles(const std::string& why, Outcome& outcome) {
 
 class LfsCopier {
  public:
-  LfsCopier(Run& run, cluster::Repository& repository, service::ScratchRepository& scratch,
-            Outcome& outcome)
+  LfsCopier(Run& run, cluster::Repository& repository, const History& history, Outcome& outcome)
       : run_(run),
         services_(run.worker().services()),
         repository_(repository),
-        client_(run, scratch),
+        history_(history),
+        client_(run, history.scratch),
         outcome_(outcome) {}
 
   // Returns the files that are missing from that part of the history.
-  Result<MissingFiles> Copy(const History& history, bool is_whole);
+  Result<MissingFiles> Copy(bool is_whole);
 
  private:
   Status Add(const git::LfsPointer& pointer);
   Status Flush();
+  Status NoteFailedBatch(const LfsSizes& files, const Error& failure);
   Status NoteMissing(const Sha256Digest& id, std::string_view reason);
   void NoteApiFailure(const std::string& why);
   Status NoteFault(const Sha256Digest& id, int status);
@@ -53,11 +58,13 @@ class LfsCopier {
   Run& run_;
   const service::Services& services_;
   cluster::Repository& repository_;
+  const History& history_;
   LfsClient client_;
   Outcome& outcome_;
   LfsSizes waiting_;
   std::uint64_t waiting_bytes_ = 0;
   MissingFiles missing_;
+  std::optional<bool> is_elsewhere_;  // Whether .lfsconfig names another server.
 };
 
 Status LfsCopier::Add(const git::LfsPointer& pointer) {
@@ -65,6 +72,10 @@ Status LfsCopier::Add(const git::LfsPointer& pointer) {
   constexpr std::uint64_t kBatchBytes = 1 << 30;  // The links of a batch expire.
   const std::optional<txn::LfsFile> stored =
       QUORATE_TRY(FindStoredLfsFile(repository_, pointer.id));
+  if (run_.mirror().skips_lfs) {
+    missing_.cause = Cause::kLeftOut;
+    return stored && !run_.mirror().pushes ? Ok() : NoteMissing(pointer.id, "");
+  }
   if (stored.has_value() == run_.mirror().pushes) {
     waiting_.emplace(pointer.id, stored ? stored->size : pointer.size);
     waiting_bytes_ += pointer.size;
@@ -76,13 +87,14 @@ Status LfsCopier::Add(const git::LfsPointer& pointer) {
 
 Status LfsCopier::NoteMissing(const Sha256Digest& id, std::string_view reason) {
   if (++missing_.count == 1) {
-    missing_.example = fmt::format("{:.12} ({})", id.ToHex(), reason);
+    missing_.example =
+        fmt::format("{:.12}{}", id.ToHex(), reason.empty() ? "" : fmt::format(" ({})", reason));
   }
   return Ok();
 }
 
 void LfsCopier::NoteApiFailure(const std::string& why) {
-  if (!std::exchange(missing_.api_fails, true)) {
+  if (std::exchange(missing_.cause, Cause::kApiFails) != Cause::kApiFails) {
     LeaveOutLfsFiles(why, outcome_);
   }
 }
@@ -96,6 +108,31 @@ Status LfsCopier::NoteFault(const Sha256Digest& id, int status) {
                      status < 300 ? std::string(fault) : fmt::format("{}: HTTP {}", fault, status));
 }
 
+// References wait for a target, and for a source whose fault may pass.
+Status LfsCopier::NoteFailedBatch(const LfsSizes& files, const Error& failure) {
+  const bool has_no_api = failure.code() == Code::kNotFound;
+  const std::string why =
+      fmt::format("{}; if {} has no LFS API, {} leaves the files out", failure.message(),
+                  run_.mirror().pushes ? "the target" : "the source",
+                  SetCommand(run_.repository_name(), run_.mirror(), "--no-lfs"));
+  if (run_.mirror().pushes || !(has_no_api || failure.code() == Code::kPermissionDenied)) {
+    return Error(failure.code(), why);
+  }
+  if (!is_elsewhere_) {
+    is_elsewhere_ =
+        QUORATE_TRY(NamesOtherLfsServer(history_.scratch, history_.name, history_.theirs));
+  }
+  if (!*is_elsewhere_) {
+    QUORATE_TRY(has_no_api ? Ok() : Error(failure.code(), why));
+    NoteApiFailure(why);
+  }
+  for (const auto& [id, size] : files) {
+    QUORATE_TRY(NoteMissing(
+        id, *is_elsewhere_ ? ".lfsconfig names another server" : "the source has no LFS API"));
+  }
+  return Ok();
+}
+
 Status LfsCopier::Flush() {
   const LfsSizes files = std::exchange(waiting_, {});
   waiting_bytes_ = 0;
@@ -103,15 +140,11 @@ Status LfsCopier::Flush() {
     return Ok();
   }
   const bool pushes = run_.mirror().pushes;
-  auto batch = client_.Batch(pushes ? "upload" : "download", files);
-  if (!batch && !pushes && batch.error().code() == Code::kNotFound) {
-    NoteApiFailure(batch.error().message());
-    for (const auto& [id, size] : files) {
-      QUORATE_TRY(NoteMissing(id, "the source has no LFS API"));
-    }
-    return Ok();
+  const auto batch = client_.Batch(pushes ? "upload" : "download", files);
+  if (!batch) {
+    return NoteFailedBatch(files, batch.error());
   }
-  for (const auto& [id, actions] : QUORATE_TRY(std::move(batch))) {
+  for (const auto& [id, actions] : *batch) {
     const git::LfsPointer file{.id = id, .size = files.at(id)};
     if (Status copied = pushes ? Upload(file, actions) : Download(file, actions); !copied) {
       return std::move(copied).error().Wrap("LFS file " + id.ToHex());
@@ -190,16 +223,16 @@ Status LfsCopier::Upload(const git::LfsPointer& file, const LfsActions& actions)
   return Ok();
 }
 
-Result<MissingFiles> LfsCopier::Copy(const History& history, bool is_whole) {
+Result<MissingFiles> LfsCopier::Copy(bool is_whole) {
   git::SmallBlobReader reader([this](std::string_view /*path*/, std::string_view content) {
     const std::optional<git::LfsPointer> pointer = git::ParseLfsPointer(content);
     return pointer && pointer->size > 0 ? Add(*pointer) : Ok();
   });
-  const service::ScratchRepository::Job search{.repository = history.name,
+  const service::ScratchRepository::Job search{.repository = history_.name,
                                                .arguments = git::SmallBlobReader::ListArguments(),
-                                               .feed = std::bind_front(history.feed, is_whole),
+                                               .feed = std::bind_front(history_.feed, is_whole),
                                                .then = git::SmallBlobReader::ReadArguments()};
-  QUORATE_TRY(history.scratch.Run(
+  QUORATE_TRY(history_.scratch.Run(
       search, [&reader](std::string_view piece) { return reader.Feed(piece); }));
   QUORATE_TRY(Flush());
   return missing_;
@@ -209,7 +242,7 @@ Result<MissingFiles> LfsCopier::Copy(const History& history, bool is_whole) {
 Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, const History& history,
                                   Outcome& outcome) {
   const auto copy = [&](bool is_whole) {
-    return LfsCopier(run, repository, history.scratch, outcome).Copy(history, is_whole);
+    return LfsCopier(run, repository, history, outcome).Copy(is_whole);
   };
   MissingFiles all = run.missing();
   if (run.searches_all()) {
@@ -219,12 +252,12 @@ Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, con
     }
     // A failed retry of old files must not hold back new commits.
     LeaveOutLfsFiles(found.error().message(), outcome);
-    all.api_fails = true;
+    all.cause = Cause::kApiFails;
   }
   const MissingFiles added = QUORATE_TRY(copy(/*is_whole=*/false));
   if (added.count > 0) {
     all.count += added.count;
-    all.api_fails = all.api_fails || added.api_fails;
+    all.cause = all.cause == Cause::kApiFails ? all.cause : added.cause;
     all.example = added.example;
   }
   return all;

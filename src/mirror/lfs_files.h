@@ -14,6 +14,7 @@ struct History {
   std::string_view name;  // Of a repository in `scratch`.
   // Writes ID and ^ID, one a line: the whole mirrored history, or only what the run adds to it.
   std::function<Status(bool is_whole, const query::Sink& input)> feed;
+  const RefValues& theirs;
 };
 
 // Counts the files in `outcome`, and treats faults as git::LfsFault describes. It records the missing files, so call it

@@ -21,8 +21,8 @@ std::optional<std::string> EncodeMissing(const MissingFiles& missing) {
   if (missing.count == 0) {
     return std::nullopt;
   }
-  return fmt::format("{} {} {:d} {}", missing.count, missing.since_unix, missing.api_fails,
-                     missing.example);
+  return fmt::format("{} {} {} {}", missing.count, missing.since_unix,
+                     static_cast<int>(missing.cause), missing.example);
 }
 
 }  // namespace
@@ -30,6 +30,10 @@ std::optional<std::string> EncodeMissing(const MissingFiles& missing) {
 std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& missing) {
   if (missing.count == 0) {
     return "";
+  }
+  if (missing.cause == MissingFiles::Cause::kLeftOut) {
+    return fmt::format("--no-lfs leaves out {} of the LFS files, such as {}", missing.count,
+                       missing.example);
   }
   return fmt::format(
       "{} lacks {} of the LFS files, such as {}; `quorate lfs list REPOSITORY --missing` names "
@@ -48,9 +52,14 @@ std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
 }
 
 // A retry is due whenever the age has passed a power of two or a whole day, so a failed one needs no entry.
-bool IsRetryDue(const MissingFiles& missing, const RunStatus& before, std::int64_t now_unix) {
+bool IsRetryDue(const access::Mirror& mirror, const MissingFiles& missing, const RunStatus& before,
+                std::int64_t now_unix) {
   if (missing.count == 0) {
     return !before.outcome.warning.empty();  // A node of 0.2.0 warns, but stores nothing.
+  }
+  if (const bool were_left_out = missing.cause == MissingFiles::Cause::kLeftOut;
+      were_left_out || mirror.skips_lfs) {
+    return were_left_out != mirror.skips_lfs;
   }
   const auto period = [&missing](std::int64_t time) {
     constexpr std::uint64_t kDay = 86'400;
@@ -61,7 +70,8 @@ bool IsRetryDue(const MissingFiles& missing, const RunStatus& before, std::int64
   // A period may have ended during the last run. Only a success records when it began.
   const std::int64_t last =
       before.problem.empty() ? before.success_unix : before.ended_unix_micros / 1'000'000;
-  return missing.api_fails || before.failures > 0 || period(last) != period(now_unix);
+  return missing.cause == MissingFiles::Cause::kApiFails || before.failures > 0 ||
+         period(last) != period(now_unix);
 }
 
 Result<MissingFiles> ReadMissingFiles(const txn::Snapshot& snapshot, std::uint64_t mirror) {
@@ -70,7 +80,9 @@ Result<MissingFiles> ReadMissingFiles(const txn::Snapshot& snapshot, std::uint64
   MissingFiles missing;
   if (stored) {
     std::istringstream words(*stored);
-    words >> missing.count >> missing.since_unix >> missing.api_fails >> std::ws;
+    int cause = 0;
+    words >> missing.count >> missing.since_unix >> cause >> std::ws;
+    missing.cause = static_cast<MissingFiles::Cause>(cause);
     if (!std::getline(words, missing.example)) {
       return Error(Code::kCorruption, "the record of a mirror's missing LFS files cannot be read");
     }

@@ -15,9 +15,12 @@
 namespace quorate::mirror {
 
 struct MissingFiles {
+  // The values are stored.
+  enum class Cause : std::uint8_t { kSingleFiles = 0, kApiFails = 1, kLeftOut = 2 };
+
   std::uint64_t count = 0;
   std::int64_t since_unix = 0;  // When the count last rose.
-  bool api_fails = false;
+  Cause cause = Cause::kSingleFiles;
   std::string example{};  // One file and its reason. It has no words of the other server.
 };
 
@@ -28,7 +31,9 @@ std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
                             const access::Mirror& mirror);
 
 // Whether the run after `before` tries the files again. The pauses double, up to a day.
-bool IsRetryDue(const MissingFiles& missing, const RunStatus& before, std::int64_t now_unix);
+// With `--no-lfs` only one run searches, to count them.
+bool IsRetryDue(const access::Mirror& mirror, const MissingFiles& missing, const RunStatus& before,
+                std::int64_t now_unix);
 
 Result<MissingFiles> ReadMissingFiles(const txn::Snapshot& snapshot, std::uint64_t mirror);
 // Blocks. kConflict: the stored value is not `before`, because another node runs the mirror.

@@ -12,7 +12,7 @@ int RetriesInDays(const MissingFiles& missing, std::int64_t days) {
   int retries = 0;
   for (std::int64_t last = kLossTime; last < kLossTime + days * 86'400; last += 300) {
     const RunStatus before{.ended_unix_micros = (last + 290) * 1'000'000, .success_unix = last};
-    retries += IsRetryDue(missing, before, last + 300) ? 1 : 0;
+    retries += IsRetryDue({}, missing, before, last + 300) ? 1 : 0;
   }
   return retries;
 }
@@ -21,7 +21,16 @@ TEST(MissingFilesTest, RetriesSlowDownToAboutOneADay) {
   EXPECT_EQ(RetriesInDays({}, 1), 0);
   EXPECT_EQ(RetriesInDays({.count = 1, .since_unix = kLossTime}, 1), 10);
   EXPECT_EQ(RetriesInDays({.count = 1, .since_unix = kLossTime}, 31), 45);
-  EXPECT_EQ(RetriesInDays({.count = 1, .since_unix = kLossTime, .api_fails = true}, 1), 288);
+  EXPECT_EQ(RetriesInDays(
+                {.count = 1, .since_unix = kLossTime, .cause = MissingFiles::Cause::kApiFails}, 1),
+            288);
+}
+
+TEST(MissingFilesTest, OnlyAChangeOfTheSettingSearchesForFilesThatAreLeftOut) {
+  const MissingFiles left_out{.count = 1, .cause = MissingFiles::Cause::kLeftOut};
+  EXPECT_FALSE(IsRetryDue({.skips_lfs = true}, left_out, {}, kLossTime));
+  EXPECT_TRUE(IsRetryDue({.skips_lfs = true}, {.count = 1}, {}, kLossTime));
+  EXPECT_TRUE(IsRetryDue({}, left_out, {.success_unix = kLossTime}, kLossTime));
 }
 
 TEST(MissingFilesTest, AClockThatWasAheadStopsNoRetry) {
@@ -29,8 +38,8 @@ TEST(MissingFilesTest, AClockThatWasAheadStopsNoRetry) {
 }
 
 TEST(MissingFilesTest, ARestartAndTheWarningOfAFormerReleaseCauseARetry) {
-  EXPECT_TRUE(IsRetryDue({.count = 1, .since_unix = kLossTime}, {}, kLossTime));
-  EXPECT_TRUE(IsRetryDue({}, {.outcome = {.warning = "lacks 1"}}, kLossTime));
+  EXPECT_TRUE(IsRetryDue({}, {.count = 1, .since_unix = kLossTime}, {}, kLossTime));
+  EXPECT_TRUE(IsRetryDue({}, {}, {.outcome = {.warning = "lacks 1"}}, kLossTime));
 }
 
 }  // namespace

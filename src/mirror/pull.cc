@@ -169,7 +169,8 @@ Result<Outcome> Puller::Finish() {
     const auto feed = [&](bool is_whole, const query::Sink& input) {
       return FeedRevisions(results, is_whole, input);
     };
-    QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, service::kFetched, feed}, outcome_));
+    QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, service::kFetched, feed, theirs_.refs},
+                             outcome_));
     QUORATE_TRY(Commit(results));
   }
   return outcome_;

@@ -164,7 +164,8 @@ Result<Outcome> Pusher::Finish() {
     const auto feed = [this](bool is_whole, const query::Sink& input) {
       return input(is_whole ? whole_history_ : new_history_);
     };
-    QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed}, outcome_));
+    QUORATE_TRY(
+        CopyLfsFiles(run_, *repository_, {*scratch_, kPushed, feed, theirs_.refs}, outcome_));
   }
   QUORATE_TRY(Send(std::move(plan.pushes)));
   std::erase_if(deleted_,
@@ -202,7 +203,9 @@ Result<PushPlan> Pusher::Prepare() {
                                        std::bind_front(IsForward, std::ref(repo))));
   QUORATE_TRY(
       scratch_->AddRepository(kPushed, repo, service::ScratchRepository::Contents::kObjects));
-  if (QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {
+  // A repository that never had an LFS file has none to send, but may have pointers.
+  if (run_.searches_all() || run_.missing().count > 0 ||
+      QUORATE_TRY(view.snapshot.HasHadLfsFiles())) {
     QUORATE_TRY(ListLfsRevisions(repo, plan));
   }
   return plan;

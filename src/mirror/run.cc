@@ -13,9 +13,10 @@
 #include "base/digest.h"
 #include "cluster/common/replica_holds.h"
 #include "env/wait.h"
+#include "git/complaints.h"
 #include "mirror/leases.h"
 #include "mirror/records.h"
-#include "service/remote/remote_refs.h"
+#include "mirror/remedies.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
 #include "txn/git_view.h"
@@ -71,14 +72,59 @@ Result<std::unique_ptr<service::ScratchRepository>> Run::Connect(service::Scratc
   return service::ScratchRepository::Open(worker_, options);
 }
 
-Result<Listing> Run::ListRemote() {
-  route_ = QUORATE_TRY(hosts_.ForGit(before_.failures));
+Result<service::RemoteRefs> Run::AskForRefs() {
   const auto scratch =
       QUORATE_TRY(Connect({.time_max = std::chrono::minutes(2)}, /*silent_seconds=*/30));
   std::vector<std::string> patterns = mirror_.refs;
   patterns.emplace_back("HEAD");
+  return service::ListRemoteRefs(*scratch, patterns);
+}
+
+// Repeats the first request of the Git process that has failed. The credential goes only where Git has sent it.
+Result<http_client::Response> Run::Probe() {
+  const service::RemoteAccess access = QUORATE_TRY(service::AccessOf(route_.remote));
+  http_client::ClientOptions options = QUORATE_TRY(hosts_.ForRequests(access.endpoint));
+  options.timeout = std::chrono::seconds(30);
+  options.drop_body = true;
+  http_client::Request request{
+      .url = fmt::format("{}/info/refs?service=git-{}-pack",
+                         access.url.substr(0, access.url.find_last_not_of('/') + 1),
+                         has_listed_ && mirror_.pushes ? "receive" : "upload"),
+      // Some servers answer Git differently from a browser.
+      .headers = {"User-Agent: git/quorate", "Git-Protocol: version=2"},
+      .cancelled = [this] { return worker_.cancelled().stop_requested(); }};
+  if (!route_.remote.authorization.empty()) {
+    request.headers.push_back("Authorization: " + route_.remote.authorization);
+  }
+  return http_client::HttpClient(std::move(options)).Send(request);
+}
+
+Error Run::Diagnose(const Error& failure) {
+  if (git::Complains(failure.message(), git::Complaint::kCertificateRefused)) {
+    const Result<http_client::Response> answer = Probe();
+    return answer ? failure : answer.error();
+  }
+  if (git::Complains(failure.message(), git::Complaint::kRedirected)) {
+    if (const Result<http_client::Response> answer = Probe(); answer && answer->status / 100 == 3) {
+      return {Code::kUnavailable,
+              DescribeRedirect(answer->status, answer->location, repository_name(), mirror_)};
+    }
+  }
+  return failure;
+}
+
+Result<Listing> Run::ListRemote() {
+  route_ = QUORATE_TRY(hosts_.ForGit(before_.failures));
+  Result<service::RemoteRefs> listed = AskForRefs();
+  if (!listed && git::Complains(listed.error().message(), git::Complaint::kRedirected)) {
+    const Result<http_client::Response> answer = Probe();
+    if (std::string url = answer ? UrlToFollow(mirror_.url, answer->location) : ""; !url.empty()) {
+      route_.remote.url = std::move(url);
+      listed = AskForRefs();
+    }
+  }
+  has_listed_ = listed || service::IsRemoteMissing(listed.error());
   Listing listing;
-  Result<service::RemoteRefs> listed = service::ListRemoteRefs(*scratch, patterns);
   if (!listed && service::IsRemoteMissing(listed.error()) && QUORATE_TRY(MayCreateTarget())) {
     return listing;
   }
@@ -134,7 +180,7 @@ Result<RefValues> Run::ListOwn(const service::RepositoryView& view) const {
 
 Status Run::RecallMissing(const service::RepositoryView& view) {
   missing_ = QUORATE_TRY(ReadMissingFiles(view.snapshot, mirror_.id));
-  is_retry_due_ = IsRetryDue(missing_, before_, node().wall_clock().NowSeconds());
+  is_retry_due_ = IsRetryDue(mirror_, missing_, before_, node().wall_clock().NowSeconds());
   return Ok();
 }
 
@@ -168,7 +214,7 @@ std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& v
 }
 
 Result<service::RepositoryHandle> Run::OpenRepository() {
-  const std::string name = node().FindName(order_.repository).value_or("");
+  const std::string name = repository_name();
   const auto find = [&](cluster::FindDone done) { node().FindRepository(name, std::move(done)); };
   service::RepositoryHandle repository =
       QUORATE_TRY(env::Await<Result<service::RepositoryHandle>>(

@@ -20,6 +20,7 @@
 #include "mirror/status.h"
 #include "service/read/worker.h"
 #include "service/read_repository.h"
+#include "service/remote/remote_refs.h"
 #include "service/remote/scratch_repository.h"
 #include "service/request_context.h"
 #include "txn/lfs_records.h"
@@ -59,8 +60,12 @@ class Run {
   bool is_manual() const { return order_.ticket != 0; }
   bool is_forced() const { return order_.force; }
 
-  // The first step.
+  std::string repository_name() { return node().FindName(order_.repository).value_or(""); }
+
+  // The first step. It follows a redirect that only adds ".git", and later steps use that URL.
   Result<Listing> ListRemote();
+  // Git does not report where a redirect leads, and with GnuTLS not why it refuses a certificate. This asks the other server again.
+  Error Diagnose(const Error& failure);
   // What this node has applied. It wakes no group. Fails if only the open repository can tell.
   Result<service::RepositoryView> ReadStored();
   // The mirrored references of the repository. A push leaves out the hidden ones.
@@ -93,6 +98,8 @@ class Run {
   Status CheckNothingRemoved() const;
 
  private:
+  Result<service::RemoteRefs> AskForRefs();
+  Result<http_client::Response> Probe();
   Result<bool> MayCreateTarget();
   Result<std::unique_ptr<service::ScratchRepository>> Connect(service::ScratchOptions options,
                                                               int silent_seconds);
@@ -104,6 +111,7 @@ class Run {
   const HostRule hosts_;
   const service::RequestContext context_;
   HostRule::GitRoute route_{};
+  bool has_listed_ = false;
   MissingFiles missing_{};
   bool is_retry_due_ = false;
   service::RepositoryHandle watched_{};

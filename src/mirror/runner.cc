@@ -24,7 +24,7 @@ Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
     Run run(worker, hosts, mirror, order, before);
     Result<Outcome> result = mirror.pushes ? Push(run) : Pull(run);
     if (result || attempt == kAttemptsMax || run.CheckNothingRemoved()) {
-      return result;
+      return result ? result : run.Diagnose(result.error());
     }
   }
 }
@@ -89,11 +89,12 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   if (cancelled.stop_requested() || !IsInForce(node_, order.repository, mirror)) {
     return;
   }
-  RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
+  const std::string repository = node_.FindName(order.repository).value_or("");
+  RunStatus after =
+      StatusAfter(board_.Find(mirror.id), repository, mirror, result, began, clock.Now().count());
   after.node = node_.id();
   if (!result && after.outcome.warning.empty()) {
-    after.outcome.warning =
-        StoredWarningOf(node_, node_.FindName(order.repository).value_or(""), mirror);
+    after.outcome.warning = StoredWarningOf(node_, repository, mirror);
   }
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
   board_.Merge({{mirror.id, after}});

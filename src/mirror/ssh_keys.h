@@ -13,6 +13,8 @@ struct KeyPair {
   std::string public_line;  // "ssh-ed25519 AAAA..."
 };
 Result<KeyPair> MakeKeyPair();
+// Takes Ed25519, ECDSA and RSA without a passphrase, in OpenSSH's format or in PEM. kInvalidArgument never quotes the text.
+Result<KeyPair> AdoptKeyPair(std::string_view pasted);
 
 // Each line of `text` has a public key, perhaps after the name of a host. kInvalidArgument.
 Result<std::string> KnownHostsOf(std::string_view text);

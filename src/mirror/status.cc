@@ -7,11 +7,10 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/secret_text.h"
 #include "base/utf8.h"
 #include "env/wall_clock.h"
-#include "git/complaints.h"
 #include "hooks/delivery.h"
+#include "mirror/remedies.h"
 #include "service/remote/remote.h"
 
 namespace quorate::mirror {
@@ -29,17 +28,6 @@ std::string WithoutCredential(std::string text, std::string_view credential) {
   return VisibleText(text, kBytesMax);
 }
 
-std::string ExplainFailure(const std::string& message, const access::Mirror& mirror) {
-  if (!git::Complains(message, git::Complaint::kNeedsCredential)) {
-    return message;
-  }
-  const bool has_blank = TrimSecret(mirror.credential) != mirror.credential;
-  return fmt::format(
-      "the {} {} credential (HTTP 401){}; `quorate mirror set --credential-file` stores a new one",
-      mirror.pushes ? "target" : "source", mirror.credential.empty() ? "needs a" : "refuses the",
-      has_blank ? ", which begins or ends with an invisible space" : "");
-}
-
 // A refusal may have a passing cause, such as a lock.
 std::int64_t PauseAfterRefusal(const RunStatus& before) {
   const std::int64_t last =
@@ -53,8 +41,9 @@ std::string JoinReasons(const std::string& first, const std::string& second) {
   return first + (first.empty() || second.empty() ? "" : "; ") + second;
 }
 
-RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,
-                      std::int64_t began_unix, std::int64_t now_unix_micros) {
+RunStatus StatusAfter(RunStatus status, std::string_view repository, const access::Mirror& mirror,
+                      const Result<Outcome>& result, std::int64_t began_unix,
+                      std::int64_t now_unix_micros) {
   std::int64_t pause = mirror.every_seconds;
   if (result) {
     status.outcome = *result;
@@ -68,8 +57,8 @@ RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Resu
   } else {
     const std::int64_t usual = hooks::PauseAfter(status.failures++, 0, mirror.id / 2);
     pause = mirror.pushes ? usual : std::min(pause, usual);
-    status.problem =
-        ExplainFailure(WithoutCredential(result.error().message(), mirror.credential), mirror);
+    status.problem = WithRemedy(WithoutCredential(result.error().message(), mirror.credential),
+                                repository, mirror);
   }
   // It must replace the former status, whatever the clock of that node showed.
   status.ended_unix_micros = std::max(now_unix_micros, status.ended_unix_micros + 1);

@@ -69,6 +69,25 @@ test_expect_success 'a missing API and a refused file fail a sync, although the 
   fault=old/$(lfs_id art/new.bin) && echo 403 >"$fault" && rm old/down && fails_with "answers 403" q mirror sync art old &&
   rm "$fault" && eventually is_whole art && same "$(lfs_get "$url/art.git" art/new.bin)" 200'
 
+test_expect_success 'with --no-lfs a pull asks for no file, and --lfs gets those that it left out' '
+  echo 405 >old/down && lfs_commit art left.bin 300 && fails_with "mirror set art old --no-lfs" q mirror sync art old && equal art art &&
+  q mirror set art old --no-lfs && eventually is art ok && rm old/down && lfs_commit art more.bin 300 && eventually equal art art &&
+  q mirror sync art old && shown art warning | grep "leaves out 2 " && fails_with --lfs q mirror sync art old --strict &&
+  stop_server && start && q mirror sync art old && test_must_fail grep "$(lfs_id art/more.bin)" "$work/old.log" &&
+  q mirror set art old --lfs && eventually is_whole art && lfs_clones "$url/art.git" art'
+
+test_expect_success 'a source whose .lfsconfig names another server succeeds with a warning' '
+  lfs_commit far far.bin 300 && names() { test_commit far .lfsconfig "[lfs] url = $1"; } &&
+  names "$old/far.git/info/lfs" && echo 404 >old/down && follows far && fails_with --no-lfs q mirror sync far old &&
+  names https://lfs.example.org/far && for code in 404 403; do
+    echo $code >old/down && q mirror sync far old && equal far far && is far ok && shown far warning | grep .lfsconfig &&
+    fails_with missing q mirror sync far old --strict || return
+  done && echo 503 >old/down && fails_with 503 q mirror sync far old && rm old/down'
+
+test_expect_success 'a strict sync of a push mirror finds pointers in a repository that never had a file' '
+  q mirror remove far old && git init --quiet --bare old/pointers.git && q mirror add far out --to "$old/pointers.git" &&
+  q mirror sync far out && fails_with missing q mirror sync far out --strict && q mirror remove far out'
+
 test_expect_success 'the warning ends with the branch that needs the file' '
   q mirror set art old --every 1d && git -C art switch --quiet --detach && lfs_commit art draft.bin 300 && rm "$(stored draft.bin)" &&
   git -C art branch draft && q mirror sync art old && lacks art 1 && git -C art branch --delete draft && q mirror sync art old --strict'

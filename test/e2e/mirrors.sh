@@ -154,7 +154,7 @@ test_expect_success 'both directions work over SSH with a key of their own, and 
   other key add push push.pub --user ann && q mirror sync art ssh &&
   pulls third "$remote/second.git" --host-key "$(<"$work/host_key.pub")" && shown third public_key >pull.pub &&
   other key add pull pull.pub --user ann && q mirror sync third old && lfs_clones "$url/third.git" art &&
-  pulls wrong "$remote/second.git" --host-key "$work/unknown.pub" && fails_with "REMOTE HOST IDENTIFICATION" q mirror sync wrong old &&
+  pulls wrong "$remote/second.git" --host-key "$work/unknown.pub" && fails_with "has another host key" q mirror sync wrong old &&
   shown wrong public_key >kept.pub && other key add kept kept.pub --user ann && iconv --to-code UTF-16 "$work/host_key.pub" >wide.pub &&
   q mirror set wrong old --host-key wide.pub && q mirror sync wrong old'
 

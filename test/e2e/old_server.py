@@ -4,7 +4,8 @@ usage: old_server.py ROOT      prints its URL. Paths below /private/ need the pa
 While the file ROOT/down exists, the LFS API fails with the status in it, or 500. The file ROOT/links names another host for its links.
 The file ROOT/OID has a status for the link of that LFS file, or "cut" for an answer that ends early.
 While the file "stall" is in a repository, a large answer of Git lacks its last bytes until the client leaves.
-Paths below /moved/ are redirected. Those below /hangs/ make the file ROOT/hanging, and get no answer.
+Like GitLab, it redirects a repository's name without .git. Paths below /moved/ are redirected to the rest, after the origin in the
+file ROOT/moved if that exists. Pushes below /replica/ are redirected likewise. Requests below /hangs/ make the file ROOT/hanging, and get no answer.
 While the file "hold" is in a repository, a push or fetch makes the file "held" there, and waits. A listing does not.
 """
 
@@ -16,6 +17,7 @@ import pathlib
 import subprocess
 import sys
 import time
+import urllib.parse
 
 ROOT = pathlib.Path(sys.argv[1])
 
@@ -38,7 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         variables = {
             "GIT_PROJECT_ROOT": str(ROOT),
             "GIT_HTTP_EXPORT_ALL": "1",
-            "PATH_INFO": path,
+            "PATH_INFO": urllib.parse.unquote(path),
             "QUERY_STRING": query,
             "REQUEST_METHOD": self.command,
         }
@@ -76,8 +78,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         repository, is_lfs, request = self.path.partition("/info/lfs/objects/")
         if self.path.startswith("/private/") and self.headers.get("Authorization") != "Basic " + base64.b64encode(b"ann:s3cret/!").decode():
             self.answer(401, b"", {"WWW-Authenticate": 'Basic realm="old"'})
-        elif self.path.startswith("/moved/"):
-            self.answer(302, b"", {"Location": self.path.removeprefix("/moved")})
+        elif self.path.startswith("/moved/") or (self.path.startswith("/replica/") and self.path.endswith("receive-pack")):
+            origin = (ROOT / "moved").read_text().strip() if (ROOT / "moved").exists() else ""
+            self.answer(302, b"", {"Location": origin + self.path[self.path.index("/", 1) :]})
+        elif "/info/refs" in self.path and ".git/" not in self.path:
+            self.answer(301, b"", {"Location": self.path.replace("/info/refs", ".git/info/refs")})
         elif self.path.startswith("/hangs/"):
             (ROOT / "hanging").touch()
             self.rfile.read()

@@ -1,5 +1,7 @@
 # Sourced after lib.sh: starts an sshd without privileges on loopback, for a server whose `ssh.socket` is $QUORATE_SSH_SOCKET.
 # Git then uses the key $work/id, and reaches it at $remote after `eventually listens`.
+# With $plain_accounts, a list of names, it is another server: each name opens a shell in $work/trash/old for the keys in $work/allowed.
+# That shell first reads the file "gate" there, if it exists.
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=test/e2e/unpacked.sh
 source "$(dirname "${BASH_SOURCE[0]}")/unpacked.sh"
@@ -30,7 +32,12 @@ TrustedUserCAKeys $work/authority.pub
 ForceCommand sh -c "\$SSH_ORIGINAL_COMMAND"
 CONFIG
 echo "QUORATE_SSH_SOCKET=$QUORATE_SSH_SOCKET $program \"\$@\" | sed s#/usr/bin/quorate-ssh#$program#" >"$work/command"
-sed "s/User git/User $(id -un)/; s#/usr/bin/quorate-ssh#/bin/sh $work/command#" "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
+if [[ -z ${plain_accounts:-} ]]; then
+  sed "s/User git/User $(id -un)/; s#/usr/bin/quorate-ssh#/bin/sh $work/command#" "$source_dir/packaging/ssh/sshd_config.conf" >>"$work/sshd_config"
+else
+  cp "$work/id.pub" "$work/allowed" && printf 'AuthorizedKeysFile %s\nAuthenticationMethods publickey\n' "$work/allowed" >>"$work/sshd_config"
+  sed -i 's#^ForceCommand #&[ ! -e gate ] || . ./gate; #' "$work/sshd_config"
+fi
 # From OpenSSH 9.8 on, sshd starts other programs.
 for part in Session Auth; do
   helper=$unpacked/usr/lib/openssh/sshd-${part,,}
@@ -39,6 +46,11 @@ done
 LD_LIBRARY_PATH=$(printf '%s:' "$unpacked"/lib/*/ "$unpacked"/usr/lib/*/)
 export LD_LIBRARY_PATH
 sshd=("$unpacked/usr/sbin/sshd" -D -e -f "$work/sshd_config")
+if [[ -n ${plain_accounts:-} ]]; then
+  for account in $plain_accounts; do printf '%s:*:%s:%s::%s:/bin/sh\n' "$account" "$EUID" "$(id -g)" "$work/trash/old"; done >"$work/accounts"
+  echo "sshd:*:65533:65534::/run/sshd:/usr/sbin/nologin" >>"$work/accounts"
+  sshd=(env LD_PRELOAD=libnss_wrapper.so NSS_WRAPPER_PASSWD="$work/accounts" NSS_WRAPPER_GROUP=/etc/group "${sshd[@]}")
+fi
 # Under root, sshd needs an account and a folder of its own.
 if ((EUID == 0)) && ! unshare --mount true 2>/dev/null; then  # A container without privileges gets what sshd's package creates.
   flock /etc sh -c 'getent passwd sshd >/dev/null || useradd --system --home-dir /run/sshd --shell /usr/sbin/nologin sshd' &&

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "access/mirrors.h"
 #include "access/records.h"
 
 namespace quorate::archive {
@@ -39,6 +40,12 @@ int FormatOfRecord(std::string_view key, std::string_view value) {
   if (key.starts_with("webhook/")) {
     const Result<access::Webhook> webhook = access::DecodeWebhook(value);
     return webhook && !webhook->authorization.empty() ? kFormatWithRemoteAccess : kManifestFormat;
+  }
+  if (key.starts_with("mirrors/")) {
+    const Result<std::vector<access::Mirror>> mirrors = access::DecodeMirrors(value);
+    return mirrors && std::ranges::any_of(*mirrors, &access::Mirror::has_later_settings)
+               ? kFormatWithRemoteAccess
+               : kManifestFormat;
   }
   return key.starts_with("rules/") ? kFormatWithRules : kManifestFormat;
 }

@@ -29,6 +29,13 @@ void AddMirrorSettings(CLI::App& command, MirrorArguments& arguments) {
       .add_option("--host-key", arguments.host_key,
                   "For SSH: the public key of the other server, or a file with it.")
       ->type_name("KEY");
+  command
+      .add_option("--private-key", arguments.private_key,
+                  "For SSH: a file with an existing key; - reads standard input. Otherwise the "
+                  "server makes one.")
+      ->type_name("FILE");
+  command.add_flag("--no-lfs", arguments.no_lfs,
+                   "Leave LFS files out, and copy only their pointers.");
 }
 
 void AddOptionsOfNewMirror(CLI::App& add, MirrorArguments& arguments) {
@@ -52,10 +59,13 @@ void AddOptionsOfMirrorChange(CLI::App& set, MirrorArguments& arguments) {
   set.add_flag("--no-credential", arguments.no_credential,
                "For HTTP: remove the stored credential.")
       ->excludes("--credential-file");
+  set.add_flag("--lfs", arguments.lfs, "Copy LFS files again, also those that were left out.")
+      ->excludes("--no-lfs");
   set.parse_complete_callback([&arguments] {
     if (arguments.url.empty() && arguments.refs.empty() && arguments.every.empty() &&
         arguments.credential_file.empty() && arguments.host_key.empty() &&
-        !arguments.no_credential) {
+        arguments.private_key.empty() && !arguments.no_credential && !arguments.lfs &&
+        !arguments.no_lfs) {
       throw CLI::RequiredError("A setting to change, such as --credential-file,");
     }
   });
@@ -95,7 +105,7 @@ void AddMirrorCommands(CommandLine& line) {
   sync->add_flag("--force", arguments.force,
                  "Pull: follow a source that has lost its references. Push: overwrite or delete "
                  "what others have put at the target.");
-  sync->add_flag("--strict", arguments.strict, "Also fail if single LFS files are missing.");
+  sync->add_flag("--strict", arguments.strict, "Also fail if LFS files are missing or left out.");
   for (CLI::App* command : {add, set, list, sync, remove}) {
     command->add_flag("--json", arguments.json, "Print JSON.");
   }

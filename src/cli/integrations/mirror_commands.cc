@@ -36,6 +36,9 @@ Result<std::string> ReadMirrorFile(const std::string& path) {
 // `echo "$CREDENTIAL"` gives an empty line for a public source. It must not remove a stored credential.
 Result<std::string> ReadMirrorCredential(const std::string& path, bool is_new) {
   const std::string file = QUORATE_TRY(ReadMirrorFile(path));
+  if (KeyFileText(file).find("PRIVATE KEY") != std::string::npos) {
+    return Error(Code::kInvalidArgument, path + " is a key for SSH; give it with --private-key");
+  }
   const bool has_password = file.find(':') != std::string::npos;
   const std::vector<std::string> lines =
       SecretLines(file, has_password ? Blanks::kAscii : Blanks::kUnicode);
@@ -56,6 +59,15 @@ Result<std::string> ReadHostKeys(const std::string& key_or_path) {
                                ? QUORATE_TRY(ReadMirrorFile(key_or_path))
                                : key_or_path;
   return ToUtf8(KeyFileText(text), "latin-1");
+}
+
+Result<std::string> ReadPrivateKeyOfMirror(const std::string& path) {
+  // The usual error would quote the path.
+  if (path.find("PRIVATE KEY") != std::string::npos) {
+    return Error(Code::kInvalidArgument,
+                 "--private-key takes the name of a file, or - for standard input");
+  }
+  return ToUtf8(KeyFileText(QUORATE_TRY(ReadMirrorFile(path))), "latin-1");
 }
 
 std::string MirrorAgeText(const Json& object, const char* member) {
@@ -111,6 +123,12 @@ Result<Json> RequestForMirror(const MirrorArguments& arguments, bool is_new) {
   if (!arguments.host_key.empty()) {
     request["host_key"] = QUORATE_TRY(ReadHostKeys(arguments.host_key));
   }
+  if (!arguments.private_key.empty()) {
+    request["private_key"] = QUORATE_TRY(ReadPrivateKeyOfMirror(arguments.private_key));
+  }
+  if (arguments.lfs || arguments.no_lfs) {
+    request["lfs"] = arguments.lfs;
+  }
   return request;
 }
 
@@ -131,7 +149,9 @@ Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
   }
   Print("{} now {} {}\n", Text(answer, "repository"), pushes ? "pushes to" : "pulls from",
         Text(answer, "url"));
-  if (const std::string key = Text(answer, "public_key"); key != "-") {
+  if (const std::string key = Text(answer, "public_key"); !arguments.private_key.empty()) {
+    Print("It uses this key:\n{}\n", key);
+  } else if (key != "-") {
     Print("Allow this key to {} there, and then run `quorate mirror sync {} {}`:\n{}\n",
           pushes ? "write" : "read", arguments.repository, arguments.name, key);
   }
@@ -156,7 +176,8 @@ Status MirrorSet(ApiClient& client, const MirrorArguments& arguments) {
   Print("changed the mirror {} of {}, which {} {}\n", Text(answer, "name"),
         Text(answer, "repository"),
         Text(answer, "direction") == "push" ? "pushes to" : "pulls from", Text(answer, "url"));
-  if (const std::string key = Text(answer, "public_key"); key != "-" && !arguments.url.empty()) {
+  if (const std::string key = Text(answer, "public_key");
+      key != "-" && !(arguments.url.empty() && arguments.private_key.empty())) {
     Print("This key must be allowed there:\n{}\n", key);
   }
   if (const std::string trouble = MirrorTroubleOf(answer); !trouble.empty()) {
@@ -194,6 +215,12 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
   // A node of 0.2.0 has only the warning.
   const bool warns = Text(answer, "warning").find("of the LFS files") != std::string::npos;
   if (trouble.empty() && arguments.strict && answer.value("lacks_lfs_files", warns)) {
+    if (!answer.value("lfs", true)) {
+      return Error(
+          Code::kConflict,
+          fmt::format("LFS files are left out; `quorate mirror set {} {} --lfs` copies them",
+                      arguments.repository, arguments.name));
+    }
     return Error(Code::kConflict,
                  fmt::format("LFS files are missing; `quorate lfs list {} --missing` names them",
                              arguments.repository));

@@ -23,7 +23,10 @@ struct MirrorArguments {
   std::string every;
   std::string credential_file;
   std::string host_key;
+  std::string private_key;
   bool no_credential = false;
+  bool lfs = false;
+  bool no_lfs = false;
   bool force = false;
   bool strict = false;
   bool json = false;

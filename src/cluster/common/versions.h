@@ -25,7 +25,7 @@ inline constexpr std::uint32_t kVersionOfProviders    = 4;  // Users who are bou
 inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of replicas in the catalog.
 inline constexpr std::uint32_t kVersionOfPrefixRules  = 5;  // Rules for all repositories below a prefix.
 inline constexpr std::uint32_t kVersionOfClientIds    = 5;  // The client id with which a user was bound to a provider.
-inline constexpr std::uint32_t kVersionOfRemoteAccess = 6;  // Further settings for calling other servers: the Authorization header of a webhook.
+inline constexpr std::uint32_t kVersionOfRemoteAccess = 6;  // The Authorization header of a webhook; mirrors without LFS, or with unusual SSH URLs.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.

@@ -20,8 +20,9 @@ std::vector<std::string_view> AdmissibleFlawsIn(std::string_view refusal) {
 }
 
 LfsFault JudgeLfsBatch(int status) {
-  return status == 404 || status == 410 || status == 501 ? LfsFault::kNoApi
-                                                         : LfsFault::kServerFails;
+  // A server of static files answers 405 to each POST.
+  constexpr std::array kOfNoApi = {404, 405, 410, 501};
+  return std::ranges::count(kOfNoApi, status) > 0 ? LfsFault::kNoApi : LfsFault::kServerFails;
 }
 
 // 403 and 500 are not among the faults of the server, because stores also answer so for a single lost file.

@@ -27,6 +27,7 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
                {"url", one.url},
                {"refs", one.refs},
                {"every_seconds", one.every_seconds},
+               {"lfs", !one.skips_lfs},
                {"public_key", text(one.public_key)},
                {"added_by", text(one.added_by)},
                {"state", mirror::StateOf(one, status, now)},
@@ -45,8 +46,9 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
 }
 
 Result<mirror::NewMirror> ParseNewMirror(const std::string& body) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(
-      body, {"name", "direction", "url", "refs", "every_seconds", "credential", "host_key"}));
+  const auto json =
+      QUORATE_TRY(JsonRequest::Parse(body, {"name", "direction", "url", "refs", "every_seconds",
+                                            "credential", "host_key", "private_key", "lfs"}));
   const std::string direction = QUORATE_TRY(json.RequiredText("direction"));
   if (direction != "pull" && direction != "push") {
     return Error(Code::kInvalidArgument, "the direction is 'pull' or 'push'");
@@ -58,17 +60,26 @@ Result<mirror::NewMirror> ParseNewMirror(const std::string& body) {
   wanted.every_seconds = QUORATE_TRY(json.Number("every_seconds"));
   wanted.credential = QUORATE_TRY(json.Text("credential")).value_or("");
   wanted.host_key = QUORATE_TRY(json.Text("host_key")).value_or("");
+  wanted.private_key = QUORATE_TRY(json.Text("private_key")).value_or("");
+  wanted.skips_lfs = !QUORATE_TRY(json.Flag("lfs")).value_or(true);
   return wanted;
 }
 
 Result<mirror::MirrorChange> ParseMirrorChange(const std::string& body) {
-  const auto json = QUORATE_TRY(
-      JsonRequest::Parse(body, {"url", "refs", "every_seconds", "credential", "host_key"}));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      body, {"url", "refs", "every_seconds", "credential", "host_key", "private_key", "lfs"}));
   mirror::MirrorChange change;
   change.url = QUORATE_TRY(json.Text("url"));
   change.refs = QUORATE_TRY(json.Texts("refs"));
   change.every_seconds = QUORATE_TRY(json.Number("every_seconds"));
   change.host_key = QUORATE_TRY(json.Text("host_key"));
+  change.private_key = QUORATE_TRY(json.Text("private_key"));
+  if (const std::optional<bool> lfs = QUORATE_TRY(json.Flag("lfs"))) {
+    change.skips_lfs = !*lfs;
+  }
+  if (change.private_key == "") {
+    return Error(Code::kInvalidArgument, "'private_key' is empty");
+  }
   if (change.refs && change.refs->empty()) {
     return Error(Code::kInvalidArgument, "'refs' needs at least one pattern");
   }

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -350,9 +351,23 @@ Status Session::AuthenticateLfs(const LfsCommand& command) const {
   return Print(QUORATE_TRY(Ask("POST", target)));
 }
 
+// The first of ssh, ssh-2, ssh-3 and so on that the listing of a user's tokens lacks.
+std::string FreeTokenName(const std::string& listing) {
+  const Json json = Json::parse(listing, nullptr, /*allow_exceptions=*/false);
+  std::set<Json> taken;
+  for (const Json& token : json.is_object() ? json.value("tokens", Json::array()) : Json::array()) {
+    taken.insert(token.is_object() ? token.value("name", Json()) : Json());
+  }
+  std::string name = "ssh";
+  for (int number = 2; taken.contains(name); ++number) {
+    name = fmt::format("ssh-{}", number);
+  }
+  return name;
+}
+
 // "token create NAME --expires 90d"
 Status Session::CreateToken(const std::vector<std::string>& words) {
-  Json request = {{"name", "ssh"}};
+  Json request = Json::object();
   bool named = false;
   for (std::size_t i = 2; i < words.size(); ++i) {
     if (words[i] == "--expires" && i + 1 < words.size()) {
@@ -364,7 +379,7 @@ Status Session::CreateToken(const std::vector<std::string>& words) {
       ++i;
     } else if (words[i].starts_with('-') || std::exchange(named, true)) {
       return Error(Code::kInvalidArgument,
-                   "usage: token create NAME [--expires 90d] [--level read] [--scope team/]");
+                   "usage: token create [NAME] [--expires 90d] [--level read] [--scope team/]");
     } else {
       request["name"] = words[i];
     }
@@ -372,9 +387,12 @@ Status Session::CreateToken(const std::vector<std::string>& words) {
   const std::string answer = QUORATE_TRY(Ask("GET", "/api/v1/whoami"));
   const Json caller = Json::parse(answer, nullptr, /*allow_exceptions=*/false);
   const std::string user = caller.is_object() ? caller.value("user", "") : "";
-  const std::string made =
-      QUORATE_TRY(Ask("POST", "/api/v1/users/" + user + "/tokens",
-                      request.dump(-1, ' ', false, Json::error_handler_t::replace)));
+  const std::string tokens = "/api/v1/users/" + user + "/tokens";
+  if (!named) {
+    request["name"] = FreeTokenName(QUORATE_TRY(Ask("GET", tokens)));
+  }
+  const std::string made = QUORATE_TRY(
+      Ask("POST", tokens, request.dump(-1, ' ', false, Json::error_handler_t::replace)));
   const Json token = Json::parse(made, nullptr, /*allow_exceptions=*/false);
   return Print((token.is_object() ? token.value("token", "") : "") + "\n");
 }

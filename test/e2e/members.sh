@@ -39,11 +39,15 @@ mkdir "$work/trash" ~/.ssh && cd "$work/trash" && cp "$work/id.pub" ~/.ssh/id_ed
 
 test_expect_success 'the page works with one token, which is typed once' '
   printf "#!/bin/sh\necho >>%s\necho %s\n" "$PWD/asked" "$bob" >typist && chmod +x typist &&
-  commands_of members "[a-z]" | sed "s#https://git.example.org#$url#; s#ssh://git@git.example.org#$remote#" >typed &&
+  commands_of members "[a-z]+" | sed "s#https://git.example.org#$url#; s#ssh://git@git.example.org#$remote#" >typed &&
   GIT_ASKPASS=$PWD/typist type_in typed && same "$(wc --lines <asked)" 2 && prints_nothing cat ~/.git-credentials &&
   says "create repositories in team/ with a push" && grep "^write .*team/ .*developers" said &&
   grep "^first  *admin " said && grep --invert-match "^first " said >rights && test_must_fail grep -w admin rights &&
   says "this push created the new repository team/notes"'
+
+test_expect_success 'its way to a new token works again and again' '
+  grep "^ssh .*token create" typed >renewal && type_in renewal && type_in renewal && push "$(grep --only-matching "qrt_[[:alnum:]]*" said)" team/tool &&
+  same "$(admin token list --user bob | grep --only-matching "^ssh[^ ]*" | sort | xargs)" "ssh ssh-2 ssh-3"'
 git config --global --unset credential.helper
 export QUORATE_SERVER=$url
 

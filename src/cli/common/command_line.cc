@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <exception>
 #include <span>
@@ -72,6 +73,37 @@ std::optional<Error> FindUnknownCommand(const CLI::App& app, std::span<const cha
   return std::nullopt;
 }
 
+// CLI11 reports what is missing or invalid first, although a misspelled option is often the cause. Call it after parsing.
+std::optional<Error> FindUnknownOption(const CLI::App& command, const std::string& path) {
+  for (const std::string& word : command.remaining()) {
+    if (word == "--") {
+      break;
+    }
+    if (word.size() < 2 || word[0] != '-' ||
+        std::isdigit(static_cast<unsigned char>(word[1])) != 0) {
+      continue;
+    }
+    const std::string name = word.substr(0, word.find('='));  // The value may be a secret.
+    const auto distance = [&name](const CLI::Option* option) {
+      const std::string known = option->get_name();
+      const bool is_listed = known.starts_with("--") && !option->get_group().empty();
+      return !is_listed                                   ? std::string::npos
+             : name.size() > 4 && known.starts_with(name) ? 1
+                                                          : EditDistance(name, known);
+    };
+    const std::vector<const CLI::Option*> options = command.get_options();
+    const auto nearest = std::ranges::min_element(options, {}, distance);
+    const std::string hint = nearest != options.end() && distance(*nearest) <= 2
+                                 ? fmt::format("did you mean '{}'?", (*nearest)->get_name())
+                                 : fmt::format("`{} --help` lists the options", path);
+    return Error(Code::kInvalidArgument, fmt::format("unknown option '{}'; {}", name, hint));
+  }
+  const std::vector<CLI::App*> chosen = command.get_subcommands();
+  return chosen.empty()
+             ? std::nullopt
+             : FindUnknownOption(*chosen.front(), path + " " + chosen.front()->get_name());
+}
+
 }  // namespace
 
 CommandLine::CommandLine(const std::string& version) {
@@ -121,6 +153,10 @@ int CommandLine::Run(int argc, const char* const* argv) {
     app_.parse(
         std::vector(separated.rbegin(), separated.rend()));  // CLI11 wants the last word first.
   } catch (const CLI::ParseError& error) {
+    const std::optional<Error> unknown = FindUnknownOption(app_, app_.get_name());
+    if (unknown && error.get_exit_code() != 0) {
+      return Complain(*unknown, kExitUsage);
+    }
     return app_.exit(error) == 0 ? 0 : kExitUsage;
   }
   if (const Status fit = check_ ? check_() : Ok(); !fit) {

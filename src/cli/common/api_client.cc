@@ -15,6 +15,8 @@
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "base/stale_answer.h"
+#include "cli/common/authorities.h"
+#include "http_client/url.h"
 
 namespace quorate::cli {
 namespace {
@@ -49,16 +51,6 @@ std::string ServerOfUser() {
   return server.substr(0, server.find_last_not_of(" \t\r") + 1);
 }
 
-// The file of a certificate authority that this machine does not know, or nothing. As in Git, its
-// variable overrides its setting.
-std::string AuthorityFor(const std::string& url) {
-  std::string file = Variable("GIT_SSL_CAINFO");
-  if (file.empty()) {
-    file = AuthorityOfGit(url);
-  }
-  return file;
-}
-
 // A token that was read from a file has its line end. Any other control character would begin a new header.
 Result<std::string> TokenOfEnvironment() {
   constexpr const char* kBlanks = " \t\r\n";
@@ -80,6 +72,22 @@ std::string MessageIn(const std::string& body) {
   return json.is_object() && json.contains("message") && json["message"].is_string()
              ? json["message"].get<std::string>()
              : body;
+}
+
+// A proxy's redirect is not followed, because the token would go along.
+std::optional<Error> ErrorOfRedirect(const std::string& server,
+                                     const http_client::Response& answer) {
+  const std::optional<std::string> to = http_client::PublicUrl(answer.location);
+  if (!to) {
+    return std::nullopt;
+  }
+  const std::size_t api = to->find("/api/v1/");
+  return Error(Code::kInternal,
+               fmt::format("{} answered with status {}: it redirects to {}", server, answer.status,
+                           api == std::string::npos
+                               ? *to + "; --server must lead to Quorate itself"
+                               : fmt::format("{0}; if the server is there, use --server '{0}'",
+                                             to->substr(0, api))));
 }
 
 }  // namespace
@@ -219,6 +227,9 @@ ApiClient ApiClient::ForThread() const {
 
 Result<std::string> ApiClient::BodyOf(Answer answer) {
   last_status_ = answer.status;
+  if (std::optional<Error> redirect = ErrorOfRedirect(url_, answer)) {
+    return *std::move(redirect);
+  }
   if (answer.status / 100 != 2) {
     // What is no answer of the API comes from a proxy, or from a port that speaks HTTPS.
     constexpr std::size_t kShownBytes = 200;
@@ -296,10 +307,10 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
   }
   const bool is_down =
       dynamic_cast<const http_client::ConnectFailure*>(answer.error().detail()) != nullptr;
-  return Error(
-      answer.error().code(),
-      fmt::format("{}: {}{}", socket_.empty() ? url_ : socket_, answer.error().message(),
-                  is_down ? "; check that the server runs, or name it with --server" : ""));
+  return Error(answer.error().code(),
+               ExplainCertificate(fmt::format(
+                   "{}: {}{}", socket_.empty() ? url_ : socket_, answer.error().message(),
+                   is_down ? "; check that the server runs, or name it with --server" : "")));
 }
 
 }  // namespace quorate::cli

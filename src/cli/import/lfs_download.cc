@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/common/authorities.h"
 #include "cli/common/git_process.h"
 #include "cli/import/lfs_complaints.h"
 #include "git/object/lfs_pointer.h"
@@ -42,7 +43,7 @@ Result<LfsDownload::Outcome> LfsDownload::Fetch(std::vector<LfsFile> files) {
       return fs::exists(PathOf(file), unknown);
     });
     for (const LfsFile& file : files) {
-      reasons[file.id].push_back(complaints.About(file.id));
+      reasons[file.id].push_back(ExplainCertificate(complaints.About(file.id)));
     }
   }
   for (const LfsFile& file : files) {

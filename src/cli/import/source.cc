@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cli/common/git_process.h"
+#include "cli/import/clone_failure.h"
 
 namespace quorate::cli {
 namespace {
@@ -25,11 +26,14 @@ Status CloneSource(ImportSource& source) {
   source.clone = QUORATE_TRY(ScratchFolder::Make());
   const fs::path path = source.clone->path() / "clone.git";
   // The server validates the objects. The caller's settings for a remote `origin` would add references.
-  QUORATE_TRY(RunGit(WithCredential(
+  const Result<std::string> cloned = RunGit(WithCredential(
       source.address,
       CallOutside({"-c", "fetch.fsckObjects=false", "-c", "clone.defaultRemoteName=quorate-import",
                    "clone", "--mirror", "--quiet", "--template=", "--", source.address.text,
-                   path.string()}))));
+                   path.string()})));
+  if (!cloned) {
+    return ExplainCloneFailure(source.address, cloned.error());
+  }
   source.folder = QUORATE_TRY(GitFolder::Find(path));
   return Ok();
 }

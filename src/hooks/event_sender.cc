@@ -19,6 +19,7 @@ namespace {
 
 // Many threads may wait for receivers, but making an event takes memory. Further threads wait for their turn.
 constexpr int kRenderingMax = 8;
+constexpr int kUnauthorized = 401;
 constexpr int kRequestTimeout = 408;
 constexpr int kContentTooLarge = 413;
 constexpr int kTooManyRequests = 429;
@@ -58,6 +59,11 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
   if (std::optional<std::string> url = http_client::PublicUrl(response.location)) {
     return Error(Code::kUnavailable, std::move(reason))
         .WithDetail(std::make_shared<RedirectDetail>(*std::move(url)));
+  }
+  if (response.status == kUnauthorized) {
+    reason += fmt::format(
+        "; if it wants a new token, run `quorate webhook set {} --authorization-file FILE`",
+        event.webhook_name);
   }
   return Refuses(response) ? Refusal(std::move(reason))
                            : Error(Code::kUnavailable, std::move(reason));

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "access/mirrors.h"
+#include "access/records.h"
 #include "archive/storage/folder.h"
 #include "env/posix/file_system.h"
 #include "env/testing/temporary_folder.h"
@@ -57,6 +59,32 @@ TEST_F(ServerRecordsTest, PackedKeysGiveTheSameFileAsAMap) {
   EXPECT_EQ(name.digest, DigestOfFile(bytes));
   EXPECT_TRUE(Load(kLatest) == records && packed->Unpack() == records);
   EXPECT_EQ(write({.changes = Difference({}, records), .is_manifest = true}).digest, name.digest);
+}
+
+TEST_F(ServerRecordsTest, OnlyAWebhookWithAHeaderNeedsTheNumberFour) {
+  for (const auto& [header, line] :
+       {std::pair("", "quorate server 2\n"), std::pair("Bearer a", "quorate server 4\n")}) {
+    const std::string value = access::Encode(access::Webhook{.authorization = header});
+    const auto packed = std::make_shared<PackedRecords>();
+    packed->Add("webhook/ci", value);
+    for (const ManifestFile& file :
+         {ManifestFile{.packed = packed, .is_manifest = true},
+          ManifestFile{.changes = {{"webhook/ci", value}}, .is_manifest = true}}) {
+      const ManifestFileName name = WriteManifestFile(archive_, {.all = true}, file).value();
+      EXPECT_TRUE(archive_.Read(name.path()).value().starts_with(line)) << line;
+    }
+  }
+}
+
+TEST(PackedRecordsTest, OnlyAMirrorWithLaterSettingsNeedsTheNumberFour) {
+  const auto format = [](const access::Mirror& mirror) {
+    PackedRecords packed;
+    packed.Add(access::KeyOfMirrors("tool").Encode(), access::Encode({access::Mirror(), mirror}));
+    return packed.format();
+  };
+  EXPECT_EQ(format({}), 2);
+  EXPECT_EQ(format({.skips_lfs = true}), 4);
+  EXPECT_EQ(format({.has_unusual_url = true}), 4);
 }
 
 TEST_F(ServerRecordsTest, AFilterKeepsNoFormerValue) {

@@ -14,6 +14,38 @@ void AddOnRefusal(CLI::App& command, std::string& choice, const std::string& ref
       ->capture_default_str();
 }
 
+void AddWebhookSettings(CLI::App& command, WebhookArguments& arguments) {
+  command.add_option("--secret", arguments.secret, "The key that signs the requests.");
+  command
+      .add_option("--authorization-file", arguments.authorization_file,
+                  "A file with the value of the Authorization header, such as 'Bearer TOKEN'; - "
+                  "reads standard input.")
+      ->type_name("FILE");
+  AddOnRefusal(command, arguments.on_refusal, "a 4xx other than 408 and 429");
+}
+
+void AddWebhookSet(CommandLine& line, CLI::App& webhook) {
+  auto& arguments = line.NewArguments<WebhookArguments>();
+  arguments.on_refusal.clear();
+  CLI::App* set = line.AddClientCommand(
+      webhook, "set", "Change the URL or the secrets of a webhook. Its waiting events stay.",
+      [&arguments](ApiClient& c) { return WebhookSet(c, arguments); });
+  set->add_option("NAME", arguments.name)->required();
+  set->add_option("--url", arguments.url, "The new receiver.")->type_name("URL");
+  AddWebhookSettings(*set, arguments);
+  set->add_flag("--no-secret", arguments.no_secret, "Stop signing the requests.")
+      ->excludes("--secret");
+  set->add_flag("--no-authorization", arguments.no_authorization,
+                "Stop sending an Authorization header.")
+      ->excludes("--authorization-file");
+  set->parse_complete_callback([&arguments] {
+    if (arguments.url.empty() && arguments.secret.empty() && arguments.authorization_file.empty() &&
+        arguments.on_refusal.empty() && !arguments.no_secret && !arguments.no_authorization) {
+      throw CLI::RequiredError("A setting to change, such as --url,");
+    }
+  });
+}
+
 }  // namespace
 
 void AddWebhookCommands(CommandLine& line) {
@@ -27,8 +59,8 @@ void AddWebhookCommands(CommandLine& line) {
   add->add_option("--scope", arguments.scope,
                   "A repository, 'group/' for all below it, or '*' for everything.")
       ->required();
-  add->add_option("--secret", arguments.secret, "The key that signs the requests.");
-  AddOnRefusal(*add, arguments.on_refusal, "a 4xx other than 408 and 429");
+  AddWebhookSettings(*add, arguments);
+  AddWebhookSet(line, *webhook);
   CLI::App* list =
       line.AddClientCommand(*webhook, "list", "List webhooks.",
                             [&arguments](ApiClient& c) { return WebhookList(c, arguments); });

@@ -8,8 +8,11 @@
 
 #include "access/names.h"
 #include "base/api_path.h"
+#include "base/secret_text.h"
+#include "base/to_utf8.h"
 #include "cli/common/answers.h"
 #include "cli/common/long_lists.h"
+#include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -23,6 +26,14 @@ std::string WebhookPath(const std::string& name) {
 
 std::string PathOfStates(const std::string& repository) {
   return fmt::format("{}?repository={}", kWebhooks, PercentEncode(repository));
+}
+
+Result<std::string> ReadAuthorization(const std::string& path) {
+  const std::vector<std::string> lines = SecretLines(QUORATE_TRY(ReadSecretFile(path)));
+  if (lines.size() != 1 || !Transcode(lines.front(), "UTF-8", "UTF-8")) {
+    return Error(Code::kInvalidArgument, path + " must have one line, such as: Bearer TOKEN");
+  }
+  return lines.front();
 }
 
 // The scopes of the webhooks and scripts for `post-receive` that the caller administers.
@@ -110,8 +121,36 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
   if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
     request["on_refusal"] = arguments.on_refusal;
   }
+  if (!arguments.authorization_file.empty()) {
+    request["authorization"] = QUORATE_TRY(ReadAuthorization(arguments.authorization_file));
+  }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
   Print("{} is called after each push to {} from now on\n", arguments.url, arguments.scope);
+  PrintWarning(answer);
+  return Ok();
+}
+
+Status WebhookSet(ApiClient& client, const WebhookArguments& arguments) {
+  Json request = Json::object();
+  for (const auto& [member, value] :
+       {std::pair("url", arguments.url), std::pair("secret", arguments.secret),
+        std::pair("on_refusal", arguments.on_refusal)}) {
+    if (!value.empty()) {
+      request[member] = value;
+    }
+  }
+  if (arguments.no_secret) {
+    request["secret"] = nullptr;
+  }
+  if (arguments.no_authorization) {
+    request["authorization"] = nullptr;
+  } else if (!arguments.authorization_file.empty()) {
+    request["authorization"] = QUORATE_TRY(ReadAuthorization(arguments.authorization_file));
+  }
+  const Json answer =
+      QUORATE_TRY(Ask(client, "PATCH", WebhookPath(arguments.name), request.dump()));
+  Print("changed {0}; `quorate webhook redeliver {0} REPOSITORY` retries waiting events now\n",
+        Text(answer, "name"));
   PrintWarning(answer);
   return Ok();
 }

@@ -16,13 +16,18 @@ struct WebhookArguments {
   std::string url;
   std::string scope;
   std::string secret;
-  std::string on_refusal = "retry";
+  bool no_secret = false;
+  std::string authorization_file;  // "-": standard input.
+  bool no_authorization = false;
+  std::string on_refusal = "retry";  // Empty: WebhookSet() keeps it.
   std::string repository;
   std::uint64_t from = 0;  // An entry; 0: where it stopped.
   bool json = false;
 };
 
 Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments);
+// Changes what `arguments` has.
+Status WebhookSet(ApiClient& client, const WebhookArguments& arguments);
 // With a repository: how far each webhook is there. With a prefix or "*": the failures below it.
 Status WebhookList(ApiClient& client, const WebhookArguments& arguments);
 Status WebhookRemove(ApiClient& client, const WebhookArguments& arguments);

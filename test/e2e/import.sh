@@ -223,6 +223,21 @@ test_expect_success 'a file that the old server sends damaged stops nothing, and
   cp art/b.bin "$(stored_file old/spoilt.git "$id")" && git config --global --unset lfs.transfer.maxretries &&
   quorate repo import "$old/spoilt.git" && lfs_clones "$url/spoilt.git" art'
 
+test_expect_success 'the advised option accepts missing LFS files, in each run and each repository, but nothing else' '
+  make_lfs_source lossy/art.git && make_source lossy/plain.git && rm "$(stored_file lossy/art.git "$id")" &&
+  test_must_fail quorate repo import lossy --as lossy/ --dry-run 2>said && option=$(grep --only-matching -e "--allow[a-z-]*" said) &&
+  quorate repo import lossy --as lossy/ "$option" --json >said && arrived lossy/art.git lossy/art && arrived lossy/plain.git lossy/plain &&
+  same "$(reported "(r[\"result\"], r[\"lfs_files_sent\"], [o[\"missing\"] for o in r[\"left_out\"] if o[\"kind\"] == \"lfs_file\"])")" "('"'imported'"', 2, [False])" &&
+  quorate repo import lossy --as lossy/ --update "$option" >said && grep "lossy/art  *unchanged" said && grep "left out: LFS file b.bin" said &&
+  test_must_fail quorate repo import lossy --as lossy/ 2>said && grep -e "$option" said &&
+  cp art/b.bin "$(stored_file lossy/art.git "$id")" && quorate repo import lossy --as lossy/ "$option" && lfs_clones "$url/lossy/art.git" art &&
+  test_must_fail quorate repo import torn.git "$option" 2>said && test_must_fail quorate repo import torn.git 2>said && test_must_fail grep -e "$option" said'
+
+test_expect_success 'it also finishes an import that an LFS server has stopped' '
+  make_lfs_source old/stopped.git && touch old/down && test_must_fail quorate repo import "$old/stopped.git" 2>said && grep -e "$option" said &&
+  quorate repo import "$old/stopped.git" "$option" >said && same "$(grep --count "left out: LFS file" said)" 3 && arrived old/stopped.git stopped &&
+  rm old/down && quorate repo import "$old/stopped.git" && lfs_clones "$url/stopped.git" art'
+
 test_expect_success 'a .lfsconfig is followed, and named' '
   make_lfs_source old/art.git && git clone --quiet --no-checkout art led && git -C led reset --quiet &&
   git config --file led/.lfsconfig lfs.url "$old/art.git/info/lfs" && git -C led add .lfsconfig && git -C led commit --quiet --message led &&
@@ -239,9 +254,9 @@ test_expect_success 'a lost file has the answer of each LFS server' '
   cp art/b.bin "$(stored_file old/art.git "$id")"'
 
 test_expect_success 'the commands of the manual' '
-  make_source page/git/tool.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
+  make_source page/git/tool.git && make_source page/git/web/shop.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
   grep "^quorate " "$source_dir/docs/operating/moving_in.md" |
-    sed "s#/srv/#page/#g; s#https://old.example.org#$old#; s#team/#page/#" >commands && same "$(wc -l <commands)" 8 &&
+    sed "s#/srv/#page/#g; s#https://old.example.org#$old#; s#team/#page/#" >commands && same "$(wc -l <commands)" 9 &&
   while read -r command; do eval "$command" </dev/null >>printed || return 1; done <commands &&
   grep "(import without scripts, rules and webhooks)$" printed && lfs_clones "$url/page/art.git" art && arrived page/old/kernel.git page/kernel'
 

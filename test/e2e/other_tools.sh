@@ -63,4 +63,17 @@ test_expect_success 'a mistyped command gets a suggestion, and delete and remove
   test_must_fail "$QUORATE" repo frobnicate 2>said && grep "quorate repo --help" said &&
   q repo remove team/deep/tool && same "$(q repo list)" flat'
 
+test_expect_success 'an unknown option is named before what is missing or invalid, and without its value' '
+  unknown() { { "$QUORATE" "${@:2}" 2>said; same $? 2; } && same "$(<said)" "quorate: unknown option $1"; } &&
+  unknown "'"'--descripton'; did you mean '--description'?"'" repo set flat --descripton text &&
+  unknown "'"'--secert'; did you mean '--secret'?"'" webhook add ci --secert=hush &&
+  unknown "'"'--owner'; \\\`quorate repo create --help\\\` lists the options"'" repo create --owner "not a name" &&
+  unknown "'"'-x'; \\\`quorate --help\\\` lists the options"'" -x && "$QUORATE" repo set --frobnicate --help >/dev/null &&
+  test_must_fail "$QUORATE" repo set flat 2>said && grep -e "--default-branch or --description is required" said'
+
+test_expect_success 'repo set changes the description' '
+  q repo set flat --description "Tools <b>& more" && same "$(q repo config get flat gitweb.description)" "Tools <b>& more" &&
+  q repo set flat --description Tools --default-branch main && same "$(q repo config get flat gitweb.description)" Tools &&
+  test_must_fail q repo set absent --description Tools'
+
 test_done

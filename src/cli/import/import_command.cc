@@ -133,15 +133,23 @@ class ImportRun {
   std::vector<std::string> steps_ QUORATE_GUARDED_BY(mutex_);
 };
 
+bool LacksLfsFile(const ImportReport& report) {
+  return std::ranges::any_of(
+      report.left_out, [](const Omission& one) { return one.kind == Omission::Kind::kLfsFile; });
+}
+
 // One line for standard error.
-Status SummarizeImports(const std::vector<ImportReport>& reports) {
+Status SummarizeImports(const std::vector<ImportReport>& reports, const ImportOptions& options) {
   const auto first = std::ranges::find(reports, false, &ImportReport::is_complete);
   if (first == reports.end()) {
     return Ok();
   }
   const auto missing = std::ranges::find(first->left_out, true, &Omission::is_missing);
-  const std::string reason =
-      first->error.empty() ? missing->name + ": " + missing->reason : first->error;
+  std::string reason = first->error.empty() ? missing->name + ": " + missing->reason : first->error;
+  if (!options.allows_missing_lfs && std::ranges::any_of(reports, LacksLfsFile) &&
+      reason.find(kAllowMissingLfs) == std::string::npos) {
+    reason += fmt::format("; {} accepts missing LFS files", kAllowMissingLfs);
+  }
   return Error(Code::kInternal,
                fmt::format("{} of {} repositories are not complete; {}: {}",
                            std::ranges::count(reports, false, &ImportReport::is_complete),
@@ -170,7 +178,7 @@ Status RepoImport(ApiClient& client, const RepoImportArguments& arguments) {
     PrintImportTable(reports, arguments.options.dry_run);
   }
   std::fflush(stdout);
-  return SummarizeImports(reports);
+  return SummarizeImports(reports, arguments.options);
 }
 
 std::string FaultOfFsckOption(const std::string& value) {

@@ -52,8 +52,13 @@ std::span<const LfsFile> BatchAt(const std::vector<LfsFile>& files, std::size_t 
 }  // namespace
 
 LfsSender::LfsSender(const ImportSource& source, const std::string& common_store,
-                     Destination& destination, ImportReport& report, const ShowProgress& progress)
-    : source_(source), destination_(destination), report_(report), progress_(progress) {
+                     bool allows_missing, Destination& destination, ImportReport& report,
+                     const ShowProgress& progress)
+    : source_(source),
+      allows_missing_(allows_missing),
+      destination_(destination),
+      report_(report),
+      progress_(progress) {
   for (const fs::path& objects : source.folder.ObjectFolders()) {
     stores_.push_back(objects.parent_path() / "lfs" / "objects");
   }
@@ -140,9 +145,12 @@ Status LfsSender::SendFromServers(const std::vector<LfsFile>& files) {
   for (const LfsFile& file : files) {
     std::error_code absent;
     const auto lost = outcome.reasons.find(file.id);
-    if (lost != outcome.reasons.end() && outcome.source_fails) {
-      done = Error(Code::kInternal, fmt::format("cannot get the LFS file {} from the source: {}",
-                                                file.path, lost->second));
+    if (lost != outcome.reasons.end() && outcome.source_fails && !allows_missing_) {
+      done =
+          Error(Code::kInternal,
+                fmt::format(
+                    "cannot get the LFS file {} from the source: {}; {} imports without such files",
+                    file.path, lost->second, kAllowMissingLfs));
     } else if (lost != outcome.reasons.end()) {
       NoteMissing(file,
                   fmt::format("{}: {}", git::DescribeLfsFault(JudgeLfsComplaint(lost->second)),
@@ -183,7 +191,7 @@ void LfsSender::NoteMissing(const LfsFile& file, std::string reason) {
   report_.left_out.push_back({.kind = Omission::Kind::kLfsFile,
                               .name = fmt::format("{} ({})", file.path, file.id),
                               .reason = std::move(reason),
-                              .is_missing = true});
+                              .is_missing = !allows_missing_});
 }
 
 }  // namespace quorate::cli

@@ -23,9 +23,9 @@ namespace quorate::cli {
 
 class LfsSender {
  public:
-  // `common_store` is the value of --lfs-folder.
-  LfsSender(const ImportSource& source, const std::string& common_store, Destination& destination,
-            ImportReport& report, const ShowProgress& progress);
+  // `common_store` is the value of --lfs-folder. With `allows_missing`, no file that stays behind fails the import.
+  LfsSender(const ImportSource& source, const std::string& common_store, bool allows_missing,
+            Destination& destination, ImportReport& report, const ShowProgress& progress);
 
   // Returns those of `files` that the server has now.
   Result<std::vector<LfsFile>> Send(const std::vector<LfsFile>& files);
@@ -40,6 +40,7 @@ class LfsSender {
   void NoteMissing(const LfsFile& file, std::string reason);
 
   const ImportSource& source_;
+  const bool allows_missing_;
   Destination& destination_;
   ImportReport& report_;
   const ShowProgress& progress_;

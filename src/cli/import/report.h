@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace quorate::cli {
+
+inline constexpr std::string_view kAllowMissingLfs = "--allow-missing-lfs";
 
 // Something of the source that the server does not have afterwards, or the reverse.
 struct Omission {

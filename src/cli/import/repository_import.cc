@@ -53,7 +53,8 @@ class RepositoryImport {
         report_(report),
         destination_(client, report.name, options.fsck),
         refs_(source, destination_, report, progress),
-        files_(source, options.lfs_folder, destination_, report, progress) {}
+        files_(source, options.lfs_folder, options.allows_missing_lfs, destination_, report,
+               progress) {}
 
   Status Run(std::atomic<bool>& server_is_gone);
 

@@ -20,6 +20,7 @@ namespace quorate::cli {
 struct ImportOptions {
   bool dry_run = false;
   bool update = false;
+  bool allows_missing_lfs = false;
   std::string lfs_folder;
   std::vector<std::string> fsck;  // ID=LEVEL
 };

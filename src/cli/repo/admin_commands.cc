@@ -11,6 +11,7 @@
 #include "cli/common/answers.h"
 #include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
+#include "cli/repo/config_requests.h"
 #include "git/config/import_marks.h"
 
 namespace quorate::cli {
@@ -90,10 +91,19 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
   return Ok();
 }
 
-Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch) {
-  const Json request = {{"default_branch", default_branch}};
-  QUORATE_TRY(client.Request("PATCH", RepositoryApiPath(name), request.dump()));
-  Print("{} has default branch {}\n", name, default_branch);
+Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch,
+               const std::string& description) {
+  if (!default_branch.empty()) {
+    const Json request = {{"default_branch", default_branch}};
+    QUORATE_TRY(client.Request("PATCH", RepositoryApiPath(name), request.dump()));
+    Print("{} has default branch {}\n", name, default_branch);
+  }
+  if (!description.empty()) {
+    const Json change = {{"name", "gitweb.description"}, {"values", Json::array({description})}};
+    QUORATE_TRY(
+        client.Request("PATCH", ConfigPath(name), Json{{"config", Json::array({change})}}.dump()));
+    Print("{} has the description: {}\n", name, description);
+  }
   return Ok();
 }
 

@@ -25,6 +25,7 @@ constexpr const char* kReuseNameHelp =
 struct RepoArguments {
   std::string name;
   std::string default_branch;
+  std::string description;
   std::string prune;
   std::vector<std::string> objects;
   std::string fork;
@@ -108,6 +109,9 @@ void AddRepoImport(CommandLine& line, CLI::App& repo) {
       ->add_option("--lfs-folder", arguments.options.lfs_folder,
                    "A store with the LFS files of all sources.")
       ->check(CLI::ExistingDirectory);
+  command->add_flag(std::string(kAllowMissingLfs), arguments.options.allows_missing_lfs,
+                    "Succeed although LFS files are missing. The report still lists them, and a "
+                    "later run adds those that it finds.");
   command
       ->add_option("--fsck", arguments.options.fsck,
                    "ID=warn: admit this flaw of an old history. May be repeated.")
@@ -139,12 +143,20 @@ void AddRepoListAndInfo(CommandLine& line, CLI::App& repo) {
 void AddRepoSet(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
   CLI::App* set = line.AddClientCommand(
-      repo, "set", "Set the default branch of a repository.",
-      [&arguments](ApiClient& c) { return RepoSet(c, arguments.name, arguments.default_branch); });
+      repo, "set", "Set the default branch or the description of a repository.",
+      [&arguments](ApiClient& c) {
+        return RepoSet(c, arguments.name, arguments.default_branch, arguments.description);
+      });
   set->add_option("NAME", arguments.name)->required();
   set->add_option("--default-branch", arguments.default_branch,
-                  "The branch that HEAD points to and clones check out.")
-      ->required();
+                  "The branch that HEAD points to and clones check out.");
+  set->add_option("--description", arguments.description,
+                  "The text that the page shows. It is the variable gitweb.description.");
+  set->parse_complete_callback([&arguments] {
+    if (arguments.default_branch.empty() && arguments.description.empty()) {
+      throw CLI::RequiredError("--default-branch or --description");
+    }
+  });
 }
 
 void AddRepoDelete(CommandLine& line, CLI::App& repo) {

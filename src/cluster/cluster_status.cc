@@ -22,6 +22,8 @@ namespace {
 
 constexpr std::size_t kGroupsAskedAtOnce = 2000;
 constexpr std::string_view kArchiveTopic = "archive";
+// A part of the whole report that has no call of its own. Releases up to 0.3.0 omit it.
+constexpr std::string_view kDiskPart = "disk/1";
 
 // A cluster may be too small for the default. A number that an administrator has chosen counts in any case.
 std::size_t VotersWanted(const ClusterDescription& cluster) {
@@ -106,6 +108,9 @@ void DecodeReport(NodeId node, const FindReportPart& find, NodeReports& reports)
   report.process = take(internal::kDescribeProcess, "process", DecodeProcess);
   // NodeHealth may have no recent report, and then shows no problem.
   report.health = take(internal::kReportHealth, "health", DecodeHealth);
+  if (const Result<std::string> disk = find(kDiskPart)) {
+    report.disk = DecodeFields<DiskDescription>(*disk);
+  }
 }
 
 // For nodes of release 0.2.0 and earlier.
@@ -120,7 +125,12 @@ void AskPartByPart(peer::Links& links, const std::vector<NodeId>& nodes, const s
                                       call == internal::kDescribe ? request : "", kStatusTimeout);
   }
   for (const NodeId node : nodes) {
-    const auto find = [&](std::string_view call) { return answers.at(call).at(node).get(); };
+    const auto find = [&](std::string_view call) -> Result<std::string> {
+      if (!answers.contains(call)) {
+        return Error(Code::kNotFound, "the release lacks this part");
+      }
+      return answers.at(call).at(node).get();
+    };
     DecodeReport(node, find, reports);
   }
 }
@@ -325,6 +335,9 @@ std::string EncodeWholeReport(const NodeReport& report, const HealthReport& heal
   if (report.process) {
     parts.emplace(internal::kDescribeProcess, EncodeProcess(*report.process));
   }
+  if (report.disk) {
+    parts.emplace(kDiskPart, EncodeFields(*report.disk));
+  }
   return EncodeFields(parts);
 }
 
@@ -448,6 +461,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
       described->events = report.faults.events;
       described->findings = report.findings;
       described->process = report.process;
+      described->disk = report.disk;
       described->unanswered = report.unanswered;
       if (report.health) {
         described->problems = report.health->Problems();

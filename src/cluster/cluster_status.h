@@ -60,6 +60,7 @@ struct NodeReport {
   std::optional<ReplicaFindings> findings{};
   std::optional<ProcessDescription> process{};
   std::optional<HealthReport> health{};
+  std::optional<DiskDescription> disk{};
   std::vector<std::string> unanswered{};  // NodeDescription::unanswered
 };
 
@@ -121,6 +122,10 @@ struct Fields<cluster::ArchiveDescription> {
   static void Visit(auto& archive, auto& description) {
     archive(description.seconds, description.failing);
   }
+};
+template <>
+struct Fields<cluster::DiskDescription> {
+  static void Visit(auto& archive, auto& disk) { archive(disk.used_bytes, disk.free_bytes); }
 };
 template <>
 struct Fields<cluster::NodeEvent> {

@@ -169,6 +169,9 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
   if (report.spare_bytes > kNoLimit) {
     report.spare_bytes.reset();
   }
+  if (const env::FreeSpace fullest = guard_.FindFullest(); fullest.bytes <= kNoLimit) {
+    report.disk = DiskDescription{.used_bytes = fullest.used_bytes, .free_bytes = fullest.bytes};
+  }
   if (others_ != nullptr) {
     report.copies = others_->services().provisioner().Transfers();
     report.faults = others_->services().Faults();

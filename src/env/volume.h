@@ -17,6 +17,7 @@ struct FreeSpace {
   std::uint64_t bytes = kNoLimit;
   std::uint64_t files =
       kNoLimit;  // New files and directories; many file systems have a table of them.
+  std::uint64_t used_bytes = 0;  // By all files of the file system.
 };
 
 // Safe from any thread; calls may block.

@@ -94,6 +94,12 @@ struct ProcessDescription {
       gitlab_writes{};  // The ids of the transactions of which it will tell GitLab itself.
 };
 
+// The file system of a node's data that has the least free space.
+struct DiskDescription {
+  std::uint64_t used_bytes = 0;
+  std::uint64_t free_bytes = 0;  // Including the reserve.
+};
+
 // What else one node may ask the programs around all nodes.
 enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors };
 
@@ -157,6 +163,7 @@ struct NodeDescription {
   std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
   std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
   std::optional<ProcessDescription> process{};       // The same.
+  std::optional<DiskDescription> disk{};             // The same.
   // The topics of the calls that have failed although the node is alive, such as "damage". The members above say nothing
   // about those.
   std::vector<std::string> unanswered{};

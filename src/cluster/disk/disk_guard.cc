@@ -48,6 +48,14 @@ std::uint64_t DiskGuard::LastSpareInNeed() const {
   return free - std::min(free, options_.reserve.bytes / 2);
 }
 
+env::FreeSpace DiskGuard::FindFullest() const {
+  env::FreeSpace fullest;
+  for (const Volumes::Left& left : volumes_.GetFreeSpace()) {
+    fullest = left.space.bytes < fullest.bytes ? left.space : fullest;
+  }
+  return fullest;
+}
+
 bool DiskGuard::TimeToSample() const {
   const std::int64_t now = clock_.Monotonic().count();
   std::int64_t last = sampled_at_;

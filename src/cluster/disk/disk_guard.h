@@ -46,6 +46,9 @@ class DiskGuard {
   // The same with half of the reserve.
   std::uint64_t LastSpareInNeed() const;
 
+  // Asks the system for the file system with the fewest free bytes. Without limits if it describes none.
+  env::FreeSpace FindFullest() const;
+
   // Asks the system, and updates the metrics.
   void Sample() const;
 

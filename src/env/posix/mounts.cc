@@ -34,6 +34,7 @@ class PosixVolume final : public Volume {
       return SystemError(errno, "statvfs " + path_);
     }
     FreeSpace space{.bytes = static_cast<std::uint64_t>(stats.f_bavail) * stats.f_frsize};
+    space.used_bytes = static_cast<std::uint64_t>(stats.f_blocks - stats.f_bfree) * stats.f_frsize;
     if (stats.f_files != 0) {  // 0 of 0: the file system has no table of files, like btrfs.
       space.files = stats.f_favail;
     }

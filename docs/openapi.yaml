@@ -308,6 +308,7 @@ paths:
                 properties:
                   repository: {type: string}
                   head: {type: string, nullable: true}
+                  is_mirror: {$ref: '#/components/schemas/IsMirror'}
                   next: {$ref: '#/components/schemas/Next'}
                   refs:
                     type: array
@@ -523,6 +524,7 @@ paths:
                 properties:
                   repository: {type: string}
                   head: {type: string, nullable: true}
+                  is_mirror: {$ref: '#/components/schemas/IsMirror'}
                   commit: {$ref: '#/components/schemas/Commit'}
                   base: {type: string, nullable: true}
                   file_count: {type: integer}
@@ -1386,7 +1388,7 @@ paths:
             schema:
               allOf:
                 - {$ref: '#/components/schemas/MirrorDefinition'}
-                - {type: object, properties: {credential: {type: string}, host_key: {type: string}}}
+                - {type: object, properties: {credential: {type: string}, host_key: {type: string}, private_key: {type: string}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1409,6 +1411,8 @@ paths:
                 every_seconds: {type: integer}
                 credential: {type: string, nullable: true, description: Null removes it.}
                 host_key: {type: string}
+                private_key: {type: string}
+                lfs: {type: boolean}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Mirror'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1514,7 +1518,7 @@ paths:
       tags: [cluster]
       summary: Describe the nodes and partitions
       description: A page has only `partitions` and `next`.
-      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: mirrors, in: query, description: 'With false, the answer lacks that member', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
+      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: health, in: query, description: 'Adds that member to a summary', schema: {type: boolean}}, {name: mirrors, in: query, description: 'With false, the answer lacks that member', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1857,6 +1861,8 @@ components:
         description: {type: string, description: 'The variable gitweb.description, or empty'}
         may_configure: {type: boolean, description: Whether the caller may change the configuration}
         forked_from: {type: string}
+        is_mirror: {$ref: '#/components/schemas/IsMirror'}
+        mirror_count: {type: integer, description: Only for a caller who may list the mirrors}
         former_names: {type: array, items: {type: string}}
         storage: {$ref: '#/components/schemas/Storage'}
         refs:
@@ -2016,12 +2022,14 @@ components:
         unix_micros: {type: integer}
         warnings: {type: array, items: {type: string}}
         incomplete: {type: string}
+    IsMirror: {type: boolean, description: Present if a pull mirror fills the repository}
     Next: {type: string, nullable: true, description: The cursor of the next page. Null on the last one}
     Page:
       type: object
       properties:
         repository: {type: string, description: The present name}
         head: {type: string, nullable: true, description: The default branch}
+        is_mirror: {$ref: '#/components/schemas/IsMirror'}
         commit: {type: string}
         path: {type: string}
         path_escaped: {type: string, description: 'The exact bytes of the path, percent-encoded'}
@@ -2048,6 +2056,7 @@ components:
       properties:
         repository: {type: string}
         head: {type: string, nullable: true}
+        is_mirror: {$ref: '#/components/schemas/IsMirror'}
         commit: {type: string}
         text: {type: string, nullable: true, description: Plain text. Escape it before you show it as HTML}
         encoding: {type: string, nullable: true, description: 'utf-8, utf-8-bom, utf-16le, utf-16be or windows-1252'}
@@ -2251,6 +2260,7 @@ components:
         url: {type: string}
         refs: {type: array, items: {type: string}}
         every_seconds: {type: integer}
+        lfs: {type: boolean, default: true, description: False leaves LFS files out.}
     Mirror:
       allOf:
         - {$ref: '#/components/schemas/MirrorDefinition'}
@@ -2300,6 +2310,15 @@ components:
         version: {type: integer}
         version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
+        health:
+          type: object
+          properties:
+            healthy: {type: boolean}
+            troubles: {type: array, items: {type: string}}
+            tolerance: {type: string}
+            stops: {type: string}
+            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, troubles: {type: array, items: {type: string}}}}}
+            partitions: {type: array, items: {type: object, properties: {id: {type: integer}, trouble: {type: string}}}}
         mirrors:
           type: object
           properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, lacking_lfs_files: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
@@ -2338,6 +2357,7 @@ components:
               ports: {type: array, items: {type: object, properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
         join: {type: boolean, nullable: true}
         spare_bytes: {type: integer, nullable: true}
+        disk: {type: object, nullable: true, properties: {used_bytes: {type: integer}, free_bytes: {type: integer}}}
         fenced_partitions: {type: array, items: {type: integer}}
         damaged_partitions: {type: array, items: {type: integer}, nullable: true}
         kept_partitions: {type: array, items: {type: integer}, nullable: true}

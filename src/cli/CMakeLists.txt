@@ -19,21 +19,23 @@ quorate_module(cli UNOPTIMIZED
     cluster/cluster_room.h
     cluster/cluster_status.h
     cluster/cluster_top.h
-    cluster/status_json.h
-    cluster/tolerance.h
+    cluster/fetch_status.h
     common/answers.h
     common/api_client.h
+    common/authorities.h
     common/command_line.h
     common/credentials.h
     common/empty_values.h
     common/git_process.h
     common/long_lists.h
+    common/secret_input.h
     common/terminal.h
     help/completion.h
     help/help_command_line.h
     help/manual.h
     import/address.h
     import/broken_tips.h
+    import/clone_failure.h
     import/destination.h
     import/git_folder.h
     import/history_scan.h
@@ -79,21 +81,23 @@ quorate_module(cli UNOPTIMIZED
     cluster/cluster_room.cc
     cluster/cluster_status.cc
     cluster/cluster_top.cc
-    cluster/status_json.cc
-    cluster/tolerance.cc
+    cluster/fetch_status.cc
     common/answers.cc
     common/api_client.cc
+    common/authorities.cc
     common/command_line.cc
     common/credentials.cc
     common/empty_values.cc
     common/git_process.cc
     common/long_lists.cc
+    common/secret_input.cc
     common/terminal.cc
     help/completion.cc
     help/help_command_line.cc
     help/manual.cc
     import/address.cc
     import/broken_tips.cc
+    import/clone_failure.cc
     import/destination.cc
     import/git_folder.cc
     import/history_scan.cc
@@ -136,5 +140,5 @@ quorate_module(cli UNOPTIMIZED
     import/lfs_complaints_test.cc
     import/plan_test.cc
     import/tasks_test.cc
-  DEPS base http_client git access
+  DEPS base http_client git access health
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)

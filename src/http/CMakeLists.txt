@@ -214,7 +214,7 @@ quorate_module(http
     transport/transport_test.cc
     transport/uri_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
-  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service mirror
+  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service mirror health
   PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt quorate::asio OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 

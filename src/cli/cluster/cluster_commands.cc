@@ -11,12 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "cli/cluster/cluster_health.h"
 #include "cli/cluster/cluster_room.h"
-#include "cli/cluster/status_json.h"
+#include "cli/cluster/fetch_status.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "env/wait.h"
+#include "health/status_json.h"
+#include "health/troubles.h"
 
 namespace quorate::cli {
 namespace {
@@ -27,7 +28,7 @@ constexpr int kStoppedMax = 15;
 // A status in which this partition has an item of its own, unless it was deleted.
 Result<Json> FetchClusterWith(ApiClient& client, std::uint64_t partition) {
   Json status = QUORATE_TRY(FetchCluster(client));
-  if (!ListsAllPartitions(status)) {
+  if (!health::ListsAllPartitions(status)) {
     const Json page = QUORATE_TRY(
         Ask(client, "GET", fmt::format("/api/v1/cluster?after={}&limit=1", partition - 1)));
     status["partitions"] = MemberOf(page, "partitions");
@@ -91,9 +92,9 @@ void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
     Print(
         "fewer than three nodes remain: one disk will acknowledge pushes, and its node must not "
         "fail\n");
-  } else if (std::cmp_less(remaining, ReplicasOf(status))) {
+  } else if (std::cmp_less(remaining, health::ReplicasOf(status))) {
     Print("fewer than {} nodes remain: repositories will survive the failure of only one\n",
-          ReplicasOf(status));
+          health::ReplicasOf(status));
   }
 }
 
@@ -169,7 +170,7 @@ Status ClusterInit(ApiClient& client) {
   for (bool formed = false; !formed && retry.Pause();) {
     if (const Result<Json> status = FetchCluster(client); status) {
       nodes = status->value("nodes", Json::array()).size();
-      formed = nodes >= expected && FindTroubles(*status).empty();
+      formed = nodes >= expected && health::FindTroubles(*status).empty();
     }
   }
   if (nodes < expected) {
@@ -208,7 +209,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
       return std::ranges::count(partition.value(list, Json::array()), Json(node)) > 0;
     };
     if (has_node("voters") || has_node("learners")) {
-      held += CountOf(partition);
+      held += health::CountOf(partition);
       if (stuck.empty() && !partition.value("available", true)) {
         stuck = fmt::format("; partition {} has no majority", Text(partition, "id"));
       }
@@ -293,8 +294,8 @@ std::string WarnOfStop(const Json& status, std::uint64_t node) {
       const Json* const listed = FindNode(status, other);
       return listed != nullptr && listed->value("alive", false);
     });
-    if (running < MajorityOf(partition)) {
-      needing += CountOf(partition);
+    if (running < health::MajorityOf(partition)) {
+      needing += health::CountOf(partition);
       missed.insert(others.begin(), others.end());
     }
   }

@@ -1,13 +1,10 @@
-// The command `quorate cluster health`. It validates the answer to GET /api/v1/cluster, and the result of a recovery.
+// The command `quorate cluster health`. It prints the verdict of health/verdict.h.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <string>
-#include <vector>
 
 #include "base/result.h"
-#include "cli/common/answers.h"
 #include "cli/common/api_client.h"
 
 namespace quorate::cli {
@@ -19,10 +16,5 @@ struct HealthArguments {
 
 // Ok: the cluster is healthy, or the node may be stopped. Otherwise the error has the first reason.
 Status ClusterHealth(ApiClient& client, const HealthArguments& arguments);
-
-// Why a partition of the status needs attention; empty if it does not.
-std::string TroubleOf(const Json& partition);
-// Why the cluster is not healthy, one phrase each.
-std::vector<std::string> FindTroubles(const Json& status);
 
 }  // namespace quorate::cli

@@ -3,15 +3,16 @@
 #include <fmt/format.h>
 
 #include "cli/cluster/cluster_room.h"
-#include "cli/cluster/status_json.h"
-#include "cli/cluster/tolerance.h"
+#include "cli/cluster/fetch_status.h"
 #include "cli/common/terminal.h"
+#include "health/status_json.h"
+#include "health/tolerance.h"
 
 namespace quorate::cli {
 namespace {
 
 std::string DescribeReplicaProgress(const Json& status) {
-  const std::uint64_t replicas = ReplicasOf(status);
+  const std::uint64_t replicas = health::ReplicasOf(status);
   std::uint64_t nodes = 0;
   for (const Json& node : MemberOf(status, "nodes")) {
     nodes += node.value("read_replica", false) || node.value("leaving", false) ? 0U : 1U;
@@ -24,8 +25,8 @@ std::string DescribeReplicaProgress(const Json& status) {
   std::size_t done = 0;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (!MemberOf(partition, "repositories").empty()) {
-      all += CountOf(partition);
-      done += MemberOf(partition, "voters").size() == replicas ? CountOf(partition) : 0;
+      all += health::CountOf(partition);
+      done += MemberOf(partition, "voters").size() == replicas ? health::CountOf(partition) : 0;
     }
   }
   return done == all ? ""
@@ -58,8 +59,8 @@ Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
 }
 
 void PrintReplicas(const Json& status) {
-  Print("Replicas wanted: {}.{}\n", ReplicasOf(status), DescribeReplicaProgress(status));
-  Print("{}\n", DescribeTolerance(status));
+  Print("Replicas wanted: {}.{}\n", health::ReplicasOf(status), DescribeReplicaProgress(status));
+  Print("{}\n", health::DescribeTolerance(status));
 }
 
 }  // namespace quorate::cli

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "base/byte_size.h"
-#include "cli/cluster/status_json.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 

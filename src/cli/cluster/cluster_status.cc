@@ -7,12 +7,13 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/cluster/cluster_health.h"
 #include "cli/cluster/cluster_replicas.h"
-#include "cli/cluster/status_json.h"
+#include "cli/cluster/fetch_status.h"
 #include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
+#include "health/status_json.h"
+#include "health/troubles.h"
 
 namespace quorate::cli {
 namespace {
@@ -71,7 +72,7 @@ void PrintMeasurements(const Json& nodes) {
     }
     if (!links.empty()) {
       fmt::print("{}", std::exchange(gap, ""));
-      Print("On node {}: sync {}; round trip {}.\n", LabelOfNode(node),
+      Print("On node {}: sync {}; round trip {}.\n", health::LabelOfNode(node),
             MillisecondsOf(node, "sync_micros"), links);
     }
     for (const Json& handicap : node.value("handicaps", Json::array())) {
@@ -94,7 +95,7 @@ void PrintPartition(const Json& partition) {
 
 // Reads them in pages unless the status has them all.
 Status VisitPartitions(ApiClient& client, const Json& status, const ItemVisitor& visit) {
-  if (!ListsAllPartitions(status)) {
+  if (!health::ListsAllPartitions(status)) {
     return ForEachPartition(client, visit);
   }
   for (const Json& partition : MemberOf(status, "partitions")) {
@@ -108,14 +109,14 @@ void PrintSummary(const Json& partitions) {
   std::size_t shown = 0;
   std::size_t in_trouble = 0;
   for (const Json& partition : partitions) {
-    const bool has_trouble = !TroubleOf(partition).empty();
-    in_trouble += has_trouble ? CountOf(partition) : 0;
+    const bool has_trouble = !health::TroubleOf(partition).empty();
+    in_trouble += has_trouble ? health::CountOf(partition) : 0;
     if (shown == 0 || (has_trouble && shown < kRowsMax)) {
       PrintPartition(partition);
       ++shown;
     }
   }
-  const std::uint64_t all = CountPartitions(partitions);
+  const std::uint64_t all = health::CountPartitions(partitions);
   Print("\n{} partitions, {} of them in trouble. {} are not shown; `--all` lists them.\n", all,
         in_trouble, all - shown);
 }
@@ -137,8 +138,9 @@ void PrintShortage(const Json& partitions) {
   const auto is_short = [](const Json& partition) {
     return partition.value("replicas_missing", 0) > 0;
   };
-  if (const auto count = CountPartitions(partitions, is_short); count > 0) {
-    Print("\n{} of {} partitions are short of replicas.\n", count, CountPartitions(partitions));
+  if (const auto count = health::CountPartitions(partitions, is_short); count > 0) {
+    Print("\n{} of {} partitions are short of replicas.\n", count,
+          health::CountPartitions(partitions));
   }
 }
 
@@ -251,7 +253,7 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   const Json partitions = document.value("partitions", Json::array());
   PrintNodes(document.value("nodes", Json::array()));
   PrintPartitionHeads();
-  if (all || CountPartitions(partitions) <= kRowsMax) {
+  if (all || health::CountPartitions(partitions) <= kRowsMax) {
     QUORATE_TRY(VisitPartitions(client, document, PrintPartition));
   } else {
     PrintSummary(partitions);

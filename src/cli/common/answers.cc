@@ -36,23 +36,6 @@ void PrintWarning(const Json& answer) {
   }
 }
 
-std::string Text(const Json& object, const char* field) {
-  const auto found = object.find(field);
-  if (found == object.end() || found->is_null()) {
-    return "-";
-  }
-  return found->is_string() ? found->get<std::string>() : found->dump();
-}
-
-std::string List(const Json& object, const char* field) {
-  std::string text;
-  for (const Json& item : object.value(field, Json::array())) {
-    text += text.empty() ? "" : ",";
-    text += item.is_string() ? item.get<std::string>() : item.dump();
-  }
-  return text.empty() ? "-" : text;
-}
-
 std::string TimeText(std::int64_t unix_seconds) {
   return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(unix_seconds)));
 }

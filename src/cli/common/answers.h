@@ -8,10 +8,15 @@
 
 #include "base/result.h"
 #include "cli/common/api_client.h"
+#include "health/json_members.h"
 
 namespace quorate::cli {
 
 using Json = nlohmann::json;
+using health::List;
+using health::MemberOf;
+using health::NumberOf;
+using health::Text;
 
 // ApiClient::Request() for an answer that is an object. kInternal: it is none.
 Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view target,
@@ -29,10 +34,6 @@ void PrintJson(const Json& document);
 // Prints the member `warning`, if there is one.
 void PrintWarning(const Json& answer);
 
-// A member as text; "-" if it is missing or null.
-std::string Text(const Json& object, const char* field);
-// "ann,bob"; "-" for an empty list.
-std::string List(const Json& object, const char* field);
 // "2026-12-31 23:59:59", in UTC.
 std::string TimeText(std::int64_t unix_seconds);
 

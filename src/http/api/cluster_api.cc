@@ -10,6 +10,7 @@
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/recovery/recovery_file.h"
+#include "health/verdict.h"
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -49,6 +50,10 @@ Json DescribeLinks(const std::vector<cluster::LinkDescription>& links) {
   return list;
 }
 
+Json DescribeDisk(const std::optional<cluster::DiskDescription>& disk) {
+  return disk ? Json{{"used_bytes", disk->used_bytes}, {"free_bytes", disk->free_bytes}} : Json();
+}
+
 Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node) {
   const bool own = node.id == frontend.services.deps.node.id();
   Json events = Json::array();
@@ -80,6 +85,7 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"links", DescribeLinks(node.links)},
           {"join", OrNull(node.joins)},
           {"spare_bytes", OrNull(node.spare_bytes)},
+          {"disk", DescribeDisk(node.disk)},
           {"fenced_partitions", IdsJson(node.fenced)},
           {"damaged_partitions", node.findings ? Json(IdsJson(findings.damaged)) : Json()},
           {"kept_partitions", node.findings ? Json(IdsJson(findings.kept)) : Json()},
@@ -211,6 +217,13 @@ Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription
   return json;
 }
 
+Result<Json> JudgeCluster(Request& request, const Json& status) {
+  const auto ask = [&request]() -> Result<health::Json> {
+    return health::Json(QUORATE_TRY(ShowRecoveryResult(request)));
+  };
+  return Json(QUORATE_TRY(health::Judge(health::Json(status), ask)));
+}
+
 Result<NodeId> NodeOf(const Request& request) {
   const std::optional<std::uint64_t> number = ParseNumber(request.arguments[0]);
   return number ? Result<NodeId>(NodeId{*number})
@@ -232,6 +245,11 @@ Result<Json> ShowCluster(Request& request) {
     return Error(Code::kInvalidArgument,
                  "the parameter 'summary' is true or false, and a summary has no pages");
   }
+  const std::string judges = FindQueryValue(request.query, "health").value_or("false");
+  if (judges != "false" && (judges != "true" || summary != "true")) {
+    return Error(Code::kInvalidArgument,
+                 "the parameter 'health' is true or false, and true needs summary=true");
+  }
   cluster::Node& node = request.node();
   if (page) {
     return DescribePageOfPartitions(node, *page);
@@ -239,6 +257,10 @@ Result<Json> ShowCluster(Request& request) {
   const cluster::ClusterDescription cluster = QUORATE_TRY(
       summary == "true" ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
   Json json = DescribeCluster(request.frontend, cluster);
+  if (judges == "true") {
+    Json verdict = QUORATE_TRY(JudgeCluster(request, json));
+    json["health"] = std::move(verdict);
+  }
   const bool has_mirrors = FindQueryValue(request.query, "mirrors") != "false";
   if (Json mirrors = has_mirrors ? SummarizeMirrors(request) : Json(); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);

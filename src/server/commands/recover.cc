@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cli/cluster/status_json.h"
+#include "cli/cluster/fetch_status.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "cluster/disk/data_directory.h"

@@ -1,22 +1,14 @@
-#include "cli/cluster/status_json.h"
+#include "health/status_json.h"
 
 #include <algorithm>
 
-namespace quorate::cli {
+namespace quorate::health {
 namespace {
 
 constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
 constexpr std::uint64_t kReplicasOfEarlierReleases = 3;
 
 }  // namespace
-
-Result<Json> FetchCluster(ApiClient& client) {
-  return Ask(client, "GET", "/api/v1/cluster?summary=true&mirrors=false");
-}
-
-Result<Json> FetchClusterAndMirrors(ApiClient& client) {
-  return Ask(client, "GET", "/api/v1/cluster?summary=true");
-}
 
 bool ListsAllPartitions(const Json& status) {
   const Json& partitions = MemberOf(status, "partitions");
@@ -35,17 +27,6 @@ std::uint64_t CountPartitions(const Json& partitions,
     count += !matches || matches(partition) ? CountOf(partition) : 0;
   }
   return count;
-}
-
-const Json& MemberOf(const Json& object, const char* name) {
-  static const Json none;
-  const auto found = object.find(name);
-  return found == object.end() ? none : *found;
-}
-
-std::uint64_t NumberOf(const Json& object, const char* name) {
-  const Json& number = MemberOf(object, name);
-  return number.is_number_integer() ? number.get<std::uint64_t>() : 0;
 }
 
 bool Lags(const Json& replica) {
@@ -74,16 +55,21 @@ std::string NameOf(const Json& partition) {
   return NumberOf(partition, "id") == 1 ? "the catalog" : List(partition, "repositories");
 }
 
+std::set<std::uint64_t> BrokenOf(const Json& node) {
+  std::set<std::uint64_t> partitions;
+  for (const char* list : {"fenced_partitions", "damaged_partitions"}) {
+    for (const Json& partition : MemberOf(node, list)) {
+      partitions.insert(partition.get<std::uint64_t>());
+    }
+  }
+  return partitions;
+}
+
 std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status) {
   std::map<std::uint64_t, std::set<std::uint64_t>> broken;
   for (const Json& node : MemberOf(status, "nodes")) {
     if (Answers(node)) {
-      std::set<std::uint64_t>& partitions = broken[NumberOf(node, "id")];
-      for (const char* list : {"fenced_partitions", "damaged_partitions"}) {
-        for (const Json& partition : MemberOf(node, list)) {
-          partitions.insert(partition.get<std::uint64_t>());
-        }
-      }
+      broken.emplace(NumberOf(node, "id"), BrokenOf(node));
     }
   }
   return broken;
@@ -111,4 +97,4 @@ std::uint64_t MajorityOf(const Json& partition) {
       "majority", std::max<std::uint64_t>(MemberOf(partition, "voters").size(), at_least) / 2 + 1);
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::health

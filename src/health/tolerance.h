@@ -8,13 +8,13 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/common/answers.h"
+#include "health/json_members.h"
 
-namespace quorate::cli {
+namespace quorate::health {
 
 // Ok if every partition with a vote on this node survives without it.
 Status CheckMayStop(const Json& status, std::uint64_t node);
 // One line on the failures of nodes, and of zones if there are several.
 std::string DescribeTolerance(const Json& status);
 
-}  // namespace quorate::cli
+}  // namespace quorate::health

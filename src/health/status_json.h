@@ -7,14 +7,10 @@
 #include <set>
 #include <string>
 
-#include "cli/common/answers.h"
+#include "health/json_members.h"
 
-namespace quorate::cli {
+namespace quorate::health {
 
-// Asks for the summary, in which one item of "partitions" may stand for many. An earlier release lists all.
-Result<Json> FetchCluster(ApiClient& client);
-// Also costs by the number of mirrors.
-Result<Json> FetchClusterAndMirrors(ApiClient& client);
 // Whether each partition has an item of its own.
 bool ListsAllPartitions(const Json& status);
 // The partitions that an item stands for.
@@ -22,11 +18,6 @@ std::uint64_t CountOf(const Json& partition);
 // Their sum over the items that match, or over all.
 std::uint64_t CountPartitions(const Json& partitions,
                               const std::function<bool(const Json&)>& matches = nullptr);
-
-// The member of an object, without a copy. Null counts as an empty list.
-const Json& MemberOf(const Json& object, const char* name);
-// 0 if it is missing.
-std::uint64_t NumberOf(const Json& object, const char* name);
 
 // The voters that each repository should have.
 std::uint64_t ReplicasOf(const Json& status);
@@ -42,7 +33,9 @@ std::string LabelOfNode(const Json& status, std::uint64_t id);
 bool Answers(const Json& node);
 // Why a node that answers cannot be counted on for the next push, or nothing.
 std::string HindranceOf(const Json& node);
+// Its partitions that are fenced or damaged.
+std::set<std::uint64_t> BrokenOf(const Json& node);
 // By node that answers: its partitions that are fenced or damaged.
 std::map<std::uint64_t, std::set<std::uint64_t>> FindBroken(const Json& status);
 
-}  // namespace quorate::cli
+}  // namespace quorate::health

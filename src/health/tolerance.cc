@@ -1,4 +1,4 @@
-#include "cli/cluster/tolerance.h"
+#include "health/tolerance.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,9 +9,9 @@
 #include <set>
 #include <vector>
 
-#include "cli/cluster/status_json.h"
+#include "health/status_json.h"
 
-namespace quorate::cli {
+namespace quorate::health {
 namespace {
 
 // A sync that hangs counts with its age.
@@ -165,4 +165,4 @@ std::string DescribeTolerance(const Json& status) {
                      DescribeZones(status, quorums, links));
 }
 
-}  // namespace quorate::cli
+}  // namespace quorate::health

@@ -53,11 +53,14 @@ Json PersonJson(const std::optional<query::Person>& person, std::string_view enc
           {"timezone", person->timezone.substr(0, kLineBytesMax)}};
 }
 
-Json WithRepositoryNames(Json answer, std::string_view name, const std::string& head) {
+Json WithRepositoryFacts(Json answer, const Request& request, const std::string& head) {
   Json::object_t members;
-  members.reserve(answer.size() + 2);  // An object that grows copies its values.
-  members.emplace_back("repository", name);
+  members.reserve(answer.size() + 3);  // An object that grows copies its values.
+  members.emplace_back("repository", request.name);
   members.emplace_back("head", head.empty() ? Json() : Json(head));
+  if (request.IsMirror()) {
+    members.emplace_back("is_mirror", true);
+  }
   for (auto& [key, value] : answer.get_ref<Json::object_t&>()) {
     members.emplace_back(key, std::move(value));
   }
@@ -146,10 +149,9 @@ Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchang
   Browser browser(request, exchange, worker, snapshot, reader->repo(), may_name);
   QUORATE_TRY(query::UntilEnough(handler(browser)));
   const std::string head = QUORATE_TRY(reader->repo().host().HeadTarget());
-  return Served{browser.json_
-                    ? JsonText(WithRepositoryNames(*std::move(browser.json_), request.name, head))
-                    : "",
-                std::move(browser.answer_charge_)};
+  return Served{
+      browser.json_ ? JsonText(WithRepositoryFacts(*std::move(browser.json_), request, head)) : "",
+      std::move(browser.answer_charge_)};
 }
 
 Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/mirrors.h"
 #include "access/renaming.h"
 #include "cluster/disk/replica_size.h"
 #include "http/api/storage_api.h"
@@ -129,6 +130,12 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   }
   if (const auto former = request.node().access().FormerNames(repository.name()); !former.empty()) {
     json["former_names"] = former;
+  }
+  if (request.IsMirror()) {
+    json["is_mirror"] = true;
+  }
+  if (request.Allows(service::Action::kShowSettings, repository.name())) {
+    json["mirror_count"] = request.node().access().MirrorsOf(repository.name())->size();
   }
   if (references > 0) {
     const git::HiddenRefs hidden = QUORATE_TRY(request.HiddenRefsIn(view));

@@ -2,10 +2,22 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "access/mirrors.h"
 #include "http/transport/uri.h"
 #include "service/repository_settings.h"
 
 namespace quorate::http {
+
+bool Request::IsMirror() const {
+  const access::AccessTable& table = node().access();
+  if (!table.has_mirrors()) {
+    return false;
+  }
+  const access::AccessTable::SharedMirrors mirrors = table.MirrorsOf(name);
+  return !std::ranges::all_of(*mirrors, &access::Mirror::pushes);
+}
 
 Result<git::HiddenRefs> Request::HiddenRefsIn(const service::RepositoryView& read) const {
   if (Allows(service::Action::kSeeHiddenRefs, name)) {

@@ -59,6 +59,8 @@ struct Request {
   bool Allows(service::Action action, std::string_view scope) const {
     return service::IsAuthorized(node().access(), context, action, scope);
   }
+  // Whether a pull mirror fills the repository. Every reader may know that.
+  bool IsMirror() const;
   // The references that the answer must not name. Blocks.
   Result<git::HiddenRefs> HiddenRefsIn(const service::RepositoryView& read) const;
   // Returns a number of the query, or `fallback` if it is missing.

@@ -29,10 +29,14 @@ function quickSearch({name, rev}) {
   return [form({class: 'quick-search wide-only', role: 'search'}, submit, field, toFile), toSearch];
 }
 
-function repositoryHeading(name) {
+function repositoryHeading({name, isMirror}) {
   const prefix = name.slice(0, name.lastIndexOf('/') + 1);
   return element(
-      'h1', {}, prefix && span('prefix', scopeLink(prefix)), link(repositoryLink(name), name.slice(prefix.length)));
+      'h1',
+      {},
+      prefix && span('prefix', scopeLink(prefix)),
+      link(repositoryLink(name), name.slice(prefix.length)),
+      isMirror && span('badge', 'Mirror'));
 }
 
 // Returns a view. `place` comes from located(), and `tab` is the label of the current tab.
@@ -41,7 +45,7 @@ function framed(place, {tab, title}, ...content) {
   return {
     title: title ? `${title} - ${name}` : name,
     content: [
-      div('repository-head', repositoryHeading(name), tab !== 'Search' && quickSearch(place)),
+      div('repository-head', repositoryHeading(place), tab !== 'Search' && quickSearch(place)),
       repositoryTabs(place, tab),
       formerName && notice(`${formerName} was renamed to `, link(repositoryLink(name), name), '.'),
       content,

@@ -82,7 +82,8 @@ function pushInstructions({head}, urls) {
 async function withoutFiles(place, urls) {
   const {refs} = await read(`${repositoryPath(place.name)}/refs?limit=1`);
   if (refs.length === 0) {
-    return pushInstructions(place, urls);
+    return place.isMirror ? box(null, placeholder('This mirror has received nothing from its source yet.')) :
+                            pushInstructions(place, urls);
   }
   return [
     placeBar('tree', place),
@@ -106,5 +107,6 @@ async function overviewView(asked) {
       place,
       {tab: 'Files', title: place.rev !== 'HEAD' && revisionName(place)},
       Boolean(repository.description) && element('p', {class: 'description'}, repository.description),
+      mirrorNotices(repository),
       div('overview', div('files', files), sidebar(place, repository, urls)));
 }

@@ -26,14 +26,15 @@ function pushedReference({ref, forced}) {
 }
 
 async function pushesView(asked) {
-  const [events, {name}] = await Promise.all([readPushes(asked.name, kPushesShown), read(repositoryPath(asked.name))]);
+  const [events, {name, is_mirror}] =
+      await Promise.all([readPushes(asked.name, kPushesShown), read(repositoryPath(asked.name))]);
   const row = (event) => listRow(
       div('grow',
           pushedReference(event),
           div('byline', event.actor, ' · ', time(event.time_unix_micros, kMomentFormat.format))),
       pushedChange(name, event));
   return framed(
-      located(asked, {repository: name}),
+      located(asked, {repository: name, is_mirror}),
       {tab: 'Pushes', title: 'Pushes'},
       box(heading('Last changes'),
           events.length > 0 ? rowList('pushes', events.map(row)) : placeholder('Nothing was pushed yet.')),

@@ -1,90 +1,180 @@
-// The state of the cluster, for administrators.
+// The state of the cluster, for administrators. The server's verdict names the troubles; this view judges nothing.
 'use strict';
 
-const kTroubles = 100;
+const kClusterRoute = 'cluster?summary=true&health=true';
+const kClusterRows = 100;
+const kClusterRefreshMillis = 5000;
 
 // An item of the summary may stand for many partitions.
 function countPartitions(partitions) {
   return partitions.reduce((sum, {count}) => sum + (count ?? 1), 0);
 }
 
-function troubleOf({available, leader, replicas_missing: missing, fenced}) {
-  return !available ? 'no majority' :
-      leader === 0  ? 'no leader' :
-      missing > 0   ? 'too few replicas' :
-      fenced        ? 'damaged here' :
-                      '';
+// The label lets the focus return to the link after an update.
+function labelledLink(name, view) {
+  return element('a', {href: repositoryLink(name, view), 'aria-label': name}, name);
 }
 
-function troubleRow(partition) {
-  return [partition.repositories[0] ?? '(catalog)', partition.id, troubleOf(partition), partition.voters.join(', ')];
+function partitionName({repositories: [name], count = 1}) {
+  return [name ? labelledLink(name) : '(catalog)', count > 1 && ` and ${count - 1} more`];
 }
 
-function troubles(partitions) {
-  const found = partitions.filter(troubleOf);
-  return found.length === 0 ? [] : [
-    heading('In trouble'),
-    table(['Repository', 'Partition', 'Trouble', 'Voters'], found.slice(0, kTroubles).map(troubleRow)),
-    found.length > kTroubles ? element('p', {class: 'faint'}, `The first ${kTroubles} of ${countPartitions(found)}.`) :
-                               null,
-  ];
+// A table of the first items, with a note on the others.
+function shortTable(heads, items, row) {
+  const rest = items.length > kClusterRows && hint(`Only the first ${kClusterRows} are shown.`);
+  return [table(heads, items.slice(0, kClusterRows).map(row)), rest];
 }
 
-function milliseconds(micros) {
-  return micros === null ? 'unknown' : `${(micros / 1000).toFixed(1)} ms`;
+function verdictBox(kind, title, ...content) {
+  return element('section', {class: `verdict ${kind}`}, heading(title), content);
 }
 
-function nodeState(node) {
-  if (!node.alive) {
-    return span('badge bad', 'does not answer');
+function unknownVerdict(...reason) {
+  return verdictBox('unknown', 'The health of the cluster is unknown', paragraph(reason));
+}
+
+function healthVerdict({health, advice}) {
+  const advised = advice.map((text) => warning(withCode(text)));
+  if (!health) {
+    const reason = ['The node that answered runs an earlier release. Run ', code('quorate cluster health'), '.'];
+    return [unknownVerdict(reason), advised];
   }
-  const state = node.drained ? 'drained' : node.leaving ? 'leaving' : 'running';
-  const unknown = node.unanswered.length === 0 ? [] : [`has not reported on: ${node.unanswered.join(', ')}`];
-  const problems = [...unknown, ...node.problems, ...node.handicaps.map(({what}) => what)];
-  const isFine = state === 'running' && problems.length === 0;
-  return [span(isFine ? 'badge good' : 'badge', state), problems.map((problem) => div('warning', problem))];
-}
-
-function nodeRow(node, partitions, repositories) {
   return [
-    node.id,
-    node.http,
-    nodeState(node),
-    countPartitions(repositories.filter(({leader, sleeps}) => leader === node.id && !sleeps)),
-    countPartitions(partitions.filter(({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0))),
-    milliseconds(node.sync_micros),
-    node.links.map((to) => element('div', {}, `${milliseconds(to.round_trip_micros)} to node ${to.node}`)),
-    node.spare_bytes === null ? 'unknown' : size(node.spare_bytes),
-    node.release ?? 'unknown',
+    verdictBox(
+        health.healthy ? 'good' : 'bad',
+        health.healthy ? 'The cluster is healthy' : 'The cluster is not healthy',
+        !health.healthy && element('ul', {}, health.troubles.map((trouble) => listRow(withCode(trouble)))),
+        paragraph(health.tolerance),
+        paragraph(`${health.stops[0].toUpperCase()}${health.stops.slice(1)}.`)),
+    advised,
   ];
 }
 
-function nodeTable({nodes, partitions}, repositories) {
-  const heads =
-      ['Node', 'Address', 'State', 'Leads', 'Replicas behind', 'Sync', 'Round trips', 'Free space', 'Release'];
-  return table(heads, nodes.map((node) => nodeRow(node, partitions, repositories)));
+function partitionsInTrouble({partitions, health}) {
+  const troubles = new Map(health?.partitions.map(({id, trouble}) => [id, trouble]));
+  const found = partitions.filter(({id}) => troubles.has(id));
+  const row = (one) => [partitionName(one), one.id, troubles.get(one.id), one.voters.join(', ')];
+  return found.length > 0 &&
+      [heading('In trouble'), shortTable(['Repository', 'Partition', 'Trouble', 'Voters'], found, row)];
+}
+
+function repositoryFigures({partitions}) {
+  const figure = (label, matches, isBad) => {
+    const count = countPartitions(partitions.filter((one) => one.repositories.length > 0 && matches(one)));
+    return div('box', span('faint', label), element('strong', {class: isBad && count > 0 && 'warning'}, count));
+  };
+  return div(
+      'figures',
+      figure('All', () => true),
+      figure('Short of replicas', (one) => one.replicas_missing > 0, true),
+      figure('Damaged here', (one) => one.fenced, true),
+      figure('Being copied', (one) => one.replicas.some(({copy}) => copy)));
+}
+
+// They do not count for the health, so their warning stands beside the verdict.
+function mirrorsWarning(mirrors) {
+  const lines = mirrors && [
+    mirrors.not_ok.length > 0 && `${mirrors.not_ok.length} of ${counted(mirrors.count, 'mirror')} may be out of date. `,
+    mirrors.lacking_lfs_files > 0 && `LFS files are missing in ${counted(mirrors.lacking_lfs_files, 'mirror')}. `,
+  ];
+  return Boolean(lines?.some(Boolean)) && warning(lines, code('quorate mirror list'), ' shows all.');
+}
+
+function mirrorsOutOfDate(mirrors) {
+  if (!mirrors) {
+    return null;
+  }
+  const row = (mirror) =>
+      [labelledLink(mirror.repository, 'mirrors'),
+       `${mirror.name} (${mirror.direction})`,
+       mirrorStateBadge(mirror),
+       lastMirrorSuccess(mirror),
+       mirrorExplanation(mirror),
+  ];
+  const heads = ['Repository', 'Mirror', 'State', 'Last success', 'Reason'];
+  return [
+    heading('Mirrors'),
+    mirrors.not_ok.length > 0 ? shortTable(heads, mirrors.not_ok, row) :
+                                paragraph(`The last run of every mirror has succeeded (${mirrors.count} in all).`),
+  ];
+}
+
+// A part that has not changed stays, with its focus and selection. A screen reader does not repeat its warnings.
+function updatePart(part, content) {
+  replaceIfChanged(part, [element('div', {}, content)]);
+}
+
+// The parts of the view that follow the status. It is read again while there are troubles, copies or moves.
+class ClusterParts {
+  #mirrors;
+  #timer = 0;
+  #isLoading = false;
+  checked = span('faint');
+  verdict = div('live');
+  rest = [div('live'), div('live'), div('live'), div('live'), div('live')];
+
+  constructor(cluster) {
+    this.#mirrors = cluster.mirrors;
+    this.#show(cluster);
+    visit.signal.addEventListener('abort', () => clearTimeout(this.#timer));
+  }
+
+  // Reading the state of all mirrors costs more, so the timer leaves it out.
+  async refresh(withMirrors) {
+    if (this.#isLoading) {
+      return;
+    }
+    this.#isLoading = true;
+    try {
+      const cluster = await ask(`${kClusterRoute}&mirrors=${withMirrors}`);
+      this.#mirrors = withMirrors ? cluster.mirrors : this.#mirrors;
+      this.#show(cluster);
+    } catch (error) {
+      updatePart(this.verdict, unknownVerdict(error.message, ' The rest of this view is from the last check.'));
+      this.#repeatIf(error.status !== 401 && error.status !== 403);
+    }
+    this.#isLoading = false;
+  }
+
+  #show(cluster) {
+    const transfers = listTransfers(cluster);
+    fill(this.checked, `Checked at ${new Date().toLocaleTimeString()}`);
+    updatePart(this.verdict, [healthVerdict(cluster), mirrorsWarning(this.#mirrors)]);
+    const contents = [
+      [heading('Nodes'), nodeTable(cluster)],
+      transferTable(transfers),
+      [heading('Repositories'), repositoryFigures(cluster), partitionsInTrouble(cluster)],
+      mirrorsOutOfDate(this.#mirrors),
+      [heading('Backup'), backupFacts(cluster.archive)],
+    ];
+    contents.forEach((content, i) => updatePart(this.rest[i], content));
+    this.#repeatIf(transfers.length > 0 || cluster.health?.healthy === false);
+  }
+
+  #repeatIf(isWanted) {
+    clearTimeout(this.#timer);
+    if (isWanted) {
+      const onTime = () => document.hidden ? this.#repeatIf(true) : this.refresh(false);
+      this.#timer = setTimeout(onTime, kClusterRefreshMillis);
+    }
+  }
 }
 
 async function clusterView() {
-  const [cluster, webhooks] = await Promise.all([ask('cluster?summary=true&mirrors=false'), failingWebhooks()]);
-  const repositories = cluster.partitions.filter((partition) => partition.repositories.length > 0);
-  const missing = countPartitions(repositories.filter((partition) => partition.replicas_missing > 0));
-  const fenced = countPartitions(repositories.filter((partition) => partition.fenced));
-  const figure = (label, count, isBad) =>
-      div('box', span('faint', label), element('strong', {class: isBad && 'warning'}, count));
-  return titled(
-      'Cluster',
-      cluster.advice.map((advice) => warning(withCode(advice))),
-      nodeTable(cluster, repositories),
-      heading('Repositories'),
-      div('figures',
-          figure('All', countPartitions(repositories)),
-          figure('Short of replicas', missing, missing > 0),
-          figure('Damaged here', fenced, fenced > 0),
-          figure('Being copied', cluster.transfers.length)),
-      troubles(cluster.partitions),
-      heading('Backup'),
-      backupFacts(cluster.archive),
+  const [cluster, webhooks] = await Promise.all([ask(kClusterRoute), failingWebhooks()]);
+  const parts = new ClusterParts(cluster);
+  const again = button('Check again', async () => {
+    await parts.refresh(true);
+    announce(parts.verdict.querySelector('h2').textContent);
+  });
+  return {
+    title: 'Cluster',
+    content: [
+      div('list-head cluster-head', element('h1', {}, 'Cluster'), div('controls', parts.checked, again)),
+      parts.verdict,
+      parts.rest,
       heading('Failing webhooks'),
-      webhooks);
+      webhooks,
+    ],
+  };
 }

@@ -32,6 +32,11 @@ FoundUrlRevision FindRefAlongPath(query::Repo& repo, std::string name, std::stri
   return std::optional<UrlRevision>();
 }
 
+Result<bool> HasPathOfUrl(query::Repo& repo, const UrlRevision& revision) {
+  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(revision.commit)).tree;
+  return QUORATE_TRY(query::FindEntry(repo, tree, revision.path)).has_value();
+}
+
 FoundUrlRevision FindTagOrBranch(query::Repo& repo, const std::string& first, std::string_view rest,
                                  const IsProtectedRef& is_protected) {
   const auto tag = QUORATE_TRY(FindRefAlongPath(repo, "refs/tags/" + first, rest));
@@ -39,8 +44,7 @@ FoundUrlRevision FindTagOrBranch(query::Repo& repo, const std::string& first, st
   if (!tag || !branch || tag->path == branch->path || !QUORATE_TRY(is_protected(branch->ref))) {
     return tag ? tag : branch;
   }
-  const git::ObjectId tree = QUORATE_TRY(repo.ReadLinks(branch->commit)).tree;
-  return QUORATE_TRY(query::FindEntry(repo, tree, branch->path)) ? branch : tag;
+  return QUORATE_TRY(HasPathOfUrl(repo, *branch)) ? branch : tag;
 }
 
 FoundUrlRevision FindUrlRevision(query::Repo& repo, service::MayName may_name,
@@ -59,13 +63,44 @@ FoundUrlRevision FindUrlRevision(query::Repo& repo, service::MayName may_name,
   return commit ? std::optional(UrlRevision{*commit, std::string(rest)}) : std::nullopt;
 }
 
+// Gitea writes branch/NAME, tag/NAME and commit/ID.
+FoundUrlRevision FindTypedRevision(query::Repo& repo, service::MayName may_name,
+                                   const std::string& type, std::string_view rest,
+                                   const IsProtectedRef& is_protected) {
+  const std::string name(query::TakeLine(rest, '/'));
+  if (rest.empty()) {
+    return std::optional<UrlRevision>();
+  }
+  if (type == "branch" || type == "tag") {
+    return FindRefAlongPath(repo, (type == "tag" ? "refs/tags/" : "refs/heads/") + name, rest);
+  }
+  return type == "commit" && git::ObjectId::FromHex(repo.format(), name)
+             ? FindUrlRevision(repo, may_name, name, rest, is_protected)
+             : std::optional<UrlRevision>();
+}
+
+// A reference "branch/main" keeps its URLs, but must not replace the files of a protected `main`, or of a commit.
+FoundUrlRevision FindPlainOrTypedRevision(query::Repo& repo, service::MayName may_name,
+                                          const std::string& first, std::string_view rest,
+                                          const IsProtectedRef& is_protected) {
+  const auto plain = QUORATE_TRY(FindUrlRevision(repo, may_name, first, rest, is_protected));
+  const auto typed = QUORATE_TRY(FindTypedRevision(repo, may_name, first, rest, is_protected));
+  if (!plain || !typed) {
+    return plain ? plain : typed;
+  }
+  if (!typed->ref.empty() && !QUORATE_TRY(is_protected(typed->ref))) {
+    return plain;
+  }
+  return QUORATE_TRY(HasPathOfUrl(repo, *typed)) ? typed : plain;
+}
+
 }  // namespace
 
 Result<UrlRevision> ResolveUrlRevision(query::Repo& repo, service::MayName may_name,
                                        const std::string& first, std::string_view rest,
                                        const IsProtectedRef& is_protected) {
   if (std::optional<UrlRevision> found =
-          QUORATE_TRY(FindUrlRevision(repo, may_name, first, rest, is_protected))) {
+          QUORATE_TRY(FindPlainOrTypedRevision(repo, may_name, first, rest, is_protected))) {
     return *std::move(found);
   }
   return Error(Code::kNotFound, rest.empty()

@@ -25,6 +25,8 @@ using IsProtectedRef = std::function<Result<bool>(const std::string& ref)>;
 //
 // A tag main/bin must not replace bin/install.sh of the branch main. So a protected branch that has the file wins over a
 // tag with another name.
+//
+// REV may also have Gitea's forms: branch/NAME, tag/NAME and commit/ID.
 Result<UrlRevision> ResolveUrlRevision(query::Repo& repo, service::MayName may_name,
                                        const std::string& first, std::string_view rest,
                                        const IsProtectedRef& is_protected);

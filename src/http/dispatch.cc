@@ -127,7 +127,9 @@ class Dispatcher final : private service::ReplicaRequest {
  private:
   Awaitable<void> RunGit(std::string_view path);
   Awaitable<void> RunDownload(std::string_view path, DownloadPath download);
+  Awaitable<bool> IsForgeLink(std::string_view path, DownloadPath download);
   Awaitable<bool> RedirectIfRepository(std::string_view path, const std::string& source);
+  bool MayReadRepository(const std::string& name) const;
   Awaitable<void> RunLfs(std::string_view path);
   Awaitable<void> RefusePushTarget(std::string why);
   Awaitable<void> RunRoute(RouteMatch match);
@@ -209,7 +211,7 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   }
   if (download) {
     co_await RunDownload(path, *download);
-  } else if (page == PageAddress::kBareName) {
+  } else if (page != PageAddress::kNone) {
     co_await SendPage(exchange_);
   } else {
     co_await SendText(exchange_, StatusOf(refusal.kind), refusal.message);
@@ -217,6 +219,10 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
 }
 
 Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath download) {
+  const bool is_forge_link = co_await IsForgeLink(path, download);
+  if (is_forge_link) {
+    co_return co_await SendPage(exchange_);
+  }
   exchange_.notes().service = "download";
   ConfirmNewerRead(exchange_);
   if (download.may_have_longer_name) {
@@ -232,6 +238,22 @@ Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath down
   }
 }
 
+// A browser gets the page for "a/blob/main/raw/b/c" and "a/-/raw/b/c", unless the caller can download from
+// "a/blob/main" or "a/-". A missing repository and a forbidden one give the same answer.
+Awaitable<bool> Dispatcher::IsForgeLink(std::string_view path, DownloadPath download) {
+  if (download.has_suffix || PageAddressOf(exchange_.head(), path) == PageAddress::kNone ||
+      !HasForgeView(path.substr(0, 1 + download.repository.size())) ||
+      !exchange_.head().Find(kForwardedHeader).empty()) {
+    co_return false;
+  }
+  const Status identified = co_await IdentifyCaller(service::Action::kRead);
+  co_return !identified || !MayReadRepository(PercentDecodeLeniently(download.repository));
+}
+
+bool Dispatcher::MayReadRepository(const std::string& name) const {
+  return request_.node().KnowsRepository(name) && request_.Allows(service::Action::kRead, name);
+}
+
 // The URL of a repository such as "a/raw/b/c" leads a browser to its page, unless the caller can
 // download from `source`, which is "a" here.
 Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const std::string& source) {
@@ -241,9 +263,7 @@ Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const st
     co_return false;
   }
   const Status identified = co_await IdentifyCaller(service::Action::kRead);
-  if (!identified || !request_.Allows(service::Action::kRead, name) ||
-      (request_.node().KnowsRepository(source) &&
-       request_.Allows(service::Action::kRead, source))) {
+  if (!identified || !request_.Allows(service::Action::kRead, name) || MayReadRepository(source)) {
     co_return false;
   }
   co_await RedirectToExplicitAddress(exchange_, path);

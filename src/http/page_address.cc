@@ -1,6 +1,7 @@
 #include "http/page_address.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -10,6 +11,8 @@
 
 namespace quorate::http {
 namespace {
+
+constexpr std::string_view kDotGit = ".git";
 
 bool IsViewSuffix(std::string_view text) {
   constexpr std::string_view kMark = "/-/";
@@ -23,10 +26,7 @@ bool IsPathOfName(std::string_view path) {
   return decoded && path.starts_with('/') && git::CheckRepositoryName(decoded->substr(1));
 }
 
-}  // namespace
-
-PageAddress ClassifyPageAddress(std::string_view path) {
-  constexpr std::string_view kDotGit = ".git";
+PageAddress ClassifyOwnAddress(std::string_view path) {
   if (path.ends_with('/')) {
     path.remove_suffix(1);
   }
@@ -43,6 +43,26 @@ PageAddress ClassifyPageAddress(std::string_view path) {
   }
   return IsPathOfName(path) && !path.ends_with("/info/refs") ? PageAddress::kBareName
                                                              : PageAddress::kNone;
+}
+
+}  // namespace
+
+PageAddress ClassifyPageAddress(std::string_view path) {
+  const PageAddress own = ClassifyOwnAddress(path);
+  return own == PageAddress::kNone && HasForgeView(path) ? PageAddress::kForgeLink : own;
+}
+
+bool HasForgeView(std::string_view path) {
+  static constexpr auto kViews = std::to_array<std::string_view>(
+      {"/-/", "/blame/", "/blob/", "/branches/", "/commit/", "/commits/", "/compare/", "/releases/",
+       "/src/branch/", "/src/commit/", "/src/tag/", "/tags/", "/tree/"});
+  const std::string closed = std::string(path) + '/';
+  return std::ranges::any_of(kViews, [&closed](std::string_view view) {
+    const std::size_t end = closed.find(view, 1);
+    std::string_view name = std::string_view(closed).substr(0, end);
+    name.remove_suffix(name.ends_with(kDotGit) ? kDotGit.size() : 0);
+    return end != std::string::npos && IsPathOfName(name);
+  });
 }
 
 }  // namespace quorate::http

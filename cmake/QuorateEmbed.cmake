@@ -23,7 +23,7 @@ embed(kPageHtml ${PAGE}/index.html)
 embed(kPageCss ${PAGE}/style/*.css)
 embed(kPageJs ${PAGE}/common/*.js ${PAGE}/server/*.js)
 embed(kBrowseJs ${PAGE}/browse/*.js)
-embed(kAccountJs ${PAGE}/account/*.js)
+embed(kAccountJs ${PAGE}/account/*.js ${PAGE}/manage/*.js)
 embed(kHighlightJs ${HIGHLIGHT_JS} ${PAGE}/worker/*.js)
 
 string(SHA256 digest "${definitions}")

@@ -36,7 +36,7 @@ def member_sees_rights_and_creates(page: Page) -> None:
     page.check_widths()
     page.submit("Create repository", {"Name": "team/Tool", "Default branch (optional)": "trunk"})
     page.wait_for("git init -b trunk")
-    assert page.value("location.pathname") == "/team/Tool" and "team/tool" in page.texts("main > .warning")[0]
+    assert page.value("location.pathname") == "/team/Tool" and "team/tool" in page.texts(".report .warning")[0]
     page.back()
     page.back()
     assert "2 of 2 repositories" in page.text(), "Back shows the list after the change"

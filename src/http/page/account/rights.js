@@ -14,16 +14,26 @@ function mayCreate(caller, name) {
   return scopesToCreateIn(caller).some((scope) => scopeCovers(scope, name));
 }
 
+function administers(caller, scope) {
+  const {level, scope: limit} = caller.token_limits ?? {level: 'admin', scope: '*'};
+  const isGranted = caller.grants?.some((grant) => grant.level === 'admin' && scopeCovers(grant.scope, scope));
+  return caller.administrator || (level === 'admin' && scopeCovers(limit, scope) && Boolean(isGranted));
+}
+
+function scopeName(scope) {
+  return scope === '*' ? 'all repositories' : scope;
+}
+
 function scopeLink(scope) {
   if (scope === '*') {
-    return 'all repositories';
+    return scopeName(scope);
   }
   return link(scope.endsWith('/') ? repositoryLink(scope.slice(0, -1), 'prefix') : repositoryLink(scope), scope);
 }
 
 // The level of a token only limits the rights of its user.
-function tokenLevelName(level) {
-  return level === 'admin' ? 'all my rights' : level;
+function tokenLevelName(level, isOwn) {
+  return level === 'admin' ? `all ${isOwn ? 'my' : 'its'} rights` : level;
 }
 
 function whereToCreate(caller) {
@@ -63,5 +73,7 @@ function rightsSection(caller) {
       heading('Your rights'),
       caller.administrator ? paragraph('You are an administrator.') : grants,
       caller.token_limits && paragraph(tokenLimits(caller)),
-      hint(whereToCreate(caller)));
+      hint(whereToCreate(caller)),
+      caller.grants.some(({scope}) => administers(caller, scope)) &&
+          paragraph(link(serverLink('grants'), 'Manage grants')));
 }

@@ -10,6 +10,7 @@ function showCaller(caller) {
   const sign = document.getElementById('sign');
   fill(document.getElementById('caller'), caller?.user);
   document.getElementById('cluster-link').hidden = !caller?.administrator;
+  document.getElementById('admin-link').hidden = !caller?.administrator;
   document.getElementById('account-link').hidden = !caller?.user;
   // The page cannot sign out a user whom a proxy names.
   sign.hidden = caller !== null && !caller.session && !tabToken();

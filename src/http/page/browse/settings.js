@@ -12,26 +12,21 @@ function configure(name, config) {
   return ask(`${repositoryPath(name)}/config`, {method: 'PATCH', body: {config}});
 }
 
-function confirmation(text, answer) {
-  return answer.warning ? warning(text, ' Warning: ', withCode(answer.warning)) : notice(text);
-}
-
 function descriptionForm({name, description}) {
-  const field = element('input', {id: 'description', value: description});
-  return submitting('Save description', labelled('Description', field), async () => {
-    const values = [field.value.trim()].filter(Boolean);
-    return confirmation('The description is saved.', await configure(name, [{name: 'gitweb.description', values}]));
+  const field = labelled('Description', element('input', {id: 'description', name: 'text', value: description}));
+  return submitting('Save description', field, async ({text}) => {
+    const variable = {name: 'gitweb.description', values: text ? [text] : []};
+    return confirmation('The description is saved.', await configure(name, [variable]));
   });
 }
 
 // The name must be typed if there are no branches yet, or too many to list.
 function defaultBranchForm({name, head}, {refs, next}) {
-  const option = (ref) => element('option', {value: ref, selected: ref === head}, shortReference(ref));
+  const choices = [...new Set([head, ...refs.map(({ref}) => ref)])].map((ref) => [ref, shortReference(ref)]);
   const field = refs.length === 0 || next ?
-      nameField('default-branch', {value: shortReference(head), required: true}) :
-      element('select', {id: 'default-branch'}, [...new Set([head, ...refs.map(({ref}) => ref)])].map(option));
-  return submitting('Set default branch', labelled('Default branch', field), async () => {
-    const branch = field.value.trim();
+      textField('Default branch', 'branch', {id: 'default-branch', value: shortReference(head), required: true}) :
+      choiceField('Default branch', 'branch', choices, {id: 'default-branch'});
+  return submitting('Set default branch', field, async ({branch = ''}) => {
     const answer = await ask(repositoryPath(name), {method: 'PATCH', body: {default_branch: branch}});
     return confirmation(`The default branch is ${shortReference(branch)}.`, answer);
   });
@@ -68,19 +63,22 @@ function ruleTable(rules, controls) {
 class RuleEditor {
   #name;
   #list = div('rules');
-  #pattern = nameField('rule-pattern', {required: true});
-  // An empty list would mean the default, which for pushes is all writers.
-  #holders = new Map(Object.keys(kDeedLabels)
-                         .map((deed) => [deed, nameField(`rule-${deed}`, {required: true, pattern: '.*[^,\\s].*'})]));
+  #form;
 
   constructor({name, head}, rules) {
+    // An empty list would mean the default, which for pushes is all writers.
+    const holders = Object.entries(kDeedLabels)
+                        .map(
+                            ([deed, label]) =>
+                                textField(label, deed, {id: `rule-${deed}`, required: true, pattern: '.*[^,\\s].*'}));
+    const fields = [textField('Branch or pattern', 'pattern', {required: true}), holders];
     this.#name = name;
+    this.#form = submitting('Save rule', fields, (values) => this.#save(values));
     this.#show(rules);
     this.#preset({pattern: rules.length === 0 ? head : '', ...kDefaultHolders});
-    const holders = [...this.#holders].map(([deed, field]) => labelled(kDeedLabels[deed], field));
     this.content = [
       this.#list,
-      submitting('Save rule', [labelled('Branch or pattern', this.#pattern), holders], () => this.#save()),
+      this.#form,
       hint(withCode(
           'Write `release/*` for several branches, and `refs/tags/v*` for tags. ' +
           'List users and groups with commas, or write `writers` or `nobody`.')),
@@ -90,21 +88,20 @@ class RuleEditor {
   #show(rules, outcome) {
     const edit = (rule) => {
       this.#preset(rule);
-      this.#holders.get('push').focus();
+      this.#form.elements.push.focus();
     };
     const controls = (rule) => [button('Edit', () => edit(rule)), ' ', action('Remove', () => this.#remove(rule))];
     fill(this.#list, ruleTable(rules, controls), outcome);
   }
 
   #preset(rule) {
-    this.#pattern.value = shortPattern(rule.pattern);
-    this.#holders.forEach((field, deed) => field.value = rule[deed].join(', '));
+    const holders = Object.keys(kDeedLabels).map((deed) => [deed, rule[deed].join(', ')]);
+    presetForm(this.#form, {pattern: shortPattern(rule.pattern), ...Object.fromEntries(holders)});
   }
 
-  async #save() {
-    const typed = this.#pattern.value.trim();
+  async #save({pattern: typed = '', ...holders}) {
     const pattern = typed.startsWith('refs/') ? typed : kBranches.prefix + typed;
-    await this.#write(pattern, (deed) => this.#holders.get(deed).value.match(/[^,\s]+/g), 'saved');
+    await this.#write(pattern, (deed) => holders[deed].match(/[^,\s]+/g), 'saved');
     this.#preset({pattern: '', ...kDefaultHolders});
   }
 
@@ -127,7 +124,7 @@ class RuleEditor {
 
 function settingsForReaders({name, head}, {description}, caller) {
   return [
-    notice(`Changing these needs the level admin on ${name}. `, caller?.token_limits && tokenLimits(caller)),
+    lackingRight(caller, `Changing these needs the level admin on ${name}.`),
     facts({'Description': description || 'none', 'Default branch': shortReference(head)}),
   ];
 }
@@ -137,13 +134,12 @@ async function settingsView(asked) {
   const [repository, rules, branches, caller] = await Promise.all(
       [read(path), readRules(asked.name), read(`${path}/refs?prefix=${kBranches.prefix}`), visit.caller]);
   const place = locatedIn(asked, repository);
-  const mayChange = repository.may_configure ?? true;  // A node of 0.2 does not report it.
-  return framed(
-      place,
-      {tab: 'Settings', title: 'Settings'},
-      div('settings',
-          mayChange ? [descriptionForm(repository), defaultBranchForm(place, branches)] :
-                      settingsForReaders(place, repository, caller),
-          heading('Protected branches and tags'),
-          mayChange ? new RuleEditor(place, rules).content : ruleTable(rules)));
+  const mayChange = mayConfigure(repository);
+  return settingsFrame(place, repository, caller, {section: 'General', title: 'Settings'}, [
+    sectionHead('General'),
+    mayChange ? [descriptionForm(repository), defaultBranchForm(place, branches)] :
+                settingsForReaders(place, repository, caller),
+    heading('Protected branches and tags'),
+    mayChange ? new RuleEditor(place, rules).content : ruleTable(rules),
+  ]);
 }

@@ -20,15 +20,23 @@ function iconOnly(label) {
   return {class: 'button quiet', title: label, 'aria-label': label};
 }
 
+// Does nothing while earlier work runs. A disabled control would lose the focus.
+async function whileBusy(control, work) {
+  if (!control.ariaBusy) {
+    control.ariaBusy = 'true';
+    await work();
+    control.ariaBusy = null;
+  }
+}
+
 // A button that is busy while `work` runs, and shows its failure.
-function action(label, work) {
+function action(label, work, attributes) {
   const failure = element('span', {class: 'warning', role: 'alert'});
-  const control = button(label, async () => {
-    control.disabled = true;
+  const attempt = () => {
     fill(failure);
-    await work().catch((error) => fill(failure, ` ${error.message}`));
-    control.disabled = false;
-  });
+    return work().catch((error) => fill(failure, ' ', withCode(error.message)));
+  };
+  const control = button(label, () => whileBusy(control, attempt), attributes);
   return span('action', control, failure);
 }
 
@@ -40,31 +48,8 @@ function form(attributes, submit, ...content) {
   return element('form', {...attributes, onsubmit}, content);
 }
 
-function labelled(label, field) {
-  return div('field', element('label', {'for': field.id}, label), field);
-}
-
-// A form that shows below it what send() returns, or its failure. It sends one request at a time.
-function submitting(label, fields, send) {
-  const outcome = div('outcome');
-  const control = element('button', {class: 'primary'}, label);
-  const submit = async () => {
-    if (!control.ariaBusy) {
-      control.ariaBusy = 'true';
-      fill(outcome);
-      fill(outcome, await send().catch((error) => warning(withCode(error.message))));
-      control.ariaBusy = null;
-    }
-  };
-  return form({class: 'fields'}, submit, fields, control, outcome);
-}
-
 function checkbox(label, checked, onchange) {
   return element('label', {class: 'checkbox'}, element('input', {type: 'checkbox', checked, onchange}), label);
-}
-
-function nameField(id, attributes) {
-  return element('input', {id, ...kVerbatim, ...attributes});
 }
 
 function searchField(label, attributes) {

@@ -25,6 +25,16 @@ function time(micros, format = ageOrDay) {
   return element('time', {datetime: date.toISOString(), title: kMomentFormat.format(date)}, format(date));
 }
 
+function moment(unix) {
+  const date = new Date(unix * 1000);
+  return time(unix * 1e6, () => date.toLocaleString(undefined, {dateStyle: 'medium', timeStyle: 'short'}));
+}
+
+function day(unix) {
+  return unix === null ? 'never' :
+                         new Date(unix * 1000).toLocaleDateString('en', {dateStyle: 'medium', timeZone: 'UTC'});
+}
+
 function timeOf(person, format) {
   return time((person?.time_unix ?? NaN) * 1e6, format);
 }

@@ -8,7 +8,7 @@ function hasModifier(event) {
 }
 
 function onShortcut(event) {
-  if (hasModifier(event) || event.target.closest('input, select, dialog')) {
+  if (hasModifier(event) || event.target.closest('input, select, textarea, dialog')) {
     return;
   }
   if (main.hasAttribute('aria-busy')) {

@@ -40,16 +40,19 @@ function announce(text) {
   fill(document.getElementById('spoken'), text);
 }
 
+function tableRow(heads, cells) {
+  return element('tr', {}, cells.map((cell, i) => element('td', {'data-head': heads[i]}, cell)));
+}
+
 // rows: arrays of cells. On a phone each row becomes a card.
 function table(heads, rows) {
-  const row = (cells) => element('tr', {}, cells.map((cell, i) => element('td', {'data-head': heads[i]}, cell)));
   return box(
       null,
       element(
           'table',
           {class: 'cards'},
           element('thead', {}, element('tr', {}, heads.map((head) => element('th', {scope: 'col'}, head)))),
-          element('tbody', {}, rows.map(row))));
+          element('tbody', {}, rows.map((cells) => tableRow(heads, cells)))));
 }
 
 // Leaves out the terms without a value.

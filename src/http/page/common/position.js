@@ -5,7 +5,7 @@
 'use strict';
 
 const kLandmarks = '.chunk, .markdown > *';
-const kFocusable = 'a[href]:not(.number), button, input, summary';
+const kFocusable = 'a[href]:not(.number), button, input, select, textarea, summary';
 
 function isInWindow(node) {
   const {top, bottom} = node.getBoundingClientRect();

@@ -7,25 +7,40 @@ const kServerViews = new Map([
   ['', () => repositoriesView()],
   ['account', credentialsView],
   ['cluster', clusterView],
+  ['grants', grantsView],
+  ['group', groupView],
+  ['groups', groupsView],
   ['new', newRepositoryView],
+  ['quotas', quotasView],
+  ['user', userView],
+  ['users', usersView],
 ]);
 
 const kRepositoryViews = new Map([
+  ['access', accessView],
   ['blame', blameView],
   ['branches', (place) => referencesView(place, kBranches)],
   ['commit', commitView],
   ['compare', compareView],
+  ['delete', deletionView],
   ['file', fileView],
   ['file-history', (place) => historyView(place, true)],
+  ['fork', forkView],
   ['history', (place) => historyView(place, false)],
+  ['mirror', mirrorFormView],
+  ['mirrors', mirrorsView],
   ['prefix', prefixView],
   ['pushes', pushesView],
+  ['redeliver', redeliveryView],
   ['references', (place) => referencesView(place, kAllReferences)],
+  ['rename', renameView],
   ['repository', folderView],
   ['search', searchView],
   ['settings', settingsView],
   ['tags', (place) => referencesView(place, kTags)],
   ['tree', folderView],
+  ['webhook', webhookFormView],
+  ['webhooks', webhooksView],
 ]);
 
 // Follows a link to a view. A link to the present address loads the view again, or scrolls to its fragment.
@@ -65,6 +80,7 @@ function show({title, content}) {
   fill(main, content).removeAttribute('aria-busy');
   scrollTo(0, 0);
   focusNewView();
+  showReport();
 }
 
 function failureControls(exit) {
@@ -75,7 +91,8 @@ async function unknownView() {
   return titled('Not found', warning('The page has no such view.'), buttonLink(kRoot, 'All repositories'));
 }
 
-async function failureView(error, address) {
+async function failureView(failure, address) {
+  const error = await followForgeLink(failure, address);
   const {name, view} = address;
   if (error.status === 401) {
     return signInView();
@@ -92,7 +109,8 @@ async function failureView(error, address) {
 }
 
 function markCurrentPage(view) {
-  const current = view === 'cluster' || view === 'account' ? view : '';
+  const isAdministration = /^(users?|groups?|grants|quotas)$/.test(view);
+  const current = isAdministration ? 'users' : view === 'cluster' || view === 'account' ? view : '';
   for (const item of document.querySelectorAll('header nav a')) {
     item.ariaCurrent = item.dataset.view === current ? 'page' : null;
   }

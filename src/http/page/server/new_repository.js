@@ -6,13 +6,17 @@ function creationButton(label, name) {
   return buttonLink(serverLink('new') + (name && `?name=${escapedPath(name)}`), label, {class: 'button primary'});
 }
 
-async function createRepository(name, branch) {
-  const body = {name: name.replace(/\.git$/, ''), default_branch: branch || undefined};
-  const made = await ask('repositories', {method: 'POST', body});
-  await navigate(repositoryLink(made.name));
-  if (made.warning) {
-    main.prepend(warning(withCode(made.warning)));
-  }
+// People also type a name as it stands in a clone URL.
+function bareName(name = '') {
+  return name.replace(/\.git$/, '');
+}
+
+function createRepository(values) {
+  const body = {...values, name: bareName(values.name)};
+  return reported(async () => {
+    const made = await ask('repositories', {method: 'POST', body});
+    return made.warning && warning(withCode(made.warning));
+  }, repositoryLink(body.name));
 }
 
 async function newRepositoryView({options}) {
@@ -21,14 +25,14 @@ async function newRepositoryView({options}) {
     return signInView();
   }
   const scopes = scopesToCreateIn(caller);
-  const name = nameField('new-name', {required: true, placeholder: 'team/tool', 'data-focus': true});
-  name.value = options.get('name') ?? (scopes.length === 1 && scopes[0] !== '*' ? scopes[0] : '');
-  const branch = nameField('new-branch', {placeholder: 'main'});
-  const fields = [labelled('Name', name), labelled('Default branch (optional)', branch)];
-  const create = () => createRepository(name.value.trim(), branch.value.trim());
+  const value = options.get('name') ?? (scopes.length === 1 && scopes[0] !== '*' ? scopes[0] : '');
+  const fields = [
+    textField('Name', 'name', {required: true, value, placeholder: 'team/tool', 'data-focus': true}),
+    textField('Default branch (optional)', 'default_branch', {placeholder: 'main'}),
+  ];
   const {title, content} = titled(
       'New repository',
       hint(whereToCreate(caller)),
-      scopes.length > 0 && submitting('Create repository', fields, create));
+      scopes.length > 0 && submitting('Create repository', fields, createRepository));
   return {title, content: div('box lone-form', content)};
 }

@@ -1,0 +1,89 @@
+// Lists of settings: tables that may be long, and cards whose state changes.
+'use strict';
+
+const kRowsOfPage = 50;
+const kRowsWithoutFilter = 10;
+const kWatchMillis = 2000;
+const kSoonMillis = 60_000;
+
+// Builds only the rows that it shows. row(item) returns cells, and words(item) the texts that the filter searches.
+// `noun` is a plural. Back and a change leave the filter as it was.
+function longTable({noun, heads, items, row, words, empty}) {
+  if (items.length <= kRowsWithoutFilter) {
+    return items.length > 0 ? table(heads, items.map(row)) : box(null, placeholder(empty));
+  }
+  const texts = items.map((item) => words(item).join(' ').toLowerCase());
+  const [results, count] = [div('results'), element('span', {class: 'faint', role: 'status'})];
+  const update = () => {
+    const wanted = field.value.toLowerCase().split(' ');
+    const found = items.filter((_, i) => wanted.every((word) => texts[i].includes(word)));
+    visit.notes[`filter ${noun}`] = field.value;
+    fill(count, `${found.length.toLocaleString('en')} of ${items.length.toLocaleString('en')}`);
+    fill(
+        results,
+        found.length > 0 ? pagedTable(`${noun} ${field.value}`, heads, found, row) :
+                           box(null, placeholder(`No ${noun} match.`)));
+  };
+  const field = searchField(
+      `Filter ${noun}`, {class: 'grow', value: visit.notes[`filter ${noun}`], 'data-key': '/', oninput: update});
+  update();
+  return [div('toolbar', field, count), results];
+}
+
+function pagedTable(key, heads, items, row) {
+  const made = table(heads, []);
+  const pageAt = (start) => ({start, next: start + kRowsOfPage < items.length});
+  const pager = new Pager({
+    key,
+    list: made.querySelector('tbody'),
+    first: pageAt(0),
+    next: async ({start}) => pageAt(start + kRowsOfPage),
+    render: ({start}) => items.slice(start, start + kRowsOfPage).map((item) => tableRow(heads, row(item))),
+  });
+  return append(made, pager.control);
+}
+
+// "ann, bob, cat and 12 more"
+function someOf(items, most) {
+  const rest = items.length - most;
+  return [
+    items.slice(0, most).map((item, i) => [i > 0 && ', ', item]),
+    rest > 0 && ` and ${rest.toLocaleString('en')} more`
+  ];
+}
+
+// `trouble` is a text from the server.
+function card({name, state, controls, trouble, details}) {
+  return box(
+      [element('h3', {}, name), state, div('controls', controls)],
+      trouble && element('p', {class: 'notice warning'}, withCode(trouble)),
+      div('card-facts', facts(details)));
+}
+
+function isSoon(unix) {
+  return unix !== null && unix * 1000 < Date.now() + kSoonMillis;
+}
+
+// Shows render(item) for each item, and calls load() again while the server works on any of them.
+function watchedCards(items, {load, render, isAtWork}) {
+  const list = fill(div('card-list'), items.map(render));
+  const {signal} = visit;
+  const watch = (shown) => shown.some(isAtWork) && setTimeout(async () => {
+                             // The cards stay as they are during a failure, such as a change of leader.
+                             const fresh = signal.aborted || document.hidden ? shown : await load().catch(() => shown);
+                             if (!signal.aborted) {
+                               replaceIfChanged(list, fresh.map(render));
+                               watch(fresh);
+                             }
+                           }, kWatchMillis);
+  watch(items);
+  return list;
+}
+
+// The focus stays on the control with the same label.
+function replaceIfChanged(list, cards) {
+  if (cards.map(({textContent}) => textContent).join('') !== list.textContent) {
+    const label = list.contains(document.activeElement) && document.activeElement.ariaLabel;
+    [...fill(list, cards).querySelectorAll(kFocusable)].find(({ariaLabel}) => label && ariaLabel === label)?.focus();
+  }
+}

@@ -1,0 +1,93 @@
+// Grants: those that open a repository, and all that the caller administers.
+'use strict';
+
+const kLevels = ['read', 'write', 'admin'];
+const kScopeHelp = 'A scope is a repository, a prefix such as `team/`, or `*`.';
+const kGrantHelp =
+    'The highest grant applies. `authenticated` stands for all users, and `anonymous` also for clients ' +
+    'without a token. Granting again changes the level.';
+
+// The server lists only the grants that the caller may change.
+async function readGrants() {
+  return (await ask('grants')).grants;
+}
+
+function putGrant(body) {
+  return ask('grants', {method: 'PUT', body});
+}
+
+function grantTable(grants, empty) {
+  const revocation = ({subject, level, scope}) => changeButton(
+      'Revoke',
+      `${subject} on ${scope}`,
+      {question: `Revoke ${level} on ${scopeName(scope)} from ${subject}?`},
+      async () => confirmation(
+          `The grant of ${subject} on ${scopeName(scope)} is revoked.`,
+          await putGrant({subject, scope, level: 'none'})));
+  return longTable({
+    noun: 'grants',
+    heads: ['User or group', 'Level', 'Scope', 'Action'],
+    items: grants,
+    row: (grant) => [grant.subject, span('badge', grant.level), scopeLink(grant.scope), revocation(grant)],
+    words: ({subject, level, scope}) => [subject, level, scope],
+    empty,
+  });
+}
+
+function grantForm(fieldForScope) {
+  const fields =
+      [textField('User or group', 'subject', {required: true}), choiceField('Level', 'level', kLevels), fieldForScope];
+  const send = (grant) => {
+    const publishes = grant.subject?.toLowerCase() === 'anonymous' && grant.level === 'read';
+    return (!publishes || confirm(`Let every client read ${scopeName(grant.scope)} without a token?`)) &&
+        reported(async () => {
+             const answer = await putGrant(grant);
+             return confirmation(`${answer.subject} has ${answer.level} on ${scopeName(answer.scope)}.`, answer);
+           });
+  };
+  return submitting('Grant', fields, send);
+}
+
+function scopeField() {
+  return textField('Scope', 'scope', {required: true, placeholder: 'team/'});
+}
+
+// Offers the repository, and the wider scopes that the caller administers.
+function scopeChoice(caller, name) {
+  const prefixes = [...name.matchAll(/\//g)].map(({index}) => name.slice(0, index + 1)).reverse();
+  const wider = [...prefixes, '*'].filter((scope) => administers(caller, scope));
+  return choiceField('Scope', 'scope', [name, ...wider].map((scope) => [scope, scopeName(scope)]));
+}
+
+function accessView(asked) {
+  return repositorySection(asked, {section: 'Access'}, async ({name}, caller) => {
+    const grants = (await readGrants()).filter(({scope}) => scopeCovers(scope, name));
+    return [
+      sectionHead('Access'),
+      openServerNotice(caller),
+      grantForm(scopeChoice(caller, name)),
+      hint(withCode(kGrantHelp)),
+      grantTable(grants.sort((a, b) => b.scope.length - a.scope.length), 'No grant is listed for this repository.'),
+      hint(
+          !administers(caller, '*') && 'Grants on wider scopes apply too, and only their administrators see them. ',
+          'Administrators of the server need no grant.'),
+    ];
+  });
+}
+
+function grantsView() {
+  return serverSection({section: 'Grants', needsAdministrator: false}, async (caller) => {
+    const grants = await readGrants();
+    // An administrator whose token has a scope may have no grant of their own.
+    if (grants.length === 0 && !caller.administrator) {
+      return [sectionHead('Grants'), lackingRight(caller, 'This needs the level admin on a repository or a prefix.')];
+    }
+    return [
+      sectionHead('Grants'),
+      openServerNotice(caller),
+      grantForm(scopeField()),
+      hint(withCode(`${kScopeHelp} ${kGrantHelp}`)),
+      grantTable(grants, 'There is no grant yet.'),
+    ];
+  });
+}

@@ -1,0 +1,99 @@
+// The users of the server.
+'use strict';
+
+const kNamesShown = 5;
+
+function userPath(name) {
+  return `users/${encodeURIComponent(name)}`;
+}
+
+function userLink(name) {
+  return link(namedLink(serverLink('user'), name), name);
+}
+
+function userKinds({administrator, robot, issuer}) {
+  return [administrator && 'administrator', robot && 'robot', issuer && 'from the provider'].filter(Boolean);
+}
+
+function userBadges(user) {
+  return userKinds(user).map((kind) => [span('badge', kind), ' ']);
+}
+
+function userForm(isFirst) {
+  const kinds = [['member', 'Member'], ['robot', 'Robot, for a program'], ['administrator', 'Administrator']];
+  const fields =
+      [textField('Name', 'name', {required: true}), choiceField('Kind', 'kind', isFirst ? kinds.slice(-1) : kinds)];
+  return submitting(
+      'Create user',
+      fields,
+      ({name, kind}) => reported(async () => {
+        const body = {name, robot: kind === 'robot', administrator: kind === 'administrator', token: 'first'};
+        const made = await ask('users', {method: 'POST', body});
+        const advice = made.first ? ' From now on every request needs a token, so sign in with this one.' : '';
+        return newTokenReport(`The user ${made.name} is created, and this is its token.${advice}`, made);
+      }));
+}
+
+function usersView() {
+  return serverSection({section: 'Users'}, async (caller) => {
+    const {users} = await ask('users');
+    return [
+      sectionHead('Users'),
+      openServerNotice(caller),
+      userForm(users.length === 0),
+      longTable({
+        noun: 'users',
+        heads: ['Name', 'Groups', 'Created'],
+        items: users,
+        row: (user) => [
+            [userLink(user.name), ' ', userBadges(user)],
+            someOf(user.groups.map(groupLink), kNamesShown),
+            day(user.created_unix)],
+        words: (user) => [user.name, ...userKinds(user), ...user.groups],
+        empty: 'The first user must be an administrator.',
+      }),
+    ];
+  });
+}
+
+function roleButton({name, administrator: was}) {
+  const question =
+      was ? `Take the rights of an administrator from ${name}?` : `Let ${name} do everything on this server?`;
+  return changeButton(was ? 'Make member' : 'Make administrator', name, {question}, async () => {
+    const answer = await ask(userPath(name), {method: 'PATCH', body: {administrator: !was}});
+    return confirmation(`${name} is ${was ? 'no longer' : 'now'} an administrator.`, answer);
+  });
+}
+
+function userDeletionButton(caller, {name}) {
+  const question =
+      `Delete the user ${name} with all tokens, keys and grants?${name === caller.user ? ' That is you.' : ''}`;
+  return changeButton('Delete user', name, {question, href: serverLink('users')}, async () => {
+    const answer = await ask(userPath(name), {method: 'DELETE'});
+    const continuing = [
+      ...answer.webhooks.map((hook) => `The webhook ${hook.name} for ${scopeName(hook.scope)} continues`),
+      ...answer.mirrors.map((mirror) => `The mirror ${mirror.name} of ${mirror.repository} continues`),
+    ];
+    return [confirmation(`The user ${name} is deleted.`, answer), effectList(continuing)];
+  });
+}
+
+function userView({options}) {
+  return serverSection({section: 'Users', title: `User ${options.get('name')}`}, async (caller) => {
+    const [{users}, grants] = await Promise.all([ask('users'), readGrants()]);
+    const user = findNamed(users, options, 'user');
+    const subjects = new Set([user.name, ...user.groups]);
+    return [
+      sectionHead(
+          [user.name, ' ', userBadges(user)], div('controls', roleButton(user), userDeletionButton(caller, user))),
+      facts({
+        'Created': day(user.created_unix),
+        'Provider': user.issuer,
+        'Groups': user.groups.length > 0 ? someOf(user.groups.map(groupLink), Infinity) : 'none',
+      }),
+      heading('Grants'),
+      grantTable(grants.filter(({subject}) => subjects.has(subject)), 'Neither the user nor its groups have a grant.'),
+      await credentialSections(caller, user.name),
+    ];
+  });
+}

@@ -5,9 +5,9 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from browser import ENTER, Browser
+from browser import ENTER, TAB, Browser
 
-# Runs before the page. It records errors, and lets a test hold requests back (`held`) or answer them (`fake`).
+# Runs before the page. It records errors, counts `writes`, and lets a test hold requests back (`held`) or answer them (`fake`).
 PROBE = """{
   const fail = (what) => sessionStorage.failures = `${sessionStorage.failures ?? ''} ${what}`;
   addEventListener('error', (event) => fail(event.error?.stack ?? event.message));
@@ -15,7 +15,9 @@ PROBE = """{
   addEventListener('securitypolicyviolation', ({violatedDirective: rule, blockedURI}) =>
       (window.parsesInlineCode && rule.endsWith('-attr')) || fail(`${rule} ${blockedURI}`));
   const real = fetch;
+  window.writes = 0;
   const send = async (to, how) => {
+    window.writes += Boolean(how?.method);
     window.credentials = new Request(to, how).credentials;
     const answer = window.fake?.(to) ?? await real(to, how);
     const json = await answer.clone().json().catch(() => ({}));
@@ -73,9 +75,30 @@ class Page(Browser):
 
     def submit(self, label: str, values: dict[str, str]) -> None:
         """Fills the fields with these labels, and presses the button."""
+        script = """const {control} = all('label').find((it) => it.textContent === arguments[0]);
+            control.value = arguments[1];
+            control.dispatchEvent(new Event('input'));"""
         for name, value in values.items():
-            self.run("all('label').find((it) => it.textContent === arguments[0]).control.value = arguments[1]", name, value)
+            self.run(script, name, value)
         self.click(label)
+
+    def tab_to(self, label: str) -> None:
+        """Presses Tab until the control with this label has the focus."""
+        script = "((it) => it.ariaLabel ?? it.labels?.[0]?.textContent ?? it.textContent)(document.activeElement)"
+        for _ in range(100):
+            if self.value(script) == label:
+                return
+            self.press(TAB)
+        raise AssertionError(f"the keyboard does not reach {label!r}:\n{self.text()}")
+
+    def type_into(self, label: str, text: str) -> None:
+        """Replaces the text of a field, chooses an option, or presses a checkbox with a space."""
+        self.tab_to(label)
+        if self.value("document.activeElement.matches('select, [type=checkbox]')"):
+            self.press(text)
+        else:
+            self.run("document.activeElement.select()")
+            self.paste(text)
 
 
 def run_scenarios(scenarios: list[Callable[[Page], None]]) -> None:

@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Administrators manage users, access, webhooks, mirrors and repositories on the page.
+# shellcheck source=test/e2e/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=test/e2e/mirror_lib.sh
+source "$(dirname "$0")/mirror_lib.sh"
+
+start_server --create-on-push true --config "$work/config" && cd "$work" || exit 1
+git init --quiet w && test_commit w one && git -C w push --quiet "$url/team/tool" main || exit 1
+git clone --quiet --bare w trash/old/private/tool.git && ssh-keygen -q -t ed25519 -N '' -f key || exit 1
+
+test_expect_success 'the forms work in a browser' '
+  python3 -B "$source_dir/test/e2e/page_manage.py" "$url" "$old/private/tool.git" "$(free_port)" "$work"'
+
+test_done

@@ -51,8 +51,8 @@ function nodeRow(node, {partitions, health}) {
     diskBar(node),
     countPartitions(partitions.filter(isLed)),
     countPartitions(partitions.filter(isBehind)),
-    milliseconds(node.sync_micros),
-    node.links.map(roundTrip),
+    milliseconds(node.alive ? node.sync_micros : null),  // Its last report may be old.
+    node.alive && node.links.map(roundTrip),
     node.release ?? 'unknown',
   ];
 }

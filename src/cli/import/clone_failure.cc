@@ -2,14 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "cli/common/authorities.h"
+#include "git/complaints.h"
 #include "http_client/http_client.h"
 #include "http_client/url.h"
 
@@ -18,12 +17,8 @@ namespace {
 
 // Git follows a redirect unless `http.followRedirects` forbids it, but takes no credential to another server.
 bool MayComeOfRedirect(std::string_view message) {
-  constexpr std::array<std::string_view, 4> kPhrases = {
-      "could not read Username", "could not read Password", "Authentication failed",
-      "returned error: 30"};
-  return std::ranges::any_of(kPhrases, [message](std::string_view phrase) {
-    return message.find(phrase) != std::string_view::npos;
-  });
+  return git::Complains(message, git::Complaint::kNeedsCredential) ||
+         git::Complains(message, git::Complaint::kRedirected);
 }
 
 // The URL of the repository to which the source redirects. Git's message lacks it.

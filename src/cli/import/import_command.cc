@@ -146,8 +146,7 @@ Status SummarizeImports(const std::vector<ImportReport>& reports, const ImportOp
   }
   const auto missing = std::ranges::find(first->left_out, true, &Omission::is_missing);
   std::string reason = first->error.empty() ? missing->name + ": " + missing->reason : first->error;
-  if (!options.allows_missing_lfs && std::ranges::any_of(reports, LacksLfsFile) &&
-      reason.find(kAllowMissingLfs) == std::string::npos) {
+  if (!options.allows_missing_lfs && std::ranges::any_of(reports, LacksLfsFile)) {
     reason += fmt::format("; {} accepts missing LFS files", kAllowMissingLfs);
   }
   return Error(Code::kInternal,

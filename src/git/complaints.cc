@@ -47,6 +47,8 @@ bool Complains(std::string_view errors, Complaint complaint) {
       return has("No user exists for uid");
     case Complaint::kSshMissing:
       return has("ssh: not found") || has("ssh: command not found");
+    case Complaint::kLfsCommandUnknown:
+      return has("git-lfs-authenticate");
     case Complaint::kMergeOverwrites:
       return has("would be overwritten by merge");
     case Complaint::kFilterRepoMissing:

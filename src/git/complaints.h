@@ -26,6 +26,7 @@ enum class Complaint : std::uint8_t {
   kOwnKeyRefused,
   kNoAccount,
   kSshMissing,
+  kLfsCommandUnknown,  // To the server that `ssh` has reached.
   kMergeOverwrites,    // A patch cannot be merged without a work tree.
   kFilterRepoMissing,  // git-filter-repo is not installed.
 };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/shell_word.h"
+#include "git/complaints.h"
 #include "git/object/source_faults.h"
 #include "http_client/cut_answer.h"
 #include "http_client/url.h"
@@ -90,7 +91,7 @@ Result<LfsLink> LfsClient::AskOverSsh(std::string_view operation) {
     // `ssh` ends with 255 for its own failures. Each server has its own status for an unknown command, gitolite even that one.
     constexpr int kStatusOfSsh = 255;
     const bool has_answered = outcome.status != kStatusOfSsh ||
-                              outcome.errors.find("git-lfs-authenticate") != std::string::npos;
+                              git::Complains(outcome.errors, git::Complaint::kLfsCommandUnknown);
     return Error(
         has_answered ? Code::kNotFound : Code::kUnavailable,
         "git-lfs-authenticate has failed: " + outcome.errors.substr(0, outcome.errors.find('\n')));

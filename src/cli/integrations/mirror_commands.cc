@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "base/secret_text.h"
 #include "base/time_span.h"
 #include "base/to_utf8.h"
+#include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -21,21 +21,9 @@ std::string PathOfMirror(const MirrorArguments& arguments, std::string_view verb
                      PercentEncode(arguments.repository));
 }
 
-Result<std::string> ReadMirrorFile(const std::string& path) {
-  std::ifstream file(path == "-" ? "/dev/stdin" : path, std::ios::binary);
-  std::string text(std::size_t{16} << 10, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.empty() || !file.eof()) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{} cannot be read, is empty, or is too long", path));
-  }
-  return text;
-}
-
 // `echo "$CREDENTIAL"` gives an empty line for a public source. It must not remove a stored credential.
 Result<std::string> ReadMirrorCredential(const std::string& path, bool is_new) {
-  const std::string file = QUORATE_TRY(ReadMirrorFile(path));
+  const std::string file = QUORATE_TRY(ReadSecretFile(path));
   if (KeyFileText(file).find("PRIVATE KEY") != std::string::npos) {
     return Error(Code::kInvalidArgument, path + " is a key for SSH; give it with --private-key");
   }
@@ -56,7 +44,7 @@ Result<std::string> ReadMirrorCredential(const std::string& path, bool is_new) {
 Result<std::string> ReadHostKeys(const std::string& key_or_path) {
   std::error_code absent;
   const std::string text = std::filesystem::exists(key_or_path, absent)
-                               ? QUORATE_TRY(ReadMirrorFile(key_or_path))
+                               ? QUORATE_TRY(ReadSecretFile(key_or_path))
                                : key_or_path;
   return ToUtf8(KeyFileText(text), "latin-1");
 }
@@ -67,7 +55,7 @@ Result<std::string> ReadPrivateKeyOfMirror(const std::string& path) {
     return Error(Code::kInvalidArgument,
                  "--private-key takes the name of a file, or - for standard input");
   }
-  return ToUtf8(KeyFileText(QUORATE_TRY(ReadMirrorFile(path))), "latin-1");
+  return ToUtf8(KeyFileText(QUORATE_TRY(ReadSecretFile(path))), "latin-1");
 }
 
 std::string MirrorAgeText(const Json& object, const char* member) {

@@ -380,7 +380,7 @@ def team_is_taken_apart(page: Page) -> None:
         Button("-/group?name=devs", "Remove: bob", "Remove bob from devs?", "bob is no longer in devs."),
         Button("-/group?name=devs", "Delete group: devs", "with its grants", "The group devs is deleted."),
     )
-    for address in ("-/user?name=cat", "-/group?name=..", f"{TOOL}mirror?name={MARKUP}", f"{TOOL}redeliver?name=ci"):
+    for address in ("-/user?name=cat", "-/user?name=..", "-/group?name=..", f"{TOOL}mirror?name={MARKUP}", f"{TOOL}redeliver?name=ci"):
         show(page, address)
         assert page.texts("h1") == ["Not found"] and not page.texts("#injected"), address
 

@@ -80,6 +80,9 @@ function userDeletionButton(caller, {name}) {
 
 function userView({options}) {
   return serverSection({section: 'Users', title: `User ${options.get('name')}`}, async (caller) => {
+    // The name is not known to be a user's yet. One such as ".." would lead to another route.
+    const name = options.get('name')?.toLowerCase() ?? '';
+    const credentials = /^\w/.test(name) && credentialSections(caller, name).catch((error) => warning(error.message));
     const [{users}, grants] = await Promise.all([ask('users'), readGrants()]);
     const user = findNamed(users, options, 'user');
     const subjects = new Set([user.name, ...user.groups]);
@@ -93,7 +96,7 @@ function userView({options}) {
       }),
       heading('Grants'),
       grantTable(grants.filter(({subject}) => subjects.has(subject)), 'Neither the user nor its groups have a grant.'),
-      await credentialSections(caller, user.name),
+      await credentials,
     ];
   });
 }

@@ -4,10 +4,12 @@
 
 #include <cstddef>
 
+#include "base/percent.h"
 #include "base/secret_text.h"
 #include "base/shell_word.h"
 #include "git/complaints.h"
 #include "http_client/certificate_faults.h"
+#include "http_client/url.h"
 #include "service/remote/remote.h"
 
 namespace quorate::mirror {
@@ -43,9 +45,8 @@ std::string AdviseOnHostKey(std::string_view failure, std::string_view repositor
       endpoint.port, endpoint.host, SetCommand(repository, mirror, "--host-key host-keys"));
 }
 
-// Without the query, which may have a secret.
 Result<service::RemoteAccess> PlaceOf(const std::string& location) {
-  return service::AccessOf({.url = location.substr(0, location.find_first_of("?#"))});
+  return service::AccessOf({.url = http_client::PublicUrl(location).value_or("")});
 }
 
 }  // namespace
@@ -85,7 +86,9 @@ std::string UrlToFollow(const std::string& url, const std::string& location) {
   const std::string longer = url.substr(0, url.find_last_not_of('/') + 1) + ".git";
   const Result<service::RemoteAccess> wanted = PlaceOf(longer + std::string(kListingPath));
   const Result<service::RemoteAccess> found = PlaceOf(location);
-  return wanted && found && service::IsSameServer(*wanted, *found) && wanted->path == found->path
+  // A server may encode the path differently.
+  return wanted && found && service::IsSameServer(*wanted, *found) &&
+                 PercentDecodeLeniently(wanted->path) == PercentDecodeLeniently(found->path)
              ? longer
              : "";
 }
@@ -93,7 +96,7 @@ std::string UrlToFollow(const std::string& url, const std::string& location) {
 std::string DescribeRedirect(int status, const std::string& location, std::string_view repository,
                              const access::Mirror& mirror) {
   const Result<service::RemoteAccess> place = PlaceOf(location);
-  if (!place || !place->scheme.starts_with("http")) {
+  if (!place) {
     return fmt::format(
         "{} redirects (HTTP {}), but to no URL that a mirror can use; {} sets another one",
         OtherSideOf(mirror), status, SetCommand(repository, mirror, "--url URL"));
@@ -106,9 +109,10 @@ std::string DescribeRedirect(int status, const std::string& location, std::strin
         SetCommand(repository, mirror, "--credential-file FILE"));
   }
   const std::string url = place->url.substr(0, place->url.size() - kListingPath.size());
-  const Result<service::RemoteAccess> own = service::AccessOf({.url = mirror.url});
+  // Only an administrator of the server may take the stored credential to another path.
   const bool needs_credential =
-      !mirror.credential.empty() && !(own && service::IsSameServer(*own, *place));
+      !mirror.credential.empty() &&
+      !(mirror.calls_any_host && http_client::HaveOneOrigin(mirror.url, url));
   return fmt::format(
       "{} redirects to {} (HTTP {}); if that is right, run {}", OtherSideOf(mirror), url, status,
       SetCommand(repository, mirror,

@@ -23,8 +23,22 @@ TEST(RemediesTest, FollowsOnlyARedirectThatAddsTheSuffix) {
   }
 }
 
-TEST(RemediesTest, NamesAnotherRedirectAsTextAndWithoutSecrets) {
+TEST(RemediesTest, FollowsWhateverTheEncodingOfThePath) {
+  EXPECT_EQ(UrlToFollow("https://old.test/B%C3%BC", "https://old.test/B%c3%bc.git/info/refs"),
+            "https://old.test/B%C3%BC.git");
+  EXPECT_EQ(UrlToFollow("https://old.test/%7Eann/./a", "https://old.test/~ann/a.git/info/refs"),
+            "https://old.test/%7Eann/./a.git");
+}
+
+TEST(RemediesTest, AsksAMemberForTheCredentialAgain) {
   const access::Mirror mirror{.name = "old", .url = "https://old.test/a", .credential = "ann:word"};
+  EXPECT_THAT(DescribeRedirect(301, "https://old.test/b/info/refs", "tool", mirror),
+              EndsWith(" --url https://old.test/b --credential-file FILE`"));
+}
+
+TEST(RemediesTest, NamesAnotherRedirectAsTextAndWithoutSecrets) {
+  access::Mirror mirror{.name = "old", .url = "https://old.test/a", .credential = "ann:word"};
+  mirror.calls_any_host = true;
   const auto text = [&mirror](const std::string& location) {
     return DescribeRedirect(301, location, "tool", mirror);
   };

@@ -41,6 +41,7 @@ $old/tool.git/|tool.git
 $old/tool|tool.git
 $old/Web%20Shop.git|Web Shop.git
 $old/B%C3%BCcher|Bücher.git
+$old/Bücher|Bücher.git
 ${old/\/\////ann:s3cret%2F!@}/private/tool/|private/tool.git"
 
 test_expect_success 'both directions take each spelling that Git takes' '
@@ -91,6 +92,7 @@ test_expect_success 'a changed host key names the commands that store the new on
   done'
 
 test_expect_success 'any other redirect is named with the command that adopts it' '
+  pulls "$old/moved/certificates.git" && fails_with "redirects to $old/certificates.git" q mirror sync $name old &&
   pulls "$old/moved/tool.git" && advised "redirects to $old/tool.git (HTTP 302)" && arrives old/tool.git &&
   mkdir old/replica && git clone --quiet --bare old/tool.git old/replica/tool.git && q mirror remove $name old &&
   git -C w push --quiet "$url/$name.git" main:refs/heads/new && q mirror add $name old --to "$old/replica/tool.git" &&

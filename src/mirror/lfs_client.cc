@@ -37,9 +37,10 @@ void AddMissingHeaders(const std::vector<std::string>& more, std::vector<std::st
 Error RefusalOf(const http_client::Response& response, const HostPort& endpoint) {
   const std::string message =
       response.status / 100 == 3 ? "a mirror follows no redirect" : LfsMessageOf(response.body);
+  const bool may_pass = response.status >= 500 || response.status == 408 || response.status == 429;
   return {git::JudgeLfsBatch(response.status) == git::LfsFault::kNoApi ? Code::kNotFound
-          : response.status == 401 || response.status == 403           ? Code::kPermissionDenied
-                                                                       : Code::kUnavailable,
+          : may_pass                                                   ? Code::kUnavailable
+                                                                       : Code::kPermissionDenied,
           fmt::format("the LFS server {} answers {}{}{}", endpoint.host, response.status,
                       message.empty() ? "" : ": ", message)};
 }
@@ -52,8 +53,12 @@ Result<std::map<Sha256Digest, LfsActions>> LfsClient::Batch(std::string_view ope
   server_ = QUORATE_TRY(FindServer(operation));
   const LfsLink batch{.url =
                           server_.url + (server_.url.ends_with('/') ? "" : "/") + "objects/batch"};
-  return ParseBatchAnswer(QUORATE_TRY(Post(batch, BatchRequest(operation, files))), operation,
-                          files);
+  const std::string answer = QUORATE_TRY(Post(batch, BatchRequest(operation, files)));
+  if (const std::size_t first = answer.find_first_not_of(" \t\r\n");
+      first != std::string::npos && answer[first] == '<') {
+    return Error(Code::kPermissionDenied, "the LFS server answers with a web page");
+  }
+  return ParseBatchAnswer(answer, operation, files);
 }
 
 Result<LfsLink> LfsClient::FindServer(std::string_view operation) {

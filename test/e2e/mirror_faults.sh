@@ -79,7 +79,7 @@ test_expect_success 'with --no-lfs a pull asks for no file, and --lfs gets those
 test_expect_success 'a source whose .lfsconfig names another server succeeds with a warning' '
   lfs_commit far far.bin 300 && names() { test_commit far .lfsconfig "[lfs] url = $1"; } &&
   names "$old/far.git/info/lfs" && echo 404 >old/down && follows far && fails_with --no-lfs q mirror sync far old &&
-  names https://lfs.example.org/far && for code in 404 403; do
+  names https://lfs.example.org/far && for code in 404 403 400 302 200; do
     echo $code >old/down && q mirror sync far old && equal far far && is far ok && shown far warning | grep .lfsconfig &&
     fails_with missing q mirror sync far old --strict || return
   done && echo 503 >old/down && fails_with 503 q mirror sync far old && rm old/down'

@@ -60,7 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return ROOT / repository.lstrip("/") / "lfs/objects" / oid[:2] / oid[2:4] / oid
 
         if (ROOT / "down").exists():
-            return self.answer(int((ROOT / "down").read_text() or 500), b"", {})
+            return self.answer(int((ROOT / "down").read_text() or 500), b"<html>", {})
         if (ROOT / request).exists():
             fault = (ROOT / request).read_text().strip()
             return self.answer(200, b"", {"Content-Length": "9"}) if fault == "cut" else self.answer(int(fault), b"", {})

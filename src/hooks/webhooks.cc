@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "base/catch_exceptions.h"
+#include "base/shell_word.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
 #include "git/config/import_marks.h"
@@ -172,9 +173,9 @@ void Webhooks::NoteFailure(Task& task, const Error& error) {
   state.redirect = redirect == nullptr ? "" : redirect->url;
   if (IsRefusal(error)) {
     state.reason += fmt::format(
-        " (later events wait: `quorate webhook skip '{}' '{}'` skips this one, and `--on-refusal "
+        " (later events wait: `quorate webhook skip {} {}` skips this one, and `--on-refusal "
         "skip` all that are refused)",
-        task.name, task.repository.name());
+        task.name, ShellWord(task.repository.name()));
   }
   deps_.logger.Warn("webhook not delivered", {{"webhook", task.name},
                                               {"repository", task.repository.name()},

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/shell_word.h"
 #include "git/config/import_marks.h"
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
@@ -47,7 +48,7 @@ Error WithAdviceOnFlaws(const Error& refusal, const std::string& repository) {
   std::string advice;
   for (const std::string_view flaw : git::AdmissibleFlawsIn(refusal.message())) {
     advice += fmt::format("; `quorate repo config set {} receive.fsck.{} warn` admits that",
-                          repository, flaw);
+                          ShellWord(repository), flaw);
   }
   return advice.empty() ? refusal : Error(refusal.code(), refusal.message() + advice);
 }

@@ -76,6 +76,11 @@ test_expect_success 'with --no-lfs a pull asks for no file, and --lfs gets those
   stop_server && start && q mirror sync art old && test_must_fail grep "$(lfs_id art/more.bin)" "$work/old.log" &&
   q mirror set art old --lfs && eventually is_whole art && lfs_clones "$url/art.git" art'
 
+test_expect_success 'advice quotes the name of the repository' '
+  odd="it'\''s; odd" && q repo create "$odd" && q mirror add "$odd" old --from "$old/art.git" --no-lfs &&
+  fails_with --lfs q mirror sync "$odd" old --strict && eval "q $(grep --only-matching "mirror set[^\`]*" said)" &&
+  q mirror sync "$odd" old --strict && q mirror remove "$odd" old'
+
 test_expect_success 'a source whose .lfsconfig names another server succeeds with a warning' '
   lfs_commit far far.bin 300 && names() { test_commit far .lfsconfig "[lfs] url = $1"; } &&
   names "$old/far.git/info/lfs" && echo 404 >old/down && follows far && fails_with --no-lfs q mirror sync far old &&

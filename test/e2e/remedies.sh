@@ -52,7 +52,7 @@ test_expect_success 'also if only the LFS server has the certificate' '
 
 test_expect_success 'a command names where it is redirected' '
   echo "$url" >"$work/moved.requests.to" && old=http://127.0.0.1:${port[moved]}/old &&
-  refused "use --server '"'"'$url'"'"'" quorate repo list --server "$old" &&
+  refused "use --server $url" quorate repo list --server "$old" &&
   echo "$url/login?next=" >"$work/moved.requests.to" && refused "it redirects to $url/login;" quorate repo list --server "$old"'
 
 test_expect_success 'an import follows a redirect, or names the URL that needs the credential' '

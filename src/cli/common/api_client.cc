@@ -14,6 +14,7 @@
 #include "base/api_path.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
+#include "base/shell_word.h"
 #include "base/stale_answer.h"
 #include "cli/common/authorities.h"
 #include "http_client/url.h"
@@ -86,8 +87,8 @@ std::optional<Error> ErrorOfRedirect(const std::string& server,
                fmt::format("{} answered with status {}: it redirects to {}", server, answer.status,
                            api == std::string::npos
                                ? *to + "; --server must lead to Quorate itself"
-                               : fmt::format("{0}; if the server is there, use --server '{0}'",
-                                             to->substr(0, api))));
+                               : fmt::format("{}; if the server is there, use --server {}",
+                                             to->substr(0, api), ShellWord(to->substr(0, api)))));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/shell_word.h"
 #include "cli/common/authorities.h"
 #include "git/complaints.h"
 #include "http_client/http_client.h"
@@ -47,9 +48,9 @@ Error ExplainCloneFailure(const SourceAddress& address, const Error& failure) {
     return {failure.code(), ExplainCertificate(message)};
   }
   return {failure.code(),
-          fmt::format("{0}; the source redirects to {1}, so run `quorate repo import '{1}'` with "
+          fmt::format("{0}; the source redirects to {1}, so run `quorate repo import {2}` with "
                       "the same options, and a credential for that URL if it needs one",
-                      message, *moved)};
+                      message, *moved, ShellWord(*moved))};
 }
 
 }  // namespace quorate::cli

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "base/secret_text.h"
+#include "base/shell_word.h"
 #include "base/time_span.h"
 #include "base/to_utf8.h"
 #include "cli/common/secret_input.h"
@@ -65,8 +66,8 @@ std::string MirrorAgeText(const Json& object, const char* member) {
 // Empty if there is nothing to say.
 std::string MirrorTroubleOf(const Json& mirror) {
   const std::string state = Text(mirror, "state");
-  const std::string command =
-      fmt::format("quorate mirror sync {} {}", Text(mirror, "repository"), Text(mirror, "name"));
+  const std::string command = fmt::format(
+      "quorate mirror sync {} {}", ShellWord(Text(mirror, "repository")), Text(mirror, "name"));
   if (state == "paused") {
     return fmt::format("it was restored from a backup; `{}` resumes it", command);
   }
@@ -141,7 +142,7 @@ Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
     Print("It uses this key:\n{}\n", key);
   } else if (key != "-") {
     Print("Allow this key to {} there, and then run `quorate mirror sync {} {}`:\n{}\n",
-          pushes ? "write" : "read", arguments.repository, arguments.name, key);
+          pushes ? "write" : "read", ShellWord(arguments.repository), arguments.name, key);
   }
   PrintWarning(answer);
   return Ok();
@@ -207,11 +208,11 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
       return Error(
           Code::kConflict,
           fmt::format("LFS files are left out; `quorate mirror set {} {} --lfs` copies them",
-                      arguments.repository, arguments.name));
+                      ShellWord(arguments.repository), arguments.name));
     }
     return Error(Code::kConflict,
                  fmt::format("LFS files are missing; `quorate lfs list {} --missing` names them",
-                             arguments.repository));
+                             ShellWord(arguments.repository)));
   }
   return trouble.empty() ? Ok() : Error(Code::kConflict, trouble);
 }

@@ -62,8 +62,8 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
   }
   if (response.status == kUnauthorized) {
     reason += fmt::format(
-        "; if it wants a new token, run `quorate webhook set {} --authorization-file FILE`",
-        event.webhook_name);
+        "; if it wants a new token, run `quorate webhook set {} {}`", event.webhook_name,
+        http_client::HasCredential(event.webhook.url) ? "--url URL" : "--authorization-file FILE");
   }
   return Refuses(response) ? Refusal(std::move(reason))
                            : Error(Code::kUnavailable, std::move(reason));

@@ -18,7 +18,8 @@ struct RedirectDetail final : ErrorDetail {
 };
 
 // Names `url` and the command that adopts it. Only for callers that may see the webhook's own URL.
+// `is_administrator` is as for CheckAuthorizationMayMove().
 std::string AdviseOnRedirect(std::string_view name, const access::Webhook& webhook,
-                             const std::string& url);
+                             const std::string& url, bool is_administrator);
 
 }  // namespace quorate::hooks

@@ -19,7 +19,7 @@ bool HaveOneOrigin(const std::string& url, const std::string& other);
 // Whether it has a user or a password.
 bool HasCredential(const std::string& url);
 
-// For messages: without user, password, query and fragment, and safe between a shell's single quotes. Nothing: it is
+// For messages: without user, password, query and fragment, and with quotes percent-encoded. Nothing: it is
 // no http:// or https:// URL, or has more than 1,000 bytes.
 std::optional<std::string> PublicUrl(const std::string& url);
 

@@ -1,7 +1,7 @@
 """A server that records requests, redirects, and may speak HTTPS. As a proxy it records, and forwards only tunnels.
 
 usage: front.py LOG [CERTIFICATE KEY]      prints its port.
-Each request is a line of LOG: the method, the target and its Authorization header, or "-". The path /guarded wants that header.
+Each request is a line of LOG: the method, the target and its Authorization header, or "-". The path /guarded wants that header, and /locked refuses any.
 While the file LOG.to exists, a path that begins with /old is redirected to the URL in it, followed by the rest of the path.
 """
 
@@ -27,7 +27,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path.startswith("/old") and REDIRECT.exists():
             self.send_response(301)
             self.send_header("Location", REDIRECT.read_text().strip() + self.path.removeprefix("/old"))
-        elif self.path == "/guarded" and "Authorization" not in self.headers:
+        elif self.path == "/locked" or (self.path == "/guarded" and "Authorization" not in self.headers):
             self.send_response(401)
         else:
             self.send_response(204)

@@ -28,6 +28,10 @@ test_expect_success 'a receiver that wants one gets the waiting event after the 
   eventually fails_with plain "quorate webhook set plain --authorization-file FILE" && quorate webhook set plain --authorization-file header &&
   quorate webhook redeliver plain plain && eventually got ci "POST /guarded Bearer sesame"'
 
+test_expect_success 'with a password in the URL, the advice is a new URL' '
+  quorate webhook set plain --url "${ci/\/\//\/\/ann:pw@}/locked" --no-authorization && push_to plain &&
+  eventually fails_with plain "quorate webhook set plain --url URL" && quorate webhook set plain --url "$ci/plain"'
+
 test_expect_success 'its file may come from any editor, or from standard input' '
   printf "\xef\xbb\xbfBearer sesame-1\r\n" >1 && printf "Bearer sesame-2\r\n" | iconv -t UTF-16 >2 && printf " Bearer sesame-3" >3 &&
   for n in 1 2 3; do
@@ -74,7 +78,9 @@ test_expect_success 'the administrator of a repository sees no wider redirect, a
   quorate grant set bob admin team/tool && as "$bob" webhook list team/tool >said && grep "status 301" said && test_must_fail grep hidden said &&
   test_must_fail as "$bob" webhook set ci --no-secret && refused "another path" as "$bob" webhook set own --url "$ci/mine" &&
   refused "[webhooks] allow" as "$bob" webhook set own --url http://ci.example.test/ --no-authorization &&
-  as "$bob" webhook set own --url "$ci/mine" --authorization-file header && quorate webhook list | grep "^own .* bob$"'
+  as "$bob" webhook set own --url "$ci/mine" --authorization-file header && quorate webhook list | grep "^own .* bob$" &&
+  as "$bob" webhook set own --url "$ci/old" --authorization-file header && url=${url/\/\//\/\/root:$root@} push_to team/tool &&
+  eventually fails_with team/tool "webhook set own" && as "$bob" webhook list team/tool | grep "set own --url $ci/hidden --authorization-file FILE"'
 
 test_expect_success 'no listing or log has it, nor the path of a redirect' '
   { quorate webhook list --json && quorate webhook list team/tool --json && quorate webhook list "*"; } >listed &&

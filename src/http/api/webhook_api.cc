@@ -104,7 +104,8 @@ Result<Json> ShowWebhookStates(Request& request) {
     if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
       json["url"] = "";  // It may contain a password.
     } else if (!state.redirect.empty()) {
-      reason += ": " + hooks::AdviseOnRedirect(hook, webhook, state.redirect);
+      reason += ": " + hooks::AdviseOnRedirect(hook, webhook, state.redirect,
+                                               request.Allows(service::Action::kCallAnyHost, ""));
     }
     json["delivered"] = state.delivered.value;
     json["waiting"] = waiting.size();

@@ -40,6 +40,7 @@ test_expect_success 'its file may come from any editor, or from standard input' 
 
 test_expect_success 'a value that is no header is refused, and not quoted' '
   add() { refused "$1" quorate webhook add bad "${2:-$ci}" --scope bad --authorization-file value && test_must_fail grep sesame said; } &&
+  refused "cannot be read" quorate webhook set ci --authorization-file "Bearer sesame" && test_must_fail grep sesame said &&
   add "cannot be read" && echo >value && add "one line" && printf "Bearer sesame\nX-More: 1\n" >value && add "one line" &&
   printf "Bearer \xffsesame" >value && add "one line" && echo "Authorization: Bearer sesame" >value && add "without its name" &&
   printf "Bearer sesame%8192s" x >value && add "8192 bytes" && cp header value && add "only one of them" "${ci/\/\//\/\/ann:pw@}" &&

@@ -29,7 +29,13 @@ std::string PathOfStates(const std::string& repository) {
 }
 
 Result<std::string> ReadAuthorization(const std::string& path) {
-  const std::vector<std::string> lines = SecretLines(QUORATE_TRY(ReadSecretFile(path)));
+  const Result<std::string> file = ReadSecretFile(path);
+  if (!file) {  // Its message quotes `path`, which may be the value itself.
+    return Error(
+        Code::kInvalidArgument,
+        "the file that --authorization-file names cannot be read, is empty, or is too long");
+  }
+  const std::vector<std::string> lines = SecretLines(*file);
   if (lines.size() != 1 || !Transcode(lines.front(), "UTF-8", "UTF-8")) {
     return Error(Code::kInvalidArgument, path + " must have one line, such as: Bearer TOKEN");
   }

@@ -91,6 +91,16 @@ Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   return Ok();
 }
 
+// The version cannot be lowered again, so a mirror that does not fit with the others must not raise it.
+Status RequireVersionFor(const Subject& subject, const access::Mirror& mirror) {
+  cluster::Node& node = subject.services.deps.node;
+  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  std::vector<access::Mirror> others = *node.access().MirrorsOf(subject.repository.name());
+  std::erase_if(others, [&mirror](const access::Mirror& one) { return one.id == mirror.id; });
+  QUORATE_TRY(CheckFitsWith(others, mirror));
+  return node.RequireVersion(VersionNeededBy(mirror));
+}
+
 Description DescribeStored(const Subject& subject, const access::Mirror& mirror) {
   Description stored = DescriptionOf(subject.repository.name(), mirror);
   Outcome& outcome = stored.status.outcome;
@@ -149,7 +159,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
     mirrors.push_back(mirror);
     return Ok();
   };
-  QUORATE_TRY(node.RequireVersion(VersionNeededBy(mirror)));
+  QUORATE_TRY(RequireVersionFor(subject, mirror));
   QUORATE_TRY(
       ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
                     fmt::format("add mirror {} ({})", mirror.name, mirror.url),
@@ -168,7 +178,7 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
   if (access::Mirror claimed = mirror; mirror.url != before.url) {
     QUORATE_TRY(ClaimUrl(subject, claimed));  // A refused change must not raise the version.
   }
-  QUORATE_TRY(node.RequireVersion(VersionNeededBy(mirror)));
+  QUORATE_TRY(RequireVersionFor(subject, mirror));
   const auto set = [&](std::vector<access::Mirror>& mirrors) -> Status {
     const auto stored = std::ranges::find(mirrors, before.id, &access::Mirror::id);
     // The caller's credential is meant for the URL that it has seen.

@@ -98,6 +98,8 @@ test_expect_success 'a header waits for the last node of release 0.3.0, and othe
   upgrade 1 && quorate webhook add ci "$ci" --scope team/ && quorate webhook set ci --secret hush --on-refusal skip &&
   refused "node 2" quorate webhook add new "$ci" --scope team/ --authorization-file header &&
   refused "node 2" quorate webhook set ci --authorization-file header && upgrade 2 && quorate cluster health --wait 60 &&
+  quorate repo create tool && quorate mirror add tool old --from "$ci/tool.git" &&
+  refused "already" quorate mirror add tool old --from "$ci/tool.git" --no-lfs &&
   quorate webhook set ci --no-authorization && same "$(<"$work/data-1/VERSION")" "quorate data 8" &&
   quorate webhook set ci --authorization-file header && same "$(<"$work/data-1/VERSION")" "quorate data 9"'
 

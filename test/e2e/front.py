@@ -1,7 +1,8 @@
 """A server that records requests, redirects, and may speak HTTPS. As a proxy it records, and forwards only tunnels.
 
 usage: front.py LOG [CERTIFICATE KEY]      prints its port.
-Each request is a line of LOG: the method, the target and its Authorization header, or "-". The path /guarded wants that header, and /locked refuses any.
+Each request is a line of LOG: the method, the target and its Authorization header, or "-".
+The path /guarded wants that header, and /locked refuses any.
 While the file LOG.to exists, a path that begins with /old is redirected to the URL in it, followed by the rest of the path.
 """
 

@@ -14,10 +14,11 @@
 namespace quorate::health {
 namespace {
 
+// Stopping a node that is down does no harm, but listing it would suggest that the cluster can spare one more.
 std::string DescribeStops(const Json& status) {
   std::vector<std::string> may_stop;
   for (const Json& node : MemberOf(status, "nodes")) {
-    if (CheckMayStop(status, NumberOf(node, "id"))) {
+    if (Answers(node) && CheckMayStop(status, NumberOf(node, "id"))) {
       may_stop.push_back(LabelOfNode(node));
     }
   }

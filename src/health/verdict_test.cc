@@ -164,6 +164,18 @@ TEST_F(VerdictTest, NamesWhatIsInTroubleWithoutAskingAboutARecovery) {
       "partitions": [{"id": 2, "trouble": "no leader"}]})"));
 }
 
+TEST_F(VerdictTest, ANodeThatIsDownIsNotListedAsOneToStop) {
+  const auto stops = [this] {
+    return Judge(status_, [] { return Json::object(); }).value().at("stops");
+  };
+  status_["nodes"][2]["alive"] = false;
+  EXPECT_EQ(stops(), "no node may be stopped without an outage");
+  EXPECT_THAT(MayStop(), ElementsAre(3));
+  Replicate("aaaaa");
+  status_["nodes"][2]["alive"] = false;
+  EXPECT_EQ(stops(), "one of these nodes may be stopped now: 1, 2, 4, 5");
+}
+
 TEST_F(VerdictTest, IsNotHealthyWithoutTheResultOfARecovery) {
   EXPECT_EQ(Judge(status_, [] { return Json::object(); }).value().at("healthy"), true);
   EXPECT_FALSE(Judge(status_, [] { return Error(Code::kUnavailable, "no answer"); }));

@@ -123,6 +123,7 @@ def lost_node_changes_the_verdict(page: Page) -> None:
     page.wait("/node 3 .* does not answer/.test(one('.verdict.bad')?.textContent)")
     page.until(lambda: agrees_with_the_command(page), "the troubles of the command")
     assert "The failure of one node can now stop" in page.texts(".verdict")[0]
+    assert "3 (" not in page.texts(".verdict p")[-1], "a node that is down is not offered to be stopped"
     assert page.texts("[data-head=State]")[2] == "does not answer" and page.texts("[data-head=Disk]")[2] == "unknown"
     assert "too few replicas" in page.texts("[data-head=Trouble]")
     page.check_widths()

@@ -99,6 +99,29 @@ def unchecked_things_are_not_called_fine(page: Page) -> None:
     page.wait("one('.verdict.good')")
 
 
+def healthy_verdict_does_not_outlive_its_check(page: Page) -> None:
+    page.run("""window.realTimeout = setTimeout;
+        window.setTimeout = (step, millis) => millis > kClusterRefreshMillis ? void (window.due = step) : realTimeout(step, millis);
+        return route()""")
+    page.wait("one('.verdict.good') && one('.failing-webhooks').textContent === 'None.'")
+    for cause in ("due()", "document.dispatchEvent(new Event('visibilitychange'))"):
+        page.run(f"window.held = []; {cause}")
+        assert page.value("held.length") == 1, cause
+        page.run("due()")
+        assert "has not answered yet" in page.texts(".verdict.unknown")[0]
+        page.run("const [send] = held; window.held = null; send()")
+        page.wait("one('.verdict.good')")
+    page.run("window.setTimeout = realTimeout")
+
+
+def check_again_includes_the_webhooks(page: Page) -> None:
+    page.wait_for("None.")
+    page.run("window.fake = (to) => to.endsWith('/webhooks') ? Response.json({error: {message: 'No list.'}}, {status: 503}) : null")
+    page.click("Check again")
+    page.wait_for("No list.")
+    page.run("window.fake = null")
+
+
 def move_shows_its_progress(page: Page) -> None:
     assert "Copies and moves" not in page.text()
     page.run(
@@ -136,6 +159,8 @@ run_scenarios(
         administrator_sees_why_a_mirror_fails,
         view_leads_with_the_verdict,
         unchecked_things_are_not_called_fine,
+        healthy_verdict_does_not_outlive_its_check,
+        check_again_includes_the_webhooks,
         move_shows_its_progress,
         lost_node_changes_the_verdict,
     ]

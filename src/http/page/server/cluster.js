@@ -4,6 +4,8 @@
 const kClusterRoute = 'cluster?summary=true&health=true';
 const kClusterRows = 100;
 const kClusterRefreshMillis = 5000;
+const kClusterAtRestMillis = 30_000;
+const kClusterPatienceMillis = 15_000;
 
 // An item of the summary may stand for many partitions.
 function countPartitions(partitions) {
@@ -104,9 +106,10 @@ function updatePart(part, content) {
   replaceIfChanged(part, [element('div', {}, content)]);
 }
 
-// The parts of the view that follow the status. It is read again while there are troubles, copies or moves.
+// The parts of the view that follow the status. It is read more often while there are troubles, copies or moves.
 class ClusterParts {
   #mirrors;
+  #mirrorsReadAt = Date.now();
   #timer = 0;
   #isLoading = false;
   checked = span('faint');
@@ -117,21 +120,27 @@ class ClusterParts {
     this.#mirrors = cluster.mirrors;
     this.#show(cluster);
     visit.signal.addEventListener('abort', () => clearTimeout(this.#timer));
+    document.addEventListener('visibilitychange', () => this.#refreshIfSeen(), {signal: visit.signal});
   }
 
-  // Reading the state of all mirrors costs more, so the timer leaves it out.
   async refresh(withMirrors) {
     if (this.#isLoading) {
       return;
     }
     this.#isLoading = true;
+    this.#schedule(() => this.#showUnknown('The server has not answered yet.'), kClusterPatienceMillis);
     try {
       const cluster = await ask(`${kClusterRoute}&mirrors=${withMirrors}`);
-      this.#mirrors = withMirrors ? cluster.mirrors : this.#mirrors;
+      if (withMirrors) {
+        [this.#mirrors, this.#mirrorsReadAt] = [cluster.mirrors, Date.now()];
+      }
       this.#show(cluster);
     } catch (error) {
-      updatePart(this.verdict, unknownVerdict(error.message, ' The rest of this view is from the last check.'));
-      this.#repeatIf(error.status !== 401 && error.status !== 403);
+      this.#showUnknown(error.message);
+      clearTimeout(this.#timer);
+      if (error.status !== 401 && error.status !== 403) {
+        this.#schedule(() => this.#refreshIfSeen(), kClusterRefreshMillis);
+      }
     }
     this.#isLoading = false;
   }
@@ -148,22 +157,32 @@ class ClusterParts {
       [heading('Backup'), backupFacts(cluster.archive)],
     ];
     contents.forEach((content, i) => updatePart(this.rest[i], content));
-    this.#repeatIf(transfers.length > 0 || cluster.health?.healthy === false);
+    const isAtRest = transfers.length === 0 && cluster.health?.healthy !== false;
+    this.#schedule(() => this.#refreshIfSeen(), isAtRest ? kClusterAtRestMillis : kClusterRefreshMillis);
   }
 
-  #repeatIf(isWanted) {
-    clearTimeout(this.#timer);
-    if (isWanted) {
-      const onTime = () => document.hidden ? this.#repeatIf(true) : this.refresh(false);
-      this.#timer = setTimeout(onTime, kClusterRefreshMillis);
+  #showUnknown(reason) {
+    updatePart(this.verdict, unknownVerdict(reason, ' The rest of this view is from the last check.'));
+  }
+
+  // Reading the state of all mirrors costs more, so the frequent checks leave it out.
+  #refreshIfSeen() {
+    if (!document.hidden) {
+      this.refresh(Date.now() - this.#mirrorsReadAt >= kClusterAtRestMillis);
     }
+  }
+
+  #schedule(step, millis) {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(step, millis);
   }
 }
 
 async function clusterView() {
-  const [cluster, webhooks] = await Promise.all([ask(kClusterRoute), failingWebhooks()]);
-  const parts = new ClusterParts(cluster);
+  const webhooks = div('failing-webhooks', failingWebhooks());
+  const parts = new ClusterParts(await ask(kClusterRoute));
   const again = button('Check again', async () => {
+    fill(webhooks, failingWebhooks());
     await parts.refresh(true);
     announce(parts.verdict.querySelector('h2').textContent);
   });

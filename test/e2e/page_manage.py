@@ -101,6 +101,7 @@ def press_and_confirm(page: Page, asks: str, report: str) -> None:
         answer(page, False)
         page.run("window.writes = 0")
         page.press(ENTER)
+        page.wait("(asked || writes) && !one('button[aria-busy=true]')")
         assert asks in page.value("asked") and not page.value("writes"), page.value("asked")
     answer(page, True)
     page.press(ENTER)
@@ -135,10 +136,10 @@ def named_badly(name: str = "Name") -> tuple[str, str, str]:
     return name, MARKUP, f"'{MARKUP}' cannot be a name"
 
 
-def push(message: str) -> None:
+def push(message: str, repository: str = "team/tool") -> None:
     git = ["git", "-C", f"{FOLDER}/w"]
     subprocess.run([*git, "commit", "--quiet", "--allow-empty", "--message", message], check=True)
-    subprocess.run([*git, "push", "--quiet", URL.replace("//", f"//ann:{tokens['ann']}@") + "/team/tool", "main"], check=True)
+    subprocess.run([*git, "push", "--quiet", URL.replace("//", f"//ann:{tokens['ann']}@") + f"/{repository}", "main"], check=True)
 
 
 def first_user_sees_the_token_although_the_server_closes(page: Page) -> None:
@@ -385,6 +386,18 @@ def team_is_taken_apart(page: Page) -> None:
         assert page.texts("h1") == ["Not found"] and not page.texts("#injected"), address
 
 
+def script_is_retried_with_plain_slashes(page: Page) -> None:
+    push("five", "lab/tool")
+    hooks, name = "lab/tool.git/-/webhooks", "post-receive:lab/tool"
+    show(page, hooks)
+    page.wait("one('.card-list .notice')?.textContent.includes(arguments[0])", MARKUP)
+    assert page.texts(".card-list :is(button, .button)") == ["Retry now", "Skip event", "Redeliver"]
+    page.run("window.fake = (to) => /^[^?]*%2F/.test(to) ? new Response('', {status: 404}) : null")  # As Apache does.
+    check(page, Button(hooks, f"Skip event: {name}", "Drop the event", f"{name} has skipped one event."))
+    check(page, Form(f"lab/tool.git/-/redeliver?name={name}", "Send again", {}, [], f"{name} is being called again."))
+    page.run("window.fake = null")
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -430,6 +443,7 @@ run_scenarios(
         users_without_the_right_learn_why,
         repository_is_forked_renamed_and_deleted,
         team_is_taken_apart,
+        script_is_retried_with_plain_slashes,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

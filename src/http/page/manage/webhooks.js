@@ -4,12 +4,15 @@
 const kEventsOffered = 100;
 const kHiddenPassword = '…@';
 
-async function readWebhooks(name) {
-  return (await ask(`webhooks?repository=${encodeURIComponent(name)}`)).webhooks;
+async function readWebhooks(name, options) {
+  return (await ask(`webhooks?repository=${encodeURIComponent(name)}`, options)).webhooks;
 }
 
+// The name of a script has its scope. Proxies refuse or decode %2F, but would merge the slash after a prefix.
 function webhookPath(hook, deed, name) {
-  return `webhooks/${encodeURIComponent(hook.name)}${deed ? `/${deed}?repository=${encodeURIComponent(name)}` : ''}`;
+  const escaped = encodeURIComponent(hook.name);
+  const spelled = hook.name.endsWith('/') ? escaped : escaped.replaceAll('%2F', '/');
+  return `webhooks/${spelled}${deed ? `/${deed}?repository=${encodeURIComponent(name)}` : ''}`;
 }
 
 // The server lists scripts for post-receive among the webhooks.

@@ -398,6 +398,19 @@ def script_is_retried_with_plain_slashes(page: Page) -> None:
     page.run("window.fake = null")
 
 
+def quota_loses_no_limit_without_a_question(page: Page) -> None:
+    asks = "total size 1536m, size of each 500m, repositories 20. Replace them all?"
+    check(page, Form("-/quotas", "Set quota", {"Scope": "team/", "Repositories": "30"}, [], "is set.", asks, ["of 30"]))
+    for other_change, asks in [({}, ""), ({"each_bytes": 1024}, "size of each 1k.")]:
+        page.tab_to("Edit: team/")
+        page.press(ENTER)
+        if other_change:
+            api(page, "PUT", "quotas?scope=team/", **other_change)
+        page.type_into("Total size", "2g")
+        page.run("one('.report').remove()")
+        press_and_confirm(page, asks, "is set.")
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -444,6 +457,7 @@ run_scenarios(
         repository_is_forked_renamed_and_deleted,
         team_is_taken_apart,
         script_is_retried_with_plain_slashes,
+        quota_loses_no_limit_without_a_question,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

@@ -1,6 +1,11 @@
 // The parts of forms: fields with their labels, sending, and the report of a change.
 'use strict';
 
+// The options of ask() for a check that precedes a change. It goes on after its view has ended, as the change does.
+const kBeforeChange = {
+  signal: null
+};
+
 let fieldCount = 0;
 let pendingReport = null;  // Waits for the view that is being loaded.
 
@@ -101,6 +106,14 @@ function confirmation(text, {warning: warnings, nodes_not_told: missed = []} = {
 async function reported(change, href) {
   const {signal} = visit;
   await reportOn(signal, await change(), href);
+}
+
+// The same, if the promise `agreement` yields true.
+async function reportedIf(agreement, change) {
+  const {signal} = visit;
+  if (await agreement) {
+    await reportOn(signal, await change());
+  }
 }
 
 // `signal` is that of the view in which the change began. A report may hold a new token, so it appears even if the view

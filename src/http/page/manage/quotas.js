@@ -5,7 +5,29 @@ function quotaPath(scope) {
   return `quotas?scope=${encodeURIComponent(scope)}`;
 }
 
-function quotaForm() {
+// The limits as the fields spell them. One that is not set is null.
+function quotaLimits({total_bytes: total = null, each_bytes: each = null, repositories = null}) {
+  const text = (bytes) => bytes === null ? null : withUnit(bytes, kSizeUnits);
+  return {total: text(total), each: text(each), repositories};
+}
+
+function describeLimits(quota) {
+  const {total, each, repositories: count} = quotaLimits(quota);
+  const limits =
+      [total && `total size ${total}`, each && `size of each ${each}`, count !== null && `repositories ${count}`];
+  return limits.filter(Boolean).join(', ');
+}
+
+// A quota is replaced as a whole, so this asks before it replaces limits that the form has not shown.
+async function mayReplaceQuota(scope, edited) {
+  const stored = (await ask('quotas', kBeforeChange)).quotas.find((quota) => quota.scope === bareName(scope));
+  return !stored || (edited?.scope === scope && describeLimits(edited) === describeLimits(stored)) ||
+      confirm(`The quota for ${scopeName(scope)} has these limits: ${describeLimits(stored)}. Replace them all?`);
+}
+
+// Returns the form, and a function that fills it with a quota.
+function quotaEditor() {
+  let edited = null;
   const fields = [
     scopeField(),
     textField('Total size', 'total', {placeholder: 'no limit'}),
@@ -13,12 +35,20 @@ function quotaForm() {
     textField('Repositories', 'repositories', {type: 'number', min: 0, placeholder: 'no limit'}),
   ];
   const bytes = (text) => text && parseWithUnit(text, kSizeUnits);
-  return submitting(
-      'Set quota', fields, ({scope = '', total, each, repositories}) => reported(async () => {
-                             const body = {total_bytes: bytes(total), each_bytes: bytes(each), repositories};
-                             const answer = await ask(quotaPath(scope), {method: 'PUT', body});
-                             return confirmation(`The quota for ${scopeName(answer.scope)} is set.`, answer);
-                           }));
+  const content = submitting('Set quota', fields, async ({scope = '', total, each, repositories}) => {
+    const body = {total_bytes: bytes(total), each_bytes: bytes(each), repositories};
+    const put = async () => {
+      const answer = await ask(quotaPath(scope), {method: 'PUT', body});
+      return confirmation(`The quota for ${scopeName(answer.scope)} is set.`, answer);
+    };
+    return reportedIf(mayReplaceQuota(scope, edited), put);
+  });
+  const edit = (quota) => {
+    edited = quota;
+    presetForm(content, {scope: quota.scope, ...quotaLimits(quota)});
+    content.elements.total.focus();
+  };
+  return {content, edit};
 }
 
 // Pushes print a warning from 90% of a limit.
@@ -34,11 +64,6 @@ function quotaUse(used, limit, format, remark) {
 
 function quotaRow(quota, editor) {
   const {scope, unmeasured_repositories: unmeasured} = quota;
-  const edit = () => {
-    const text = (bytes) => bytes === null ? null : withUnit(bytes, kSizeUnits);
-    presetForm(editor, {...quota, total: text(quota.total_bytes), each: text(quota.each_bytes)});
-    editor.elements.total.focus();
-  };
   const remove = async () =>
       confirmation(`The quota for ${scopeName(scope)} is removed.`, await ask(quotaPath(scope), {method: 'DELETE'}));
   return [
@@ -47,7 +72,7 @@ function quotaRow(quota, editor) {
     quotaUse(quota.largest_bytes, quota.each_bytes, size, quota.largest_repository),
     quotaUse(quota.used_repositories, quota.repositories, (count) => count.toLocaleString('en')),
     [
-      button('Edit', edit, {'aria-label': `Edit: ${scope}`}),
+      button('Edit', () => editor.edit(quota), {'aria-label': `Edit: ${scope}`}),
       ' ',
       changeButton('Remove', scope, {question: `Remove the quota for ${scopeName(scope)}?`}, remove),
     ],
@@ -57,10 +82,10 @@ function quotaRow(quota, editor) {
 function quotasView() {
   return serverSection({section: 'Quotas'}, async () => {
     const {quotas} = await ask('quotas');
-    const editor = quotaForm();
+    const editor = quotaEditor();
     return [
       sectionHead('Quotas'),
-      editor,
+      editor.content,
       hint(withCode(
           `${kScopeHelp} Write sizes as \`500m\` or \`20g\`. Setting a quota replaces all limits of its scope.`)),
       longTable({

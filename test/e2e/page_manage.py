@@ -411,6 +411,11 @@ def quota_loses_no_limit_without_a_question(page: Page) -> None:
         press_and_confirm(page, asks, "is set.")
 
 
+def grant_is_not_lowered_without_a_question(page: Page) -> None:
+    check(page, Form(TOOL + "access", "Grant", {"User or group": "Eve"}, [], "has read on", asks="eve has admin on team/tool. Lower that to read?"))
+    check(page, Form(TOOL + "access", "Grant", {"User or group": "eve", "Level": "admin"}, [], "eve has admin"))
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -458,6 +463,7 @@ run_scenarios(
         team_is_taken_apart,
         script_is_retried_with_plain_slashes,
         quota_loses_no_limit_without_a_question,
+        grant_is_not_lowered_without_a_question,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

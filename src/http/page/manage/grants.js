@@ -8,8 +8,8 @@ const kGrantHelp =
     'without a token. Granting again changes the level.';
 
 // The server lists only the grants that the caller may change.
-async function readGrants() {
-  return (await ask('grants')).grants;
+async function readGrants(options) {
+  return (await ask('grants', options)).grants;
 }
 
 function putGrant(body) {
@@ -34,18 +34,25 @@ function grantTable(grants, empty) {
   });
 }
 
+// Asks before a grant opens a scope to the public, or lowers a level. The form starts with the lowest one.
+async function mayGrant({subject = '', level, scope: typed}) {
+  const [name, scope] = [subject.toLowerCase(), bareName(typed)];
+  if (name === 'anonymous') {
+    return level !== 'read' || confirm(`Let every client read ${scopeName(scope)} without a token?`);
+  }
+  const stored = (await readGrants(kBeforeChange)).find((grant) => grant.subject === name && grant.scope === scope);
+  return kLevels.indexOf(stored?.level) <= kLevels.indexOf(level) ||
+      confirm(`${name} has ${stored.level} on ${scopeName(scope)}. Lower that to ${level}?`);
+}
+
 function grantForm(fieldForScope) {
   const fields =
       [textField('User or group', 'subject', {required: true}), choiceField('Level', 'level', kLevels), fieldForScope];
-  const send = (grant) => {
-    const publishes = grant.subject?.toLowerCase() === 'anonymous' && grant.level === 'read';
-    return (!publishes || confirm(`Let every client read ${scopeName(grant.scope)} without a token?`)) &&
-        reported(async () => {
-             const answer = await putGrant(grant);
-             return confirmation(`${answer.subject} has ${answer.level} on ${scopeName(answer.scope)}.`, answer);
-           });
+  const put = async (grant) => {
+    const answer = await putGrant(grant);
+    return confirmation(`${answer.subject} has ${answer.level} on ${scopeName(answer.scope)}.`, answer);
   };
-  return submitting('Grant', fields, send);
+  return submitting('Grant', fields, (grant) => reportedIf(mayGrant(grant), () => put(grant)));
 }
 
 function scopeField() {

@@ -416,6 +416,20 @@ def grant_is_not_lowered_without_a_question(page: Page) -> None:
     check(page, Form(TOOL + "access", "Grant", {"User or group": "eve", "Level": "admin"}, [], "eve has admin"))
 
 
+def new_url_of_a_mirror_names_its_risks(page: Page) -> None:
+    url = f"ssh://git@127.0.0.1:{UNUSED_PORT}/"
+    body = {"name": "out", "direction": "push", "host_key": f"[127.0.0.1]:{UNUSED_PORT} {PUBLIC_KEY}", "private_key": PRIVATE_KEY}
+    api(page, "POST", "mirrors?repository=team/tool", url=url + "a.git", **body)
+    form = TOOL + "mirror?name=out"
+    check(page, Form(form, "Save mirror", {"URL": url + "b.git"}, [], "is saved.", "may rewind and delete references there. Continue?"))
+    assert page.value("one('.card-list .copyable input').value").startswith(PUBLIC_KEY)
+    assert "copied" not in page.text(), "no run has copied an LFS file"
+    become(page, "eve")
+    check(page, Form(form, "Save mirror", {"URL": url + "c.git"}, [], "Add its deploy key", "Its stored private key is discarded."))
+    become(page, "ann")
+    api(page, "DELETE", "mirrors/out?repository=team/tool")
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -464,6 +478,7 @@ run_scenarios(
         script_is_retried_with_plain_slashes,
         quota_loses_no_limit_without_a_question,
         grant_is_not_lowered_without_a_question,
+        new_url_of_a_mirror_names_its_risks,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

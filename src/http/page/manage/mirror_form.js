@@ -77,6 +77,20 @@ function mirrorRequest({every = '', refs = '', ...values}, before) {
       {...values, refs: patterns, every_seconds: parseWithUnit(every, kTimeUnits)}, {...kNewMirror, ...before});
 }
 
+// What a request may destroy, as sentences. The server keeps a key for a new URL only for its own administrators.
+function mirrorRisks(name, caller, mirror, body) {
+  const {direction, url} = {...mirror, ...body};
+  const moves = mirror !== kNewMirror && url !== mirror.url;
+  const losesKey = moves && mirror.public_key && !body.private_key && !(isSshUrl(url) && caller.administrator);
+  return [
+    direction === 'pull' && (body.url || body.refs) &&
+        `The mirror rewinds and deletes references of ${name} until they equal those of ${url}.`,
+    direction === 'push' && moves &&
+        `The mirror takes ${url} for its former target, and may rewind and delete references there.`,
+    losesKey && 'Its stored private key is discarded.',
+  ].filter(Boolean);
+}
+
 async function saveMirror(name, mirror, body) {
   const isNew = mirror === kNewMirror;
   const answer = await (
@@ -97,10 +111,8 @@ function mirrorFormView(asked) {
     const list = repositoryLink(name, 'mirrors');
     const send = (values) => {
       const body = mirrorRequest(values, mirror);
-      const overwrites = (body.direction ?? mirror.direction) === 'pull' && (body.url || body.refs);
-      const question =
-          `The mirror rewinds and deletes references of ${name} until they equal those of ${values.url}. Continue?`;
-      return (!overwrites || confirm(question)) && reported(() => saveMirror(name, mirror, body), list);
+      const risks = mirrorRisks(name, caller, mirror, body).join(' ');
+      return (!risks || confirm(`${risks} Continue?`)) && reported(() => saveMirror(name, mirror, body), list);
     };
     return [
       sectionHead(isNew ? title : `Edit the ${mirror.direction} mirror ${mirror.name}`),

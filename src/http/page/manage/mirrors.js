@@ -9,8 +9,8 @@ const kMirrorBadges = {
   stopped: 'bad'
 };
 
-async function readMirrors(name) {
-  return (await ask(`mirrors?scope=${encodeURIComponent(name)}`)).mirrors;
+async function readMirrors(name, options) {
+  return (await ask(`mirrors?scope=${encodeURIComponent(name)}`, options)).mirrors;
 }
 
 function mirrorPath({repository, name}, deed = '') {
@@ -64,7 +64,7 @@ function mirrorCard(mirror) {
       'References': code(mirror.refs.join(', ')),
       'LFS files': mirror.lfs === false ? 'left out' :
           mirror.lacks_lfs_files        ? 'some are missing' :
-                                          'copied',
+                                          'included',
       'Interval': withUnit(mirror.every_seconds, kTimeUnits),
       'Last success': lastMirrorSuccess(mirror),
       'Next run': next && moment(next),

@@ -430,6 +430,17 @@ def new_url_of_a_mirror_names_its_risks(page: Page) -> None:
     api(page, "DELETE", "mirrors/out?repository=team/tool")
 
 
+def secret_is_not_saved_for_a_url_that_the_form_did_not_show(page: Page) -> None:
+    api(page, "POST", "webhooks", name="late", scope="team/copy", url=f"http://127.0.0.1:{UNUSED_PORT}/a")
+    for kind, name, field_label in [("webhook", "late", "Authorization header (optional)"), ("mirror", "old", "Credential (optional)")]:
+        show(page, f"team/copy.git/-/{kind}?name={name}")
+        api(page, "PATCH", f"{kind}s/{name}?repository=team/copy", url=SOURCE + "/moved")
+        page.run("window.writes = 0")
+        page.submit(f"Save {kind}", {field_label: "letmein"})
+        page.wait("one('.outcome .warning, .report')")
+        assert "has changed meanwhile" in page.text() and not page.value("writes"), kind
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -479,6 +490,7 @@ run_scenarios(
         quota_loses_no_limit_without_a_question,
         grant_is_not_lowered_without_a_question,
         new_url_of_a_mirror_names_its_risks,
+        secret_is_not_saved_for_a_url_that_the_form_did_not_show,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

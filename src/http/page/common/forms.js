@@ -73,6 +73,14 @@ function changedValues(values, before) {
   return body;
 }
 
+// A secret in `body` is meant for the URL that the form shows. load() lists the webhooks or mirrors as they are now.
+async function checkUrlUnchanged({name, url}, body, load) {
+  const hasSecret = body.secret || body.authorization || body.credential || body.private_key;
+  if (hasSecret && !body.url && (await load()).some((one) => one.name === name && one.url !== url)) {
+    throw new Error(`Nothing was saved, because the URL of ${name} has changed meanwhile. Load this page again.`);
+  }
+}
+
 function presetForm(form, values) {
   form.querySelectorAll('[name]').forEach((control) => control.value = values[control.name] ?? '');
 }

@@ -93,6 +93,9 @@ function mirrorRisks(name, caller, mirror, body) {
 
 async function saveMirror(name, mirror, body) {
   const isNew = mirror === kNewMirror;
+  if (!isNew) {
+    await checkUrlUnchanged(mirror, body, () => readMirrors(name, kBeforeChange));
+  }
   const answer = await (
       isNew ? ask(`mirrors?repository=${encodeURIComponent(name)}`, {method: 'POST', body}) :
               ask(mirrorPath(mirror), {method: 'PATCH', body}));

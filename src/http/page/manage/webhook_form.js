@@ -28,11 +28,12 @@ async function addWebhook(body) {
   return confirmation(`The webhook ${answer.name} is added. It starts with the next push.`, answer);
 }
 
-async function changeWebhook(hook, values) {
+async function changeWebhook(name, hook, values) {
   const body = changedValues(values, {...hook, url: withoutPassword(hook.url)});
   if (body.url?.includes(kHiddenPassword)) {
     throw new Error('Write the new URL with its user and password.');
   }
+  await checkUrlUnchanged(hook, body, () => readWebhooks(name, kBeforeChange));
   return confirmation(`The webhook ${hook.name} is saved.`, await ask(webhookPath(hook), {method: 'PATCH', body}));
 }
 
@@ -44,7 +45,7 @@ function webhookFormView(asked) {
     const hook =
         isNew ? null : findNamed((await readWebhooks(name)).filter((one) => !isScript(one)), options, 'webhook');
     const list = repositoryLink(name, 'webhooks');
-    const send = (values) => reported(() => isNew ? addWebhook(values) : changeWebhook(hook, values), list);
+    const send = (values) => reported(() => isNew ? addWebhook(values) : changeWebhook(name, hook, values), list);
     const label = isNew ? 'Add webhook' : 'Save webhook';
     return [
       sectionHead(isNew ? title : `Edit the webhook ${hook.name} for ${scopeName(hook.scope)}`),

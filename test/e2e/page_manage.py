@@ -441,6 +441,31 @@ def secret_is_not_saved_for_a_url_that_the_form_did_not_show(page: Page) -> None
         assert "has changed meanwhile" in page.text() and not page.value("writes"), kind
 
 
+def partial_push_mirror_is_forced(page: Page) -> None:
+    target = f"{FOLDER}/trash/old/target.git"
+    subprocess.run(["git", "init", "--quiet", "--bare", target], check=True)
+    git = ["git", "-C", f"{FOLDER}/w"]
+    foreign = subprocess.check_output([*git, "commit-tree", "-m", "foreign", "main^{tree}"], text=True).strip()
+    subprocess.run([*git, "push", "--quiet", target, f"{foreign}:refs/heads/main", f"{foreign}:refs/heads/theirs"], check=True)
+    api(page, "POST", "mirrors?repository=team/tool", name="out", direction="push", url=SOURCE.replace("private/tool", "target"))
+    check(
+        page,
+        Button(TOOL + "mirrors", "Sync now: out", "", "its state is partial"),
+        Button(TOOL + "mirrors", "Force sync: out", "refs/heads/theirs", "has deleted refs/heads/theirs"),
+    )
+
+
+def former_name_is_taken_only_with_the_checkbox(page: Page) -> None:
+    api(page, "POST", "repositories/lab/tool.git/rename", name="lab/new")
+    form, values = "team/copy.git/-/rename", {"New name": "lab/tool"}
+    show(page, form)
+    answer(page, True)
+    page.submit("Rename repository", values)
+    page.wait_for("is a former name of another repository")
+    values["Take the name even if another repository had it before"] = " "
+    check(page, Form(form, "Rename repository", values, [], "team/copy is now lab/tool.", "Clones that still use that name"))
+
+
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -491,6 +516,8 @@ run_scenarios(
         grant_is_not_lowered_without_a_question,
         new_url_of_a_mirror_names_its_risks,
         secret_is_not_saved_for_a_url_that_the_form_did_not_show,
+        partial_push_mirror_is_forced,
+        former_name_is_taken_only_with_the_checkbox,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

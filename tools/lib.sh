@@ -3,14 +3,20 @@
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=tools/cache.sh
-source tools/cache.sh
 
 say() { printf '\n== %s\n' "$*"; }
 die() {
   printf '%s: %s\n' "$(basename "$0")" "$*" >&2
   exit 1
 }
+
+# Up to here, everything must work with the bash 3.2 and the BSD commands of macOS.
+[[ $(uname -s) == Linux ]] || die "Quorate builds and runs only on Linux, and this system is $(uname -s).
+Run this command in a virtual machine or a container with Debian 12 or 13.
+To run only the server, build its container image: see docs/operating/containers.md"
+
+# shellcheck source=tools/cache.sh
+source tools/cache.sh
 
 # Oldest cargo whose sparse registry works by default.
 readonly cargo_minor_min=68
@@ -75,15 +81,31 @@ Run this command as root, and then try again:
   $(printf %q "$PWD/tools/install") ${groups[*]}"
 }
 
+skips_packages() { [[ ${SKIP_PACKAGES:-} == 1 ]]; }
+
+# require_apt GROUP...: on a system without apt-get, ends with instructions unless SKIP_PACKAGES=1 says that the packages are there.
+require_apt() {
+  if skips_packages || command -v apt-get >/dev/null; then return; fi
+  local entries
+  mapfile -t entries < <(missing_entries "$@")
+  ((${#entries[@]})) || return 0
+  die "this system has no apt-get, so packages can be neither checked nor installed.
+1. Install your distribution's equivalents of these Debian packages:
+   ${entries[*]}
+2. Repeat the command with SKIP_PACKAGES=1 in the environment.
+You may also need CMAKE_OPTIONS: see docs/operating/install.md#other-distributions"
+}
+
 # install_packages GROUP...: whatever of tools/dependencies.txt is missing on this machine.
 install_packages() {
+  if skips_packages; then
+    say "SKIP_PACKAGES=1: the system's packages are neither checked nor installed"
+    return
+  fi
+  require_apt "$@"
   local missing
   mapfile -t missing < <(missing_entries "$@")
   ((${#missing[@]})) || return 0
-  if ! command -v apt-get >/dev/null; then
-    say "without apt-get nothing is installed; the equivalents of these Debian packages are needed: ${missing[*]}"
-    return
-  fi
   may_be_root || ask_for_root "${missing[*]}" "$@"
   as_root env DEBIAN_FRONTEND=noninteractive apt-get update --quiet=2
   mapfile -t missing < <(choose_packages "${missing[@]}")
@@ -119,7 +141,7 @@ unpack_servers() (
   # shellcheck source=test/e2e/unpacked.sh
   source test/e2e/unpacked.sh
   unpack sshd && unpack nginx && unpack haproxy && unpack promtool && return
-  may_be_root && as_root apt-get update --quiet=2 || return
+  ! skips_packages && may_be_root && as_root apt-get update --quiet=2 || return
   unpack sshd && unpack nginx && unpack haproxy && unpack promtool
 )
 
@@ -133,11 +155,13 @@ say_duration() {
 }
 
 # build PRESET [TARGET...]. WERROR=ON makes warnings errors, and the build folder remembers that until WERROR=OFF.
+# The words of CMAKE_OPTIONS override the preset.
 build() {
-  local preset=$1
+  local preset=$1 cmake_options
   shift
+  read -r -a cmake_options <<<"${CMAKE_OPTIONS:-}"
   say "configuring ($preset)"
-  cmake --preset "$preset" --log-level=WARNING ${WERROR:+"-DQUORATE_WERROR=$WERROR"}
+  cmake --preset "$preset" --log-level=WARNING ${WERROR:+"-DQUORATE_WERROR=$WERROR"} "${cmake_options[@]}"
   say "building ($preset)"
   cmake --build --preset "$preset" ${1:+--target "$@"}
 }

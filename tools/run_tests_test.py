@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Tests of tools/run_tests.py, with the real ctest, and of tools/cache.sh."""
+"""Tests of tools/run_tests.py, with the real ctest, of tools/cache.sh, and of the scripts on systems other than Debian."""
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -107,6 +108,65 @@ class CacheTest(FolderTest):
             os.utime(marker, (0, 0))
         self.cached("a", "false")
         self.assertEqual([entry is not None and entry.exists() for entry in entries], [True, False])
+
+
+class OtherSystemTest(FolderTest):
+    """Runs a copy of the scripts with a PATH that has only the given commands."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        shutil.copytree(TOOLS, self.folder / "tools")
+        self.bin = self.folder / "bin"
+        self.bin.mkdir()
+        self.provide("bash", "basename", "dirname")
+
+    def provide(self, *commands: str) -> None:
+        for command in commands:
+            (self.bin / command).symlink_to(shutil.which(command) or command)
+
+    def fake(self, path: Path, script: str) -> None:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+
+    def be_linux_without_apt(self) -> None:
+        self.provide("grep", "mkdir", "nproc")
+        self.fake(self.bin / "uname", "echo Linux")
+        self.fake(self.bin / "cmake", 'echo cmake "$@"')
+
+    def run_script(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return self.call("env", "--ignore-environment", f"PATH={self.bin}", *words)
+
+    def test_another_kernel_is_refused_first(self) -> None:
+        self.fake(self.bin / "uname", "echo Darwin")
+        for script in ("run", "test", "install", "build"):
+            with self.subTest(script):
+                done = self.run_script(f"tools/{script}")
+                self.assertEqual((done.returncode, done.stdout), (1, ""))
+                self.assertRegex(done.stderr, rf"^{script}: .* only on Linux, and this system is Darwin\.\n.*virtual machine")
+        self.assertFalse((self.folder / "build").exists())
+
+    def test_without_apt_the_scripts_stop_with_instructions(self) -> None:
+        self.be_linux_without_apt()
+        for script, *arguments in (["run"], ["test"], ["install", "build"], ["build", "dev"]):
+            with self.subTest(script):
+                done = self.run_script(f"tools/{script}", *arguments)
+                self.assertEqual((done.returncode, done.stdout), (1, ""))
+                self.assertRegex(done.stderr, rf"(?s)^{script}: this system has no apt-get.* librocksdb-dev .*SKIP_PACKAGES=1")
+                self.assertEqual("libgtest-dev" in done.stderr, script in ("test", "build"))
+
+    def test_goes_on_with_packages_that_were_installed_by_hand(self) -> None:
+        self.be_linux_without_apt()
+        self.fake(self.folder / "build/release/src/server/quorate", 'echo quorate "$@"')
+        done = self.run_script("SKIP_PACKAGES=1", "CMAKE_OPTIONS=-DA=OFF -DB=*", "tools/run")
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertIn("cmake --preset release --log-level=WARNING -DA=OFF -DB=*\n", done.stdout)
+        self.assertIn("quorate serve --data data\n", done.stdout)
+
+    def test_passes_no_empty_option_to_cmake(self) -> None:
+        self.be_linux_without_apt()
+        done = self.run_script("SKIP_PACKAGES=1", "tools/build", "dev")
+        self.assertIn("cmake --preset dev --log-level=WARNING\n", done.stdout)
 
 
 if __name__ == "__main__":

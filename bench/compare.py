@@ -34,6 +34,7 @@ from measure import Bench, Engine
 from million import million_rows
 from monorepo import make_monorepo
 from nodes import Cluster
+from paced import paced_rows
 from queries import query_rows
 from replicas import replica_rows
 from round_trips import round_trip_rows
@@ -49,9 +50,9 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn", "writes", "scale", "million")
+         "jobs", "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea", "churn", "scale", "million"}
+                          "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
@@ -267,6 +268,12 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         shared_branch_row(bench, binary, folder / "writers", servers)
     if arguments.repository and wanted("queries"):
         query_rows(bench, binary, folder / "queries", servers, arguments.repository.resolve(), 10 if arguments.quick else 1000)
+    if arguments.repository and wanted("writes"):
+        write_rows(bench, binary, folder.resolve() / "writes", servers, arguments.repository.resolve(), arguments.revision, arguments.quick)
+    for part in ("paced", "paced3"):
+        if part in arguments.only:
+            paced_rows(bench, binary, folder.resolve() / part, servers, arguments.repository.resolve(), arguments.revision,
+                       clustered=part == "paced3", quick=arguments.quick)
     if "trips" in arguments.only:
         round_trip_rows(bench, binary, folder / "trips", servers)
     if "scale" in arguments.only:
@@ -302,8 +309,6 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         push_and_clone(bench, main_server, peer, folder / "own", arguments.repository)
     if arguments.repository and wanted("day"):
         day_rows(bench, main_server, peer, folder / "day", arguments.repository.resolve(), arguments.revision, arguments.steps, arguments.hidden_refs)
-    if arguments.repository and wanted("writes"):
-        write_rows(bench, main_server, peer, folder / "writes", arguments.repository.resolve(), arguments.revision, arguments.quick)
     if wanted("fleet"):
         fleet_rows(bench, main_server, peer)
     if wanted("upkeep"):
@@ -335,7 +340,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--small", type=int, default=1000, help="small repositories of the node that is wiped, or that are imported")
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
     parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
-    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER", help="a repository to push and clone (parts: own, day, large, jobs)")
+    parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER",
+                        help="a repository to push and clone (parts: own, day, writes, paced, paced3, gitea, queries, large, jobs)")
     parser.add_argument("--revision", default="HEAD", help="the last commit of that repository to use")
     parser.add_argument("--files", type=int, default=300_000, help="of the monorepo that is generated without --repository")
     parser.add_argument("--commits", type=int, default=100_000, help="of that monorepo")
@@ -357,8 +363,8 @@ def parse_arguments() -> argparse.Namespace:
     for name in arguments.only:
         if name not in known:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
-    if arguments.only & {"own", "day", "writes", "queries"} and not arguments.repository:
-        parser.error("--only own, day, writes, queries: name the repository with --repository FOLDER")
+    if arguments.only & {"own", "day", "writes", "paced", "paced3", "queries"} and not arguments.repository:
+        parser.error("--only own, day, writes, paced, paced3, queries: name the repository with --repository FOLDER")
     if (arguments.gitea or "gitea" in arguments.only) and not (arguments.repository and arguments.gitea and os.access(arguments.gitea, os.X_OK)):
         parser.error("the part gitea needs --gitea PROGRAM and --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):

@@ -32,9 +32,9 @@ def family_bytes(server: Server) -> int:
     return sum(int(status.partition("RssAnon:")[2].split()[0]) * 1024 for status in read_family(server, "status") if "RssAnon:" in status)
 
 
-def wait_idle(servers: Sequence[Server]) -> None:
+def wait_idle(servers: Sequence[Server], seconds: int = QUIET_SECONDS) -> None:
     used = [family_seconds(servers)]
-    while len(used) <= QUIET_SECONDS or used[-1] - used[-1 - QUIET_SECONDS] > IDLE_SHARE * QUIET_SECONDS * len(servers):
+    while len(used) <= seconds or used[-1] - used[-1 - seconds] > IDLE_SHARE * seconds * len(servers):
         time.sleep(1)
         if any(len(read_family(server, "stat")) > 1 for server in servers):  # On a busy machine, a background process gets little time.
             used.clear()

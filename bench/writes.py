@@ -1,127 +1,119 @@
-"""Pushes of every size, and forks, on a real history. The processor time includes the background work that they cause."""
+"""Pushes of every size, and forks, on a real history.
 
-import functools
+Only the sum is reported, because the repack for one kind of push can fall among the next.
+"""
+
 import os
 import pathlib
-import resource
 import subprocess
-import time
-from collections.abc import Callable
+import sys
 
 from measure import Bench
 from servers import HttpBackend, Quorate, Server, git
+from usage import QUIET_SECONDS, wait_idle
+from write_costs import Meter, clone_bytes, disk_row, git_seconds, push, size_row
 
-# Commits in a push, the number of pushes, and the most that they should cost against the peer.
-HISTORY_PUSHES = ((1, 40, None), (30, 20, 0.35), (500, 2, None))
+# Commits in a push, and the number of pushes.
+HISTORY_PUSHES, QUICK_HISTORY_PUSHES = ((1, 40), (30, 20), (500, 2)), ((1, 2), (30, 1))
 # The same for the kilobytes of one new file.
-FILE_PUSHES = ((300, 20, 0.2), (30_000, 2, None))
+FILE_PUSHES, QUICK_FILE_PUSHES = ((300, 20), (30_000, 2)), ((300, 2),)
 FORKS = 5
-QUIET_SECONDS = 7  # Longer than the interval in which a node writes its new objects.
+TARGET = 0.6
 
 
-def has_children(server: Server) -> bool:
-    return subprocess.run(["pgrep", "--parent", str(server.process.pid)], capture_output=True, check=False).returncode == 0
+def command(quorate: Quorate, *arguments: str, token: str = "") -> str:
+    """Runs `quorate` as the owner of the token, or as the administrator."""
+    server = quorate.url if token else f"unix:{quorate.folder}/data/admin.sock"
+    environment = os.environ | {"QUORATE_TOKEN": token}
+    done = subprocess.run([quorate.binary, *arguments, "--server", server], capture_output=True, text=True, env=environment, check=False)
+    if done.returncode:
+        sys.exit(f"quorate {' '.join(arguments)}: {done.stderr}")
+    return done.stdout
 
 
-class Writes:
-    """One client that writes the same to both servers."""
-
-    def __init__(self, bench: Bench, quorate: Quorate, peer: HttpBackend, client: pathlib.Path, quiet_seconds: float) -> None:
-        self.bench, self.quorate, self.peer, self.client, self.quiet_seconds = bench, quorate, peer, client, quiet_seconds
-        self.idle_share = self.busy_share()
-
-    def busy_share(self) -> float:
-        before = self.quorate.cpu_seconds()
-        time.sleep(self.quiet_seconds)
-        return (self.quorate.cpu_seconds() - before) / self.quiet_seconds
-
-    def settle(self) -> None:
-        for _ in range(200):
-            if self.busy_share() < self.idle_share + 0.015 and not has_children(self.quorate):
-                return
-        raise SystemExit(f"{self.quorate.name} does not become quiet")
-
-    def our_seconds(self, work: Callable[[], None]) -> float:
-        before, begin = self.quorate.cpu_seconds(), time.monotonic()
-        work()
-        self.settle()
-        return max(self.quorate.cpu_seconds() - before - self.idle_share * (time.monotonic() - begin), 0)
-
-    def push(self, server: Server, name: str, branch: str, commits: list[str]) -> None:
-        for commit in commits:
-            target = (f"{server.url}/{name}.git", f"{commit}:refs/heads/{branch}")
-            git("-c", "http.postBuffer=2000000000", "push", "--quiet", *target, folder=self.client)
-
-    def push_to_peer(self, name: str, branch: str, commits: list[str]) -> float:
-        before = self.peer.cpu_seconds()
-        self.push(self.peer, name, branch, commits)
-        time.sleep(0.2)  # The server reaps its children.
-        return self.peer.cpu_seconds() - before
-
-    def row(self, work: str, ours: float, theirs: float, target: float | None) -> None:
-        ratio = ours / max(theirs, 0.001)
-        self.bench.row(
-            f"{work}: processor time",
-            f"{ratio:.2f}x",
-            f"<= {target}x" if target else "",
-            f"{ours * 1000:.0f} ms / {theirs * 1000:.0f} ms",
-            ratio <= target if target else None,
-        )
-
-    def push_row(self, work: str, branch: str, commits: list[str], target: float | None) -> None:
-        ours = self.our_seconds(functools.partial(self.push, self.quorate, "writes", branch, commits))
-        self.row(work, ours / len(commits), self.push_to_peer("writes", branch, commits) / len(commits), target)
-
-    def add_files(self, parent: str, kilobytes: int, count: int) -> list[str]:
-        """Commits that each add a file of random bytes."""
-        git("read-tree", parent, folder=self.client)
-        commits = [parent]
-        for number in range(count):
-            name = f"noise-{kilobytes}-{number}"
-            (self.client / name).write_bytes(os.urandom(kilobytes * 1000))
-            git("add", "--force", name, folder=self.client)
-            tree = git("write-tree", folder=self.client).strip()
-            commits.append(git("commit-tree", "-p", commits[-1], "-m", name, tree, folder=self.client).strip())
-        return commits[1:]
-
-    def fork_row(self, which: str, change: list[str]) -> None:
-        names = [f"writes-{which}-fork{number}" for number in range(FORKS)]
-
-        def fork_push_delete() -> None:
-            for name in names:
-                subprocess.run([self.quorate.binary, "repo", "fork", "writes", name, "--server", self.quorate.url], check=True, capture_output=True)
-                self.push(self.quorate, name, "main", change)
-            self.settle()
-            for name in names:
-                self.quorate.delete(name)
-
-        ours, theirs = self.our_seconds(fork_push_delete), 0.0
-        for name in names:  # The peer's fork is a local clone.
-            before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
-            git("clone", "--quiet", "--bare", "writes.git", f"{name}.git", folder=self.peer.repositories)
-            theirs += sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before
-            theirs += self.push_to_peer(name, "main", change)
-        self.row(f"fork, push to it, delete, the {which} {FORKS}", ours / FORKS, theirs / FORKS, 1)
+def add_member(quorate: Quorate) -> str:
+    """Returns the token of a user with ordinary rights. Unlike an administrator's, such a user's push to a new fork waits until it is prepared."""
+    command(quorate, "user", "create", "root", "--admin")
+    token = next(word for word in command(quorate, "user", "create", "ann").split() if word.startswith("qrt_"))
+    command(quorate, "grant", "set", "ann", "write", "writes")
+    command(quorate, "grant", "set", "ann", "admin", "forks/")
+    return token
 
 
-def write_rows(bench: Bench, quorate: Quorate, peer: HttpBackend, folder: pathlib.Path, source: pathlib.Path, revision: str, quick: bool) -> None:
-    """Leaves out the pushes for which the history is too short."""
-    git("clone", "--quiet", "--shared", "--no-checkout", str(source), str(folder))
-    needed = 1 + sum(size * count for size, count, _ in HISTORY_PUSHES)
-    tip, *rest = git("rev-list", "--first-parent", "--reverse", f"--max-count={needed}", revision, folder=source).split()
+def add_files(client: pathlib.Path, parent: str, kilobytes: int, count: int) -> list[str]:
+    """Commits that each add a file of random bytes."""
+    git("read-tree", parent, folder=client)
+    commits = [parent]
+    for number in range(count):
+        name = f"noise-{kilobytes}-{number}"
+        (client / name).write_bytes(os.urandom(kilobytes * 1000))
+        git("add", "--force", name, folder=client)
+        tree = git("write-tree", folder=client).strip()
+        commits.append(git("commit-tree", "-p", commits[-1], "-m", name, tree, folder=client).strip())
+    return commits[1:]
+
+
+def plan_pushes(client: pathlib.Path, tip: str, quick: bool) -> list[tuple[str, list[str]]]:
+    """Returns series of pushes, each as a branch and its commits. The first series is one push of the older history."""
+    sizes = QUICK_HISTORY_PUSHES if quick else HISTORY_PUSHES
+    needed = 1 + sum(size * count for size, count in sizes)
+    first, *rest = git("rev-list", "--first-parent", "--reverse", f"--max-count={needed}", tip, folder=client).split()
+    if 1 + len(rest) < needed:
+        sys.exit(f"writes: the revision has {1 + len(rest)} first-parent commits, and needs {needed}")
+    series = [("main", [first])]
+    for size, count in sizes:
+        series.append(("main", rest[size - 1 : size * count : size]))
+        rest = rest[size * count :]
+    return series + [(f"files-{size}", add_files(client, tip, size, count)) for size, count in (QUICK_FILE_PUSHES if quick else FILE_PUSHES)]
+
+
+def write_rows(
+    bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], source: pathlib.Path, revision: str, quick: bool
+) -> None:
+    client = folder / "client"
+    git("clone", "--quiet", "--shared", "--no-checkout", str(source), str(client))
+    tip = git("rev-parse", "--verify", f"{revision}^{{commit}}", folder=source).strip()
+    (_, (first,)), *series = plan_pushes(client, tip, quick)
+    (change,) = add_files(client, tip, 1, 1)
+
+    quorate = Quorate(binary, folder / "node")
+    servers.append(quorate)
+    peer = HttpBackend(folder / "peer")
+    servers.append(peer)
     quorate.create("writes")
     peer.create("writes")
-    writes = Writes(bench, quorate, peer, folder, 0.3 if quick else QUIET_SECONDS)
     peer.configure("writes", "receive.fsckObjects", "true")
-    writes.push_row("first push", "main", [tip], None)
-    quorate.repack("writes")
+    for server in (quorate, peer):
+        push(client, f"{server.url}/writes.git", first)
+        server.repack("writes")
+    token = add_member(quorate)
+    urls = quorate.url.replace("://", f"://ann:{token}@"), peer.url
+
+    meter = Meter([quorate], peer, quick)
+    for branch, commits in series:
+        for url in urls:
+            for commit in commits:
+                push(client, f"{url}/writes.git", commit, branch)
+        wait_idle([quorate], 1 if quick else QUIET_SECONDS)
+    forks, cloning = [f"forks/{number}" for number in range(FORKS)], 0.0
+    for name in forks:
+        command(quorate, "repo", "fork", "writes", name, token=token)
+        cloning += git_seconds("clone", "--quiet", "--bare", "writes.git", f"{name}.git", folder=peer.repositories)  # The peer's fork.
+        for url in urls:
+            push(client, f"{url}/{name}.git", change)
+    meter.settle()
+    for name in forks:
+        command(quorate, "repo", "delete", name, token=token)
+    ours, idle, theirs = meter.end()
+    theirs += cloning
+
+    detail = f"{ours:.1f} s / {theirs:.1f} s; idling adds {idle:.1f} s"
+    bench.row("writes: processor time of all pushes and forks", f"{ours / theirs:.2f}x", f"<= {TARGET}x", detail, ours / theirs <= TARGET)
     peer.repack("writes")
-    writes.settle()
-    for size, count, target in HISTORY_PUSHES:
-        if commits := rest[size - 1 :: size][: 1 if quick else count]:
-            writes.push_row(f"push of {size} commit{'s' if size > 1 else ''}", "main", commits, target)
-            tip, rest = commits[-1], rest[size * len(commits) :]
-    for size, count, target in FILE_PUSHES[: 1 if quick else None]:
-        writes.push_row(f"push of a file of {size:,} kB", f"files-{size}", writes.add_files(tip, size, 1 if quick else count), target)
-    for which in ("first", "next"):
-        writes.fork_row(which, writes.add_files(tip, 1, 1))
+    disk_row(bench, "writes", [quorate], 1, peer.repositories / "writes.git")
+    # The random files outweigh the history, and would hide deltas that are missing there.
+    for work, options in (("a clone", ()), ("a clone of main", ("--single-branch", "--branch=main"))):
+        sent, least = (clone_bytes(f"{url}/writes.git", folder / "clone", *options) for url in urls)
+        size_row(bench, f"writes: bytes of {work}", sent, least)
+    for server in (servers.pop(), servers.pop()):
+        server.stop()

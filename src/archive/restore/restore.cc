@@ -74,7 +74,7 @@ Error MismatchIn(std::string_view segment) {
   return Damaged(segment, "the references do not match the archived digest");
 }
 
-bool MayPass(const Error& error, const cluster::Node& node) {
+bool IsTransientRestoreError(const Error& error, const cluster::Node& node) {
   if (IsBucketFailure(error)) {
     return true;
   }
@@ -616,7 +616,7 @@ class Restorer {
 
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
                const cluster::Node& node) {
-  if (MayPass(error, node) && !options.gives_up) {
+  if (IsTransientRestoreError(error, node) && !options.gives_up) {
     return false;
   }
   // Expired credentials, a lost mount and a full disk are faults of no repository.

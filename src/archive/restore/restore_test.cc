@@ -269,7 +269,7 @@ TEST_F(RestoreTest, ARepositoryFailsAloneAndAlsoWhenTheRestoreIsRepeated) {
   EXPECT_EQ(RestoredMain("a"), commits.back());
 }
 
-TEST_F(RestoreTest, AnErrorThatMayPassEndsARepositoryOnlyOnRequest) {
+TEST_F(RestoreTest, ATransientErrorEndsARepositoryOnlyOnRequest) {
   PushAndArchive(1);
   Restore({.lsn = Lsn{1}});
   for (const bool gives_up : {false, true}) {

@@ -29,8 +29,8 @@ constexpr int kBroken = 500;
 constexpr int kNotImplemented = 501;
 // Of an answer that is kept in memory. A page of a listing has 1,000 names of at most 1 KiB.
 constexpr std::size_t kAnswerBytesMax = 16 << 20;
-// Errors with a status of 400 or 409 that pass.
-constexpr std::array<std::string_view, 6> kPassing = {
+// Transient errors that have a status of 400 or 409.
+constexpr std::array<std::string_view, 6> kTransientCodes = {
     "RequestTimeout",       "IncompleteBody",   "ExpiredToken",
     "TokenRefreshRequired", "OperationAborted", "ConditionalRequestConflict"};
 
@@ -167,7 +167,7 @@ Result<BucketAnswer> BucketRequests::Validate(const BucketRequest& request,
     credentials_.Forget();
   }
   const bool passes = response.ok() || has_no_route || status == kTimedOut || status == kTooMany ||
-                      status >= kBroken || std::ranges::count(kPassing, code) > 0;
+                      status >= kBroken || std::ranges::count(kTransientCodes, code) > 0;
   const std::string_view message = root.child_value("Message");
   return Error(status == kNotThere && MeansAbsent(request, code) ? Code::kNotFound
                : passes                                          ? Code::kUnavailable

@@ -277,7 +277,7 @@ TEST_F(BucketTest, AWebIdentityIsExchangedAgainWhenItsCredentialsExpire) {
       HasSubstr("RoleArn=arn%3Arole%2Fa&RoleSessionName=quorate&WebIdentityToken=se%2Bcond"));
 }
 
-TEST_F(BucketTest, TheTemporaryErrorsOfStsMayPass) {
+TEST_F(BucketTest, TheTemporaryErrorsOfStsAreTransient) {
   BucketCredentials credentials(
       With({{"AWS_WEB_IDENTITY_TOKEN_FILE", Put("token", "t")}, {"AWS_ROLE_ARN", "arn:role/a"}}),
       files_);

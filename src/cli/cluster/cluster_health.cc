@@ -52,7 +52,7 @@ Status Validate(const Json& status, std::uint64_t stop) {
 }
 
 // A node that starts, or waits for `cluster init`, may answer later. A wrong token or node stays wrong.
-bool MayPass(const Error& error) {
+bool IsTransientStatusError(const Error& error) {
   return error.code() == Code::kUnavailable || error.code() == Code::kInternal;
 }
 
@@ -65,7 +65,8 @@ Status ClusterHealth(ApiClient& client, const HealthArguments& arguments) {
     const Result<Json> status =
         arguments.stop == 0 ? FetchJudgedCluster(client) : FetchCluster(client);
     Status verdict = status ? Validate(*status, arguments.stop) : status.error();
-    if (!verdict && MayPass(verdict.error()) && std::chrono::steady_clock::now() < deadline) {
+    if (!verdict && IsTransientStatusError(verdict.error()) &&
+        std::chrono::steady_clock::now() < deadline) {
       if (std::exchange(reported, verdict.error().message()) != verdict.error().message()) {
         Print("waiting: {}\n", reported);
         std::fflush(stdout);

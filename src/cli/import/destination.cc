@@ -66,14 +66,15 @@ std::string Destination::GitTarget(std::string_view below) const {
 
 // Git's routes, the LFS API and proxies answer with a status, and without a code of the API.
 Result<std::string> Destination::Classify(Result<std::string> answer) const {
-  constexpr std::array<long, 6> kPassing = {408, 429, 500, 502, 503, 504};
+  constexpr std::array<long, 6> kTransientStatuses = {408, 429, 500, 502, 503, 504};
   if (answer) {
     return answer;
   }
   const Code code = answer.error().code();
-  const bool passes = IsTransient(code) || code == Code::kDeadlineExceeded ||
-                      (code == Code::kInternal &&
-                       std::ranges::find(kPassing, client_.last_status()) != kPassing.end());
+  const bool passes =
+      IsTransient(code) || code == Code::kDeadlineExceeded ||
+      (code == Code::kInternal &&
+       std::ranges::find(kTransientStatuses, client_.last_status()) != kTransientStatuses.end());
   if (passes || client_.last_status() == kHttpTooLarge) {
     return Error(passes ? Code::kUnavailable : Code::kResourceExhausted, answer.error().message());
   }

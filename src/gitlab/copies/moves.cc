@@ -50,7 +50,7 @@ class MoveIn {
     constexpr int kAttempts = 30;
     for (int attempt = 1;; ++attempt) {
       Status moved = Attempt();
-      if (moved || !has_begun_ || !MayPass(moved.error())) {
+      if (moved || !has_begun_ || !IsTransientFailure(moved.error())) {
         return moved;
       }
       if (attempt == kAttempts || call_.backend.stopping) {
@@ -62,7 +62,7 @@ class MoveIn {
   }
 
  private:
-  static bool MayPass(const Error& error) {
+  static bool IsTransientFailure(const Error& error) {
     return cluster::NoLocalReplicaOf(error) == nullptr &&
            (IsTransient(error.code()) || error.code() == Code::kAlreadyExists);
   }

@@ -71,7 +71,7 @@ git::SharedSettings SettingsFor(git::SharedSettings settings, const git::PushReq
   return open;
 }
 
-bool IsPassing(const Error& failure) {
+bool IsTransientImportError(const Error& failure) {
   const Code code = failure.code();
   return WasNotServed(code) || code == Code::kConflict || code == Code::kDeadlineExceeded;
 }

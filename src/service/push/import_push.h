@@ -27,6 +27,6 @@ git::FsckRules FsckRulesFor(const git::RepositorySettings& settings,
 git::SharedSettings SettingsFor(git::SharedSettings settings, const git::PushRequest& request);
 
 // Whether the client should repeat an import's push that failed for this reason.
-bool IsPassing(const Error& failure);
+bool IsTransientImportError(const Error& failure);
 
 }  // namespace quorate::service

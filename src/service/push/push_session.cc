@@ -230,7 +230,8 @@ Awaitable<PushOutcome> RunPush(const Services& services, const RequestContext& c
   const bool is_import = git::IsImport(request.push_options);
   co_await session.Run(std::move(target), std::move(request));
   PushOutcome outcome = session.TakeOutcome();
-  if (is_import && (outcome.lost_race || (outcome.failure && IsPassing(*outcome.failure)))) {
+  if (is_import &&
+      (outcome.lost_race || (outcome.failure && IsTransientImportError(*outcome.failure)))) {
     outcome.messages += git::kImportRetryHint;
   }
   co_return outcome;

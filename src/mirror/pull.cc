@@ -91,7 +91,8 @@ bool CollidesWithAny(const std::set<std::string>& names, const std::string& name
   return below != names.end() && below->starts_with(name + "/");
 }
 
-// A mirror forces and deletes only what all writers may. It advances what the user who set it up may push, or could allow.
+// The mirror's rights on protected references. It may force-push or delete one only if every writer may.
+// It may fast-forward one if the user who added the mirror may push to it, or may change the rule.
 service::Protections::Writer WriterOfMirror(const access::AccessTable& table,
                                             const access::Mirror& mirror) {
   using Holders = git::RefProtection::Holders;

@@ -119,7 +119,7 @@ TEST_F(SoleVoterTest, ReportsAChangeOfMembersThatOnlyTheMachineHadStored) {
   EXPECT_EQ(cluster_.StatusOf(kOne).voters.size(), 2U);
 }
 
-// Though the engine says nothing of it: to it, that is how it began.
+// The engine starts with the applied LSN as its commit index, and so reports no change. The replica must still write it.
 TEST(FollowerTest, WhatWasAppliedBeforeARestartIsWrittenAsCommittedWithTheNextChange) {
   constexpr ReplicaId kFollower{2};
   Notes notes;

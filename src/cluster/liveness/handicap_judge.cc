@@ -63,7 +63,7 @@ std::optional<std::string> ApplyRule(const HandicapRule& rule, const HealthRepor
   }
   std::ranges::sort(times);
   const std::chrono::microseconds usual = times[(times.size() - 1) / 2];
-  // Half the limits keep a handicap, so that a node near them does not come and go.
+  // Hysteresis: a handicap ends only at half the threshold, so that a node near the threshold does not flap.
   const int scale = since == rule.rounds ? 2 : 1;
   // Of two nodes, every commit needs both.
   const bool holds = times.size() > 2 && scale * own > rule.factor * usual + rule.excess;

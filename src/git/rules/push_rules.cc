@@ -156,7 +156,7 @@ Result<std::optional<bool>> PushRuleValidator::FindVerdict(const ObjectId& id) {
   return gave_up_ || count_ >= kLinesMax ? std::optional(false) : std::nullopt;
 }
 
-// Of a tag, what it names takes the place of the parents.
+// For an annotated tag, `parents` of the result holds the tag's target, so that the walk continues there.
 Result<PushRuleValidator::Visit> PushRuleValidator::ValidateCommit(const ObjectId& id) {
   Result<std::optional<Object>> found = objects_.find(id);
   if (IsTooLarge(found)) {

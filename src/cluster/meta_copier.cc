@@ -58,8 +58,10 @@ void MetaCopier::MetaBehind(ReplicaId leader) {
   // Without its catalog, a node with a full disk could not even forward requests.
   if (deps_.rpc.is_open() && !too_soon && deps_.guard.LastSpareInNeed() > 0 &&
       !QUORATE_INJECTED(injected_bugs, keep_old_directory) && !std::exchange(reopens_, true)) {
+    // Scripts match the name of the event, which uses the catalog's former name.
     deps_.env.logger.Warn("this node's directory is too old: the node restarts, and copies it",
-                          {{"leader", NodeOf(leader).value}});
+                          {{"what", "the catalog of repositories, not the data directory"},
+                           {"leader", NodeOf(leader).value}});
     deps_.options.on_old_directory();
   }
 }

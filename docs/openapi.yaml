@@ -236,42 +236,42 @@ paths:
     get:
       operationId: showPage
       tags: [server]
-      summary: The page for browsers
+      summary: The web UI
       security: []
       responses: {'200': {description: OK, content: {text/html: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /-/page.css:
     get:
       operationId: showPageCss
       tags: [server]
-      summary: A file of the page
+      summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/css: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /-/page.js:
     get:
       operationId: showPageJs
       tags: [server]
-      summary: A file of the page
+      summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /-/browse.js:
     get:
       operationId: showBrowseJs
       tags: [server]
-      summary: A file of the page
+      summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /-/account.js:
     get:
       operationId: showAccountJs
       tags: [server]
-      summary: A file of the page
+      summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /-/highlight.js:
     get:
       operationId: showHighlightJs
       tags: [server]
-      summary: A file of the page
+      summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
   /api/v1/server:

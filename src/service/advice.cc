@@ -82,7 +82,7 @@ std::string AdviseRenewal(const access::AccessTable& table, const access::Caller
                                          LevelOption(caller.level_max), ScopeOption(caller.scope));
   std::string ways;
   if (has_provider && !user.issuer.empty()) {
-    ways += "  sign in to the page through your provider, and open \"Tokens and keys\", or\n";
+    ways += "  sign in to the web UI through your provider, and open \"Tokens and keys\", or\n";
   }
   if (!table.KeysOf(caller.user).empty()) {
     // The server splits the command a second time.

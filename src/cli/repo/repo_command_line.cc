@@ -151,7 +151,7 @@ void AddRepoSet(CommandLine& line, CLI::App& repo) {
   set->add_option("--default-branch", arguments.default_branch,
                   "The branch that HEAD points to and clones check out.");
   set->add_option("--description", arguments.description,
-                  "The text that the page shows. It is the variable gitweb.description.");
+                  "The text that the web UI shows. It is the variable gitweb.description.");
   set->parse_complete_callback([&arguments] {
     if (arguments.default_branch.empty() && arguments.description.empty()) {
       throw CLI::RequiredError("--default-branch or --description");

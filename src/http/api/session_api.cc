@@ -19,7 +19,7 @@ Status CheckOwnSite(const Request& request, const Exchange& exchange) {
     return Ok();
   }
   return Error(Code::kPermissionDenied,
-               "only this server's own page can sign in or out. A proxy must pass on the headers "
+               "only this server's own web UI can sign in or out. A proxy must pass on the headers "
                "Host and Referer");
 }
 

@@ -13,8 +13,7 @@ namespace quorate::http {
 
 // For Git, if it was given the address of the server or of a view of the page.
 inline constexpr std::string_view kCloneUrlHint =
-    "this address is for browsers. The URL to clone is SERVER/NAME.git, as the page of the "
-    "repository shows it";
+    "this address is for browsers. The URL to clone is SERVER/NAME.git, as the web UI shows it";
 
 struct GitTarget {
   enum class Endpoint : std::uint8_t {

@@ -88,7 +88,7 @@ function failureControls(exit) {
 }
 
 async function unknownView() {
-  return titled('Not found', warning('The page has no such view.'), buttonLink(kRoot, 'All repositories'));
+  return titled('Not found', warning('The web UI has no such view.'), buttonLink(kRoot, 'All repositories'));
 }
 
 async function failureView(failure, address) {

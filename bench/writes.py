@@ -24,7 +24,7 @@ TARGET = 0.6
 def command(quorate: Quorate, *arguments: str, token: str = "") -> str:
     """Runs `quorate` as the owner of the token, or as the administrator."""
     server = quorate.url if token else f"unix:{quorate.folder}/data/admin.sock"
-    environment = os.environ | {"QUORATE_TOKEN": token}
+    environment = os.environ | {"QUORATE_TOKEN": token} if token else None
     done = subprocess.run([quorate.binary, *arguments, "--server", server], capture_output=True, text=True, env=environment, check=False)
     if done.returncode:
         sys.exit(f"quorate {' '.join(arguments)}: {done.stderr}")

@@ -91,8 +91,8 @@ TEST_F(SessionTest, EveryPartOfAFetchRequestCountsForTheLimit) {
 }
 
 TEST_F(SessionTest, ATokenForCenturiesExpiresInTheFuture) {
-  ASSERT_TRUE(
-      Play("token create --expires 100000d", "", {{R"({"user":"ann"})"}, {R"({"token":"t"})"}}));
+  ASSERT_TRUE(Play("token create --expires 100000d", "",
+                   {{R"({"user":"ann"})"}, {R"({"tokens":[]})"}, {R"({"token":"t"})"}}));
   EXPECT_THAT(requests_.back(), testing::ContainsRegex(R"("expires_unix":1[0-9]{10},)"));
 }
 

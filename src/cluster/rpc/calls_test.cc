@@ -344,6 +344,7 @@ TEST(CallBytesTest, Status) {
                   .events = {NodeEvent{.time = 3, .what = "w"}}},
       "01 01 02 01 03 01'w'");
   Pin(FaultReport{}, "00 00");
+  Pin(DiskDescription{.used_bytes = 2, .free_bytes = 3}, "02 03");
 }
 
 TEST(CallBytesTest, Surveys) {

@@ -15,7 +15,7 @@
 namespace quorate::mirror {
 namespace {
 
-// A run that a removal has ended begins again with the new state.
+// A run begins again with the new state if a removal has ended it, or if it has lost a race against the run of another leader.
 Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
                          const access::Mirror& mirror, const Order& order,
                          const RunStatus& before) {
@@ -23,7 +23,8 @@ Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
   for (int attempt = 1;; ++attempt) {
     Run run(worker, hosts, mirror, order, before);
     Result<Outcome> result = mirror.pushes ? Push(run) : Pull(run);
-    if (result || attempt == kAttemptsMax || run.CheckNothingRemoved()) {
+    if (result || attempt == kAttemptsMax ||
+        (result.error().code() != Code::kConflict && run.CheckNothingRemoved())) {
       return result ? result : run.Diagnose(result.error());
     }
   }

@@ -24,11 +24,29 @@ test_expect_success 'every node changes a mirror, and reports a missing LFS file
   done'
 
 # The hook holds back the answer to one push, so its node cannot record that the target has the value.
+hold_push() {
+  local hook=old/target.git/hooks/post-receive
+  mkdir -p old/target.git/hooks && rm -rf old/target.git/{held,released} &&
+    printf '#!/bin/sh\nmkdir held 2>/dev/null || exit 0\ntimeout 100 sh -c "until test -e released; do sleep 0.1; done"\n' >$hook &&
+    chmod +x $hook && rewrite "$1" && eventually test -d old/target.git/held
+}
+pusher() { compgen -G "$work/data-*/views/workshop-*/source.git" | sed -n "1s#.*/data-\(.\)/.*#\1#p"; }
+none_pushes() { [[ -z $(pusher) ]]; }
+lead_elsewhere() {
+  local node
+  for node in 1 2 3 4; do
+    if [[ $node != "$1" ]] && q cluster transfer-leader 2 $node; then return; fi
+  done
+  return 1
+}
+
+test_expect_success 'a run that the next leader has overtaken is no failure' '
+  eventually none_pushes && hold_push overtaken && former=$(pusher) && lead_elsewhere "$former" &&
+  q mirror sync tool public --strict && touch old/target.git/released && eventually none_pushes &&
+  q mirror sync tool public --strict && ! grep "mirror failed.*mirror=public" "$work/$former.log"'
+
 test_expect_success 'the next leader knows a value that the lost one has sent' '
-  mkdir -p old/target.git/hooks && hook=old/target.git/hooks/post-receive &&
-  printf "#!/bin/sh\nmkdir held 2>/dev/null || exit 0\ntimeout 100 sh -c \"until test -e released; do sleep 0.1; done\"\n" >$hook && chmod +x $hook &&
-  rewrite second && eventually test -d old/target.git/held &&
-  lost=$(compgen -G "$work/data-*/views/workshop-*/source.git" | sed -n "1s#.*/data-\(.\)/.*#\1#p") &&
+  eventually none_pushes && hold_push second && lost=$(pusher) &&
   kill -KILL "${pid[$lost]}" && { wait "${pid[$lost]}" || :; } && unset "pid[$lost]" && touch old/target.git/released &&
   url=${url_of[$((lost % 4 + 1))]} && rewrite third && eventually arrived && eventually is tool ok'
 

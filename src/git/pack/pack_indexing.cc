@@ -30,9 +30,18 @@ std::string WritePackIndex(ObjectFormat format, const PackIndexEntries& entries,
   for (const auto& item : entries) {
     AppendBigEndian32(index, item.second.crc);
   }
+  // An offset that needs the highest bit stands in a further table.
+  constexpr std::uint32_t kLarge = 1U << 31;
+  std::string large;
   for (const auto& item : entries) {
-    AppendBigEndian32(index, item.second.offset);
+    const std::uint64_t offset = item.second.offset;
+    AppendBigEndian32(
+        index, static_cast<std::uint32_t>(offset < kLarge ? offset : kLarge | large.size() / 8));
+    if (offset >= kLarge) {
+      AppendBigEndian64(large, offset);
+    }
   }
+  index += large;
   index += checksum;
   return index + PackChecksum(format, index);
 }
@@ -46,8 +55,7 @@ std::optional<CompletedPack> CompletePack(ObjectFormat format, std::string_view 
   PackIndexEntries entries;
   std::size_t end = kPackHeaderSize;
   const auto add = [&](const ObjectId& id, std::string_view entry) {
-    QUORATE_CHECK(end < 1ULL << 31);  // Larger offsets need another table.
-    const auto offset = static_cast<std::uint32_t>(std::exchange(end, end + entry.size()));
+    const std::uint64_t offset = std::exchange(end, end + entry.size());
     return entries.emplace(id, PackIndexEntry{.offset = offset, .crc = Crc32(entry)}).second;
   };
   for (const UnpackedObject& object : objects) {

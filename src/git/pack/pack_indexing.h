@@ -1,6 +1,6 @@
 // Writes the index of a pack (version 2), and completes a thin pack, as `git index-pack --fix-thin` does.
 //
-// Pure. The pack must stay below 2 GiB.
+// Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 namespace quorate::git {
 
 struct PackIndexEntry {
-  std::uint32_t offset = 0;
+  std::uint64_t offset = 0;
   std::uint32_t crc = 0;
 };
 using PackIndexEntries = std::map<ObjectId, PackIndexEntry>;

@@ -32,10 +32,9 @@ void PackAssembler::AddDelta(const git::ObjectId& id, const git::ObjectId& base,
 
 void PackAssembler::Add(const git::ObjectId& id, std::string_view head, std::string_view stream) {
   const std::size_t offset = pack_.size();
-  QUORATE_CHECK(offset < 1ULL << 31);  // Larger offsets need a table that we do not write.
   pack_ += head;
   pack_ += stream;
-  const git::PackIndexEntry entry{.offset = static_cast<std::uint32_t>(offset),
+  const git::PackIndexEntry entry{.offset = offset,
                                   .crc = git::Crc32(std::string_view(pack_).substr(offset))};
   QUORATE_CHECK(entries_.emplace(id, entry).second);
 }

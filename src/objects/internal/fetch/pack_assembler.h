@@ -1,7 +1,7 @@
 // PackAssembler: writes a pack and its index (version 2) in memory, from objects whose names and
 // compressed bytes are known. It neither compresses nor hashes an object.
 //
-// One thread at a time. The pack must stay below 2 GiB. docs/formats/objects.md.
+// One thread at a time. docs/formats/objects.md.
 #pragma once
 
 #include <cstdint>

@@ -27,6 +27,7 @@ quorate_module(objects
     internal/fetch/pack_plan.h
     internal/fetch/pack_stream.h
     internal/fetch/store_fetch_source.h
+    internal/fetch/thin_pack.h
     internal/fsck.h
     internal/git_child.h
     internal/git_step.h
@@ -117,6 +118,7 @@ quorate_module(objects
     internal/fetch/pack_plan.cc
     internal/fetch/pack_stream.cc
     internal/fetch/store_fetch_source.cc
+    internal/fetch/thin_pack.cc
     internal/fsck.cc
     internal/git_child.cc
     internal/git_step.cc

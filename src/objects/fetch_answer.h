@@ -52,6 +52,9 @@ class FetchAnswer {
                                                    const FetchLimits& limits);
   ~FetchAnswer();
 
+  // Before the first Next(): the answer is only the pack.
+  void OmitNegotiation() { head_.clear(); }
+
   // Returns about `bytes` more of the answer. Returns fewer, also none, after much work. Fails if an object
   // is damaged, or was removed since Plan(). REQUIRES: !done().
   Result<std::string> Next(std::size_t bytes);

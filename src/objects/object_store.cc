@@ -9,10 +9,9 @@
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
 #include "git/object/parsed_object.h"
-#include "git/pack/pack_stream_check.h"
 #include "objects/internal/fetch/store_fetch_source.h"
+#include "objects/internal/fetch/thin_pack.h"
 #include "objects/internal/fsck.h"
-#include "objects/internal/git_step.h"
 #include "objects/internal/pack_names.h"
 #include "objects/internal/prune/connectivity_check.h"
 #include "objects/internal/prune/drop_planner.h"
@@ -317,35 +316,7 @@ Status ObjectStore::WritePack(const std::vector<git::ObjectId>& tips,
                               const std::function<Status(std::string_view)>& sink,
                               const std::stop_token& cancelled) {
   QUORATE_TRY(CompareInventory());
-  const internal::GitPlace place = QUORATE_TRY(impl_->ForGit());
-  const auto step = QUORATE_TRY(internal::GitStep::Start(
-      impl_->children, place, cancelled,
-      internal::WithoutDerivedIndexes({"-c", "pack.threads=1", "pack-objects", "--revs", "--thin",
-                                       "--stdout", "--no-use-bitmap-index", "--delta-base-offset",
-                                       "--quiet"}),
-      /*background=*/true));
-  std::string input;
-  for (const git::ObjectId& tip : tips) {
-    input += tip.ToHex() + "\n";
-  }
-  input += "--not\n";
-  for (const git::ObjectId& id : known) {
-    input += id.ToHex() + "\n";
-  }
-  const Status written = step->Write(input);  // If Git does not read, its end says why.
-  git::PackStreamCheck check(format(), damage().NewIdCheck());
-  const Error damaged(
-      Code::kCorruption,
-      "a stored object is damaged; `quorate repo fsck` repairs it from another node");
-  Status passed;
-  const Status finished = step->Finish([&](std::string_view bytes) {
-    passed = check.Update(bytes) ? sink(bytes) : damage().Reported(Status(damaged));
-    return passed;
-  });
-  QUORATE_TRY(passed);
-  QUORATE_TRY(damage().Examined(finished));
-  QUORATE_TRY(written);
-  return check.IsComplete() ? Ok() : damage().Reported(Status(damaged));
+  return internal::WriteThinPack(*impl_, tips, known, sink, cancelled);
 }
 
 Result<std::vector<std::string>> ObjectStore::FindReferencesTo(const git::ObjectId& id,

@@ -75,7 +75,11 @@ quorate_module(objects
     internal/receive/warning_lines.h
     internal/repack/family_indexes.h
     internal/repack/graph_writer.h
+    internal/repack/join_entries.h
+    internal/repack/join_order.h
+    internal/repack/join_versions.h
     internal/repack/merge_plan.h
+    internal/repack/pack_join.h
     internal/repack/pack_layout.h
     internal/repack/share_packs.h
     internal/repack/repacker.h
@@ -162,7 +166,11 @@ quorate_module(objects
     internal/receive/unsynced_packs.cc
     internal/repack/family_indexes.cc
     internal/repack/graph_writer.cc
+    internal/repack/join_entries.cc
+    internal/repack/join_order.cc
+    internal/repack/join_versions.cc
     internal/repack/merge_plan.cc
+    internal/repack/pack_join.cc
     internal/repack/pack_layout.cc
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
@@ -198,7 +206,9 @@ quorate_module(objects
     internal/receive/index_in_process_test.cc
     internal/repack/family_indexes_test.cc
     internal/repack/graph_writer_test.cc
+    internal/repack/join_order_test.cc
     internal/repack/merge_plan_test.cc
+    internal/repack/pack_join_test.cc
     internal/store_context_test.cc
     lfs_store_test.cc
     lru_map_test.cc

@@ -23,11 +23,9 @@ refuses_hidden() { test_must_fail git -C client fetch "$url/$1.git" "$(git -C w 
 
 test_expect_success 'a fork does not wait for the repack of another repository' '
   git init --quiet client && git init --quiet w && test_commit w open && test_commit w hidden &&
-  git init --quiet packs && touch "$work/hold-pack-objects" &&
-  for n in 1 2 3 4 5 6; do
-    head -c 200000 /dev/urandom >packs/large && git -C packs add large && test_commit packs $n && git -C packs push --quiet "$url/packs.git" main || return 1
-  done &&
-  eventually test -e "$work/held-pack-objects" &&
+  git init --quiet packs && touch "$work/hold-multi-pack-index" &&
+  seq 600 | (cd packs && split --lines 1) && git -C packs add . && test_commit packs many && git -C packs push --quiet "$url/packs.git" main &&
+  eventually test -e "$work/held-multi-pack-index" &&
   git -C w push --quiet "$url/small.git" main~:refs/heads/main main:refs/private/hidden && repo fork small first && refuses_hidden first'
 
 test_expect_success 'many forks at once do not wait for the first fork of another origin' '

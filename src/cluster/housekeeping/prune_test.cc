@@ -260,6 +260,7 @@ TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
 }
 
 TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {
+  world_.options.objects.indexed_objects_min = 1;  // So that a repack starts Git.
   ASSERT_TRUE(world_.Open());
   std::string reported;
   std::string good_partition;

@@ -12,18 +12,17 @@
 namespace quorate::objects::internal {
 namespace {
 
-// A larger entry is checked while it is written. Checking it before would read it from the disk twice.
-constexpr std::uint64_t kCheckedEntryBytesMax = 16 << 20;
 constexpr std::uint64_t kPieceWorkBytes = 8 << 20;
 
 }  // namespace
 
 PackStream::PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items,
-                       PackPlan plan, bool offset_deltas)
+                       PackPlan plan, bool offset_deltas, git::PackIndexEntries* index)
     : damage_(source.damage()),
       items_(std::move(items)),
       plan_(std::move(plan)),
       offset_deltas_(offset_deltas),
+      index_(index),
       encoder_(source, std::max(plan_.unpacked_bytes_max, kCheckedEntryBytesMax)),
       hasher_(format) {
 }
@@ -50,12 +49,16 @@ Result<std::string_view> PackStream::Next(std::size_t bytes) {
 
 // Continues the present entry or begins the next, up to `bytes` in the piece.
 Status PackStream::Write(std::size_t bytes) {
+  const std::size_t before = piece_.size();
   if (current_.stream.empty()) {
     QUORATE_TRY(BeginEntries(bytes - piece_.size()));
   }
   const std::string_view part = current_.stream.substr(0, bytes - std::min(bytes, piece_.size()));
   piece_ += part;
   current_.stream.remove_prefix(part.size());
+  if (indexed_ != nullptr) {
+    indexed_->crc = git::Crc32(std::string_view(piece_).substr(before), indexed_->crc);
+  }
   if (!running_) {
     return Ok();
   }
@@ -72,6 +75,9 @@ Status PackStream::Write(std::size_t bytes) {
 Status PackStream::BeginEntries(std::size_t bytes) {
   PackPlan::Step& step = plan_.steps.front();
   NoteOffset(step);
+  if (index_ != nullptr) {
+    indexed_ = &((*index_)[items_.IdOf(step.item)] = {.offset = offset()});
+  }
   const bool is_run = step.in_order && step.way == PackPlan::Way::kCopy;
   std::uint32_t taken = is_run ? TakeUnchanged(step, bytes) : 0;
   if (taken == 0) {

@@ -16,6 +16,7 @@
 
 #include "base/result.h"
 #include "git/pack/pack_format.h"
+#include "git/pack/pack_indexing.h"
 #include "objects/fetch_source.h"
 #include "objects/internal/fetch/fetch_items.h"
 #include "objects/internal/fetch/form_encoder.h"
@@ -23,11 +24,14 @@
 
 namespace quorate::objects::internal {
 
+// A larger entry is checked while it is written. Checking it before would read it from the disk twice.
+inline constexpr std::uint64_t kCheckedEntryBytesMax = 16 << 20;
+
 class PackStream {
  public:
-  // `source` outlives the stream.
+  // `source` and `index` outlive the stream. `index` gets the written entries, and needs a plan without runs.
   PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items, PackPlan plan,
-             bool offset_deltas);
+             bool offset_deltas, git::PackIndexEntries* index = nullptr);
 
   // Like FetchAnswer::Next(). The result is valid until the next call.
   Result<std::string_view> Next(std::size_t bytes);
@@ -63,6 +67,8 @@ class PackStream {
   const FetchItems items_;
   PackPlan plan_;  // Has the steps that are left.
   const bool offset_deltas_;
+  git::PackIndexEntries* const index_;
+  git::PackIndexEntry* indexed_ = nullptr;  // That of current_.
   FormEncoder encoder_;
   git::PackHasher hasher_;
 

@@ -106,6 +106,22 @@ Result<MultiPackIndex> Parse(env::FileSystem& files, const std::string& path) {
 
 }  // namespace
 
+std::uint64_t TotalObjects(const std::vector<PackFile>& packs) {
+  std::uint64_t objects = 0;
+  for (const PackFile& pack : packs) {
+    objects += pack.objects;
+  }
+  return objects;
+}
+
+std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
+  std::uint64_t bytes = 0;
+  for (const PackFile& pack : packs) {
+    bytes += pack.bytes;
+  }
+  return bytes;
+}
+
 Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::string& directory) {
   std::vector<PackFile> packs;
   Result<std::vector<std::string>> names = files.List(directory);

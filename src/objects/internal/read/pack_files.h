@@ -20,6 +20,9 @@ struct PackFile {
   bool is_shared = false;  // The file has another name, usually in a fork or its origin.
 };
 
+std::uint64_t TotalObjects(const std::vector<PackFile>& packs);
+std::uint64_t CountBytes(const std::vector<PackFile>& packs);
+
 // The packs that git sees in `directory`, ordered by name. Leaves out those that cannot be read: one
 // damaged pack must not keep the others from being joined.
 Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::string& directory);

@@ -17,6 +17,7 @@
 #include "objects/internal/pack_names.h"
 #include "objects/internal/repack/family_indexes.h"
 #include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/pack_join.h"
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/store_context.h"
 
@@ -32,22 +33,6 @@ constexpr const char* kListsPacks = "--stdin-packs";
 // Of a list of names Git does not know the paths, so it would search long for new deltas, and find few. It keeps
 // those that there are.
 constexpr const char* kListsObjects = "--window=0";
-
-std::uint64_t TotalObjects(const std::vector<PackFile>& packs) {
-  std::uint64_t objects = 0;
-  for (const PackFile& pack : packs) {
-    objects += pack.objects;
-  }
-  return objects;
-}
-
-std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
-  std::uint64_t bytes = 0;
-  for (const PackFile& pack : packs) {
-    bytes += pack.bytes;
-  }
-  return bytes;
-}
 
 // Git tries no delta between whole objects of one pack, and a flush has tried none either. A new
 // search covers all the packs, so it is made only if the others at most double the bytes.
@@ -370,54 +355,77 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
 // unless the new one is a tenth smaller.
 Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                                    JoinFor purpose) {
-  const bool without_dropped = purpose == JoinFor::kDropping;
-  std::vector<std::string> names;
   std::vector<std::string> old;
   for (const PackFile& pack : packs) {
-    names.push_back(pack.name + ".pack");
     old.push_back(context_.packs() + "/" + pack.name + ".idx");
-    // Git takes the names of the objects from the index, and verifies their bytes by it.
+    // The names of the objects come from the index, and their bytes are verified by it.
     QUORATE_TRY(
         context_.damage.Reported(VerifyChecksum(context_.files, context_.format, old.back())));
   }
-  const std::string scratch = ScratchPath("");
-  // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
-  const std::string alone = ScratchPath("-alone");
-  const bool is_alone = !without_dropped && LinkPacks(context_, packs, alone).has_value();
-  const std::vector<git::ObjectId> also_shared = without_dropped && request.omits_shared
-                                                     ? QUORATE_TRY(FindAlsoShared(packs))
-                                                     : std::vector<git::ObjectId>();
-  const std::string input = without_dropped
-                                ? QUORATE_TRY(NamesWithout(packs, NamesOfDroppedAnd(also_shared)))
-                                : JoinLines(names);
-  if (without_dropped && !IsDropDurable(request)) {
+  std::string omitted;
+  std::optional<std::string> written;
+  if (purpose == JoinFor::kDropping) {
+    omitted = NamesOfDroppedAnd(request.omits_shared ? QUORATE_TRY(FindAlsoShared(packs))
+                                                     : std::vector<git::ObjectId>());
+    written = QUORATE_TRY(JoinWithout(packs, omitted, request));
+  } else if (!request.everything) {
+    written = QUORATE_TRY(JoinByCopying(context_, packs, request, ScratchPath("")));
+  }
+  if (!written) {
+    written = QUORATE_TRY(JoinWithSearch(packs, request, purpose));
+  }
+  if (!written) {
+    return packs.front().name;
+  }
+  const std::string scratch = ScratchPath("-" + *written);
+  QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + ".idx", old, omitted));
+  const std::string name = "pack-" + *written;
+  QUORATE_FAULT("git.upkeep_joined");
+  QUORATE_TRY(Publish(scratch, name));
+  return name;
+}
+
+// Like the next function, it returns the checksum of a scratch pack that Git has written.
+Result<std::string> Repacker::JoinWithout(const std::vector<PackFile>& packs,
+                                          const std::string& omitted,
+                                          const RepackRequest& request) {
+  const std::string input = QUORATE_TRY(NamesWithout(packs, omitted));
+  if (!IsDropDurable(request)) {
     // The list may lack objects that a start needs for its redo.
     return Error(Code::kUnavailable, "more objects were removed during the repack; try again");
   }
-  std::vector<std::string> options = {without_dropped ? kListsObjects : kListsPacks};
-  if (purpose == JoinFor::kNewDeltas || (!without_dropped && AreMostlyFlushed(packs))) {
+  return WritePack(context_.objects(), {kListsObjects}, input, request);
+}
+
+// Nothing: new deltas do not pay.
+Result<std::optional<std::string>> Repacker::JoinWithSearch(const std::vector<PackFile>& packs,
+                                                            const RepackRequest& request,
+                                                            JoinFor purpose) {
+  std::vector<std::string> names;
+  names.reserve(packs.size());
+  for (const PackFile& pack : packs) {
+    names.push_back(pack.name + ".pack");
+  }
+  // To learn the paths of objects, Git walks from their commits as far as it can. So it sees only these packs.
+  const std::string alone = ScratchPath("-alone");
+  const bool is_alone = LinkPacks(context_, packs, alone).has_value();
+  std::vector<std::string> options = {kListsPacks};
+  if (purpose == JoinFor::kNewDeltas || AreMostlyFlushed(packs)) {
     options.insert(options.end(),
                    {"--no-reuse-delta", "--window-memory=" + std::to_string(DeltaWindowBytes())});
   }
-  std::string written =
-      QUORATE_TRY(WritePack(is_alone ? alone : context_.objects(), options, input, request));
+  const std::string written = QUORATE_TRY(
+      WritePack(is_alone ? alone : context_.objects(), options, JoinLines(names), request));
   QUORATE_TRY(context_.files.RemoveAll(alone));
-  if (const std::string path = scratch + "-" + written;
+  if (const std::string path = ScratchPath("-" + written);
       purpose == JoinFor::kNewDeltas &&
       QUORATE_TRY(context_.files.FileSize(path + ".pack")) > CountBytes(packs) / 10 * 9) {
     QUORATE_TRY(context_.files.RemoveAll(path + ".pack"));
     QUORATE_TRY(context_.files.RemoveAll(path + ".idx"));
-    return packs.front().name;
+    return std::optional<std::string>();
   }
-  if (!without_dropped && CountBytes(packs) <= request.bytes_max / 2) {
-    written = QUORATE_TRY(LayOut(written, request));
-  }
-  QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + "-" + written + ".idx", old,
-                            without_dropped ? NamesOfDroppedAnd(also_shared) : std::string()));
-  const std::string name = "pack-" + written;
-  QUORATE_FAULT("git.upkeep_joined");
-  QUORATE_TRY(Publish(scratch + "-" + written, name));
-  return name;
+  return std::optional(
+      CountBytes(packs) <= request.bytes_max / 2 ? QUORATE_TRY(LayOut(written, request)) : written);
 }
 
 // Writes a scratch pack from the object directory `objects`, and returns its checksum.

@@ -2,7 +2,7 @@
 // them: multi-pack index, reachability bitmap, commit-graph.
 //
 // It changes where objects are, never which objects exist: only those that an entry of the log has dropped lose their
-// bytes (repacker_dropped.cc). Git writes the files; Housekeeping removes old ones, and only after a check that a synced pack
+// bytes (repacker_dropped.cc). It removes old files only after a check that a synced pack
 // has each of their objects. A crash at any point
 // leaves an object in two places at worst.
 //
@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <stop_token>
 #include <string>
@@ -69,6 +70,10 @@ class Repacker {
   enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                            JoinFor purpose);
+  Result<std::string> JoinWithout(const std::vector<PackFile>& packs, const std::string& omitted,
+                                  const RepackRequest& request);
+  Result<std::optional<std::string>> JoinWithSearch(const std::vector<PackFile>& packs,
+                                                    const RepackRequest& request, JoinFor purpose);
   Status RenewDeltas(const std::string& name, const RepackRequest& request);
   Result<std::string> WritePack(const std::string& objects, const std::vector<std::string>& options,
                                 const std::string& input, const RepackRequest& request);

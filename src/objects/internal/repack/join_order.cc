@@ -1,0 +1,91 @@
+#include "objects/internal/repack/join_order.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace quorate::objects::internal {
+namespace {
+
+constexpr Item kNoBase = BitmapIndex::kWhole;
+
+// Returns the nodes that have lost their bases.
+std::vector<bool> CutCycles(std::vector<JoinNode>& nodes) {
+  std::vector<bool> is_cut(nodes.size());
+  std::vector<Item> walk_of(nodes.size(), kNoBase);
+  for (Item first = 0; first < nodes.size(); ++first) {
+    Item at = first;
+    for (; at != kNoBase && walk_of[at] == kNoBase; at = nodes[at].base) {
+      walk_of[at] = first;
+    }
+    if (at == kNoBase || walk_of[at] != first) {
+      continue;
+    }
+    // This walk has met itself. It goes round once more, for a node that need not be compressed.
+    Item cut = nodes[at].base;
+    while (cut != at && !nodes[cut].has_whole) {
+      cut = nodes[cut].base;
+    }
+    nodes[cut].base = kNoBase;
+    is_cut[cut] = true;
+  }
+  return is_cut;
+}
+
+std::vector<Item> ListBasesFirst(const std::vector<JoinNode>& nodes) {
+  std::vector<Item> by_type(nodes.size());
+  std::iota(by_type.begin(), by_type.end(), 0);
+  std::ranges::stable_sort(by_type, {}, [&nodes](Item item) { return nodes[item].type; });
+  std::vector<Item> order;
+  order.reserve(nodes.size());
+  std::vector<bool> is_listed(nodes.size());
+  for (const Item first : by_type) {
+    const auto before = static_cast<std::ptrdiff_t>(order.size());
+    for (Item at = first; at != kNoBase && !is_listed[at]; at = nodes[at].base) {
+      is_listed[at] = true;
+      order.push_back(at);
+    }
+    std::reverse(order.begin() + before, order.end());
+  }
+  return order;
+}
+
+// For each node, the longest chain on top of it that could only be cut by compressing an object.
+std::vector<std::uint32_t> MeasureLoads(const std::vector<JoinNode>& nodes,
+                                        const std::vector<Item>& order) {
+  std::vector<std::uint32_t> loads(nodes.size());
+  for (auto item = order.rbegin(); item != order.rend(); ++item) {
+    if (const JoinNode& node = nodes[*item]; node.base != kNoBase && !node.has_whole) {
+      loads[node.base] = std::max(loads[node.base], loads[*item] + 1);
+    }
+  }
+  return loads;
+}
+
+}  // namespace
+
+std::deque<PackPlan::Step> OrderJoin(std::vector<JoinNode> nodes) {
+  using Way = PackPlan::Way;
+  const std::vector<bool> is_cut = CutCycles(nodes);
+  const std::vector<Item> order = ListBasesFirst(nodes);
+  const std::vector<std::uint32_t> loads = MeasureLoads(nodes, order);
+  std::vector<std::uint32_t> depths(nodes.size());
+  std::vector<Item> roots(nodes.size());
+  std::deque<PackPlan::Step> steps;
+  for (const Item item : order) {
+    const JoinNode& node = nodes[item];
+    PackPlan::Step step{
+        .item = item, .base = node.base, .way = is_cut[item] ? Way::kWhole : Way::kCopy};
+    // One cut where an object is whole anyway saves several further up.
+    const std::uint32_t load = node.has_whole ? loads[item] : 0;
+    if (node.base != kNoBase && depths[node.base] + 1 + load > kJoinDepthMax) {
+      step.way = load < kJoinDepthMax ? Way::kOnVersion : Way::kWhole;
+      step.base = step.way == Way::kOnVersion ? roots[node.base] : kNoBase;
+    }
+    depths[item] = step.base == kNoBase ? 0 : depths[step.base] + 1;
+    roots[item] = step.base == kNoBase ? item : roots[step.base];
+    steps.push_back(step);
+  }
+  return steps;
+}
+
+}  // namespace quorate::objects::internal

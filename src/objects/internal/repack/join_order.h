@@ -1,0 +1,28 @@
+// Chooses the order of the entries of a joint pack, and which deltas they keep. Pure.
+//
+// Each pack alone has no cycle of deltas and perhaps only short chains, but the deltas of several packs may form both.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <vector>
+
+#include "git/object/object.h"
+#include "objects/internal/fetch/pack_plan.h"
+
+namespace quorate::objects::internal {
+
+inline constexpr std::uint32_t kJoinDepthMax = 50;  // As in Git.
+
+struct JoinNode {
+  git::ObjectType type = git::ObjectType::kBlob;
+  Item base = BitmapIndex::kWhole;  // Of its delta.
+  bool has_whole = false;           // It can do without that delta at no cost.
+};
+
+// Returns one step for each node. A base precedes its deltas, and no chain has more than kJoinDepthMax deltas.
+// Commits come first, then trees, blobs and tags, as in PackLayout. kCopy keeps the node's base. The two other ways cut a
+// chain: kOnVersion names the whole object at its beginning.
+std::deque<PackPlan::Step> OrderJoin(std::vector<JoinNode> nodes);
+
+}  // namespace quorate::objects::internal

@@ -16,6 +16,7 @@ namespace quorate::objects {
 
 enum class RepackNeed : std::uint8_t {
   kNone,
+  kLater,     // Too little would be gained while more pushes may follow.
   kWhenIdle,  // A little would be gained: when no push has come for a while.
   kSoon,      // The packs are so many that look-ups become slower.
 };
@@ -36,6 +37,8 @@ struct RepackRequest {
   bool omits_shared = false;
   // Joins all packs into one, however large they are, except those that other stores share.
   bool everything = false;
+  // More pushes may follow, so it renews the multi-pack index only if clones have missed that enough (decision 0078).
+  bool is_thrifty = false;
   // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   // The same for erasing removed objects, which frees space afterwards. No new pack grows beyond it. 0: `bytes_max`.

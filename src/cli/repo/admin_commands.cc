@@ -30,7 +30,7 @@ std::string DescribeRepack(const Json& storage) {
   if (need == "none") {
     return "nothing to do";
   }
-  std::string text = need == "soon" ? "due now" : "due after some seconds without a push";
+  std::string text = need == "soon" ? "due now" : "due within two hours of the last push";
   if (const auto packs = storage.value("packs_to_join", std::uint64_t{0}); packs > 0) {
     text += fmt::format("; {} packs to merge", packs);
   }

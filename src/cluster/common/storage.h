@@ -30,6 +30,7 @@ struct RepackOptions {
   bool everything = false;    // objects::RepackRequest::everything
   bool unshares = false;      // objects::RepackRequest::unshares
   bool omits_shared = false;  // objects::RepackRequest::omits_shared
+  bool is_thrifty = false;    // objects::RepackRequest::is_thrifty
   // Ends the work early, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step.

@@ -18,6 +18,7 @@ using std::chrono::seconds;
 
 // While pushes arrive, only a store with very many packs is worth the work.
 constexpr nanoseconds kQuiesced = seconds(5);
+constexpr nanoseconds kReviewEvery = seconds(30);
 constexpr int kPauseShare = 4;  // Pause this many times as long as the job took.
 constexpr nanoseconds kRetryAfter = seconds(60);
 constexpr int kRetryDoublings = 6;
@@ -89,6 +90,7 @@ void Housekeeping::NoteOutcome(nanoseconds now) {
     seen.prune_poll = now + kPrunePoll;
   }
   if (outcome->repacked) {
+    seen.is_asked = seen.is_asked && outcome->was_thrifty;
     seen.repacks_left = outcome->erases ? std::max(0, seen.repacks_left - 1) : 0;
     seen.repack_due = outcome->erases ? seen.repack_due : std::nullopt;
   }
@@ -120,6 +122,11 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
   }
   if (requests.is_new || requests.drop > seen.drop) {
     seen.repacks_left = kErasureAttempts;
+    seen.done = false;
+  }
+  seen.is_asked = seen.is_asked || requests.is_new;
+  if (seen.review && now >= *seen.review) {
+    seen.review.reset();
     seen.done = false;
   }
   // Joins have failed on a full disk, which this erasure may free.
@@ -186,6 +193,11 @@ bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
          seen.prune_due;
 }
 
+// A run that leaves removed objects in shared packs is recorded as tried, and the sweep then returns only after days.
+bool Housekeeping::MayBeThrifty(Partition& partition, const Seen& seen) {
+  return !seen.is_asked && !(partition.has_objects() && partition.objects().has_dropped());
+}
+
 bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now) {
   const bool quiesced = now - seen.since >= kQuiesced;
   const Result<objects::RepackNeed> need = CatchExceptions([&] { return partition.NeedsRepack(); });
@@ -196,7 +208,10 @@ bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now
     seen.repacks_left = 0;
     return false;
   }
-  if (*need == objects::RepackNeed::kNone) {
+  const bool may_wait = *need == objects::RepackNeed::kLater && MayBeThrifty(partition, seen);
+  if (*need == objects::RepackNeed::kNone || may_wait) {
+    seen.is_asked = false;
+    seen.review = may_wait ? std::optional(now + kReviewEvery) : std::nullopt;
     NoteShortage(partition.id(), std::nullopt);
     seen.done = quiesced;  // What is in memory may still become a pack.
     seen.repacks_left = 0;
@@ -213,7 +228,7 @@ bool Housekeeping::IsRepackDue(Partition& partition, Seen& seen, nanoseconds now
 void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
   running_ = true;
   last_ = partition->id();
-  outcome_ = Outcome();
+  outcome_ = Outcome{.was_thrifty = MayBeThrifty(*partition, seen_[last_])};
   strand_->Post([this, partition = std::move(partition), prunes]() mutable {
     const nanoseconds begun = deps_.env.clock.Monotonic();
     if (prunes) {
@@ -265,8 +280,8 @@ Status Housekeeping::Prune(Partition& partition) const {
 }
 
 void Housekeeping::Repack(Partition& partition) {
-  const Result<objects::RepackReport> report =
-      CatchExceptions([&] { return partition.RepackObjects({}); });
+  const Result<objects::RepackReport> report = CatchExceptions(
+      [&] { return partition.RepackObjects({.is_thrifty = outcome_->was_thrifty}); });
   const bool lacks_room = !report && report.error().code() == Code::kResourceExhausted &&
                           partition.objects().has_dropped();
   NoteShortage(partition.id(), lacks_room ? std::optional(report.error().message()) : std::nullopt);
@@ -287,7 +302,7 @@ void Housekeeping::Repack(Partition& partition) {
         CatchExceptions([&] { return partition.NeedsRepack(); });
     outcome_->erases = !need || *need == objects::RepackNeed::kSoon;
   }
-  if (!outcome_->erases && (outcome_->idle || has_dropped)) {
+  if (!outcome_->erases && !outcome_->was_thrifty && (outcome_->idle || has_dropped)) {
     partition.RecordRepackTried();
   }
   if (!outcome_->idle) {

@@ -67,8 +67,11 @@ class Housekeeping {
     Lsn applied;                       // At the last look.
     std::chrono::nanoseconds since{};  // When it was first seen.
     std::chrono::nanoseconds not_before{};
-    bool done = false;  // Nothing to gain until something else is applied.
-    int failures = 0;   // In a row.
+    bool done = false;      // Nothing to gain until something else is applied.
+    bool is_asked = false;  // For all that a repack can gain, until one has run.
+    // When `done` ends, because clones may make a repack pay.
+    std::optional<std::chrono::nanoseconds> review{};
+    int failures = 0;                                      // In a row.
     std::optional<std::chrono::nanoseconds> repack_due{};  // Since when.
     std::optional<std::chrono::nanoseconds> prune_due{};   // The same.
     std::chrono::nanoseconds prune_poll{};  // When to look again whether something may be removed.
@@ -78,6 +81,7 @@ class Housekeeping {
   struct Outcome {
     bool pruned = false;  // Or it cannot be done for now.
     bool repacked = false;
+    bool was_thrifty = false;
     bool failed = false;
     bool idle = false;    // The repack found nothing that can be done now.
     bool erases = false;  // Removed objects still wait for their erasure.
@@ -89,6 +93,7 @@ class Housekeeping {
   bool IsPruneDue(Partition& partition) const;
   void Choose(std::vector<std::shared_ptr<Partition>> open, std::chrono::nanoseconds now);
   bool MayPrune(Partition& partition, const Seen& seen) const;
+  static bool MayBeThrifty(Partition& partition, const Seen& seen);
   bool IsRepackDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
   void Start(std::shared_ptr<Partition> partition, bool prunes);
   Status TryPrune(Partition& partition) const;

@@ -389,6 +389,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .unshares = options.unshares,
       .omits_shared = options.omits_shared,
       .everything = options.everything,
+      .is_thrifty = options.is_thrifty,
       .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
       .relatives = options.unshares ? std::vector<std::string>() : options_.list_relatives(),
       .cancelled = cancelled.get_token(),

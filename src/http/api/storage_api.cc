@@ -29,6 +29,7 @@ std::string_view NeedName(objects::RepackNeed need) {
   switch (need) {
     case objects::RepackNeed::kNone:
       return "none";
+    case objects::RepackNeed::kLater:
     case objects::RepackNeed::kWhenIdle:
       return "when_idle";
     case objects::RepackNeed::kSoon:

@@ -29,19 +29,53 @@ std::uint64_t UnindexedMax(std::uint64_t objects) {
   return std::clamp<std::uint64_t>(20'000, objects / 100, objects / 10);
 }
 
-}  // namespace
-
-// An object that is in two packs counts twice here, and once in the index: so this compares packs, not objects.
-bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
-                std::uint64_t objects_min) {
-  std::set<std::string> indexed(index.packs.begin(), index.packs.end());
+struct IndexLag {
   std::uint64_t objects = 0;
   std::uint64_t outside = 0;
+  bool names_lost_pack = false;
+};
+
+// An object that is in two packs counts twice here, and once in the index: so this compares packs, not objects.
+IndexLag MeasureLag(const std::vector<PackFile>& packs, const MultiPackIndex& index) {
+  std::set<std::string> indexed(index.packs.begin(), index.packs.end());
+  IndexLag lag;
   for (const PackFile& pack : packs) {
-    objects += pack.objects;
-    outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
+    lag.objects += pack.objects;
+    lag.outside += indexed.erase(pack.name) > 0 ? 0 : pack.objects;
   }
-  return !indexed.empty() || (objects >= objects_min && outside > UnindexedMax(objects));
+  lag.names_lost_pack = !indexed.empty();
+  return lag;
+}
+
+}  // namespace
+
+bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                std::uint64_t objects_min) {
+  const IndexLag lag = MeasureLag(packs, index);
+  return lag.names_lost_pack ||
+         (lag.objects >= objects_min && lag.outside > UnindexedMax(lag.objects));
+}
+
+// A clone spends about twice as much on an object outside the index as the renewal spends on any object.
+bool DoesIndexPay(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                  std::uint64_t objects_min, std::uint64_t clones) {
+  constexpr std::uint64_t kLagFactorMax = 4;  // Bounds what the first clone must walk.
+  const IndexLag lag = MeasureLag(packs, index);
+  return IsIndexDue(packs, index, objects_min) &&
+         (lag.names_lost_pack || lag.outside > kLagFactorMax * UnindexedMax(lag.objects) ||
+          2 * clones * lag.outside >= lag.objects);
+}
+
+// A join saves look-ups, and bytes: a pack may consist of whole versions, and of the bases that completed it.
+bool IsJoinDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all) {
+  constexpr std::size_t kEnoughPacks = 8;
+  constexpr std::uint64_t kStoreShare = 16;
+  std::uint64_t largest = 0;
+  for (const PackFile& pack : chosen) {
+    largest = std::max(largest, pack.bytes);
+  }
+  return chosen.size() >= kEnoughPacks ||
+         (chosen.size() > 1 && CountBytes(chosen) - largest >= CountBytes(all) / kStoreShare);
 }
 
 std::vector<PackFile> WithoutShared(std::vector<PackFile> packs) {
@@ -82,7 +116,7 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
 }
 
 std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index) {
-  constexpr std::uint64_t kLargeIndexObjects = 100'000;
+  constexpr std::uint64_t kLargeIndexObjects = 10'000;
   constexpr std::size_t kSparedPacksMax = 32;
   if (index.objects >= kLargeIndexObjects && index.packs.size() <= kSparedPacksMax) {
     std::erase_if(packs, [&index](const PackFile& pack) {

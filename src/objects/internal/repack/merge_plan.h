@@ -25,9 +25,16 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
 // by the size of the store. So the few packs of a large index stay until it is renewed anyway.
 std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index);
 
+// Whether joining `chosen` now pays for its syncs, and for writing the same objects again in the next join.
+bool IsJoinDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all);
+
 // Whether `index` names a pack that is not among `packs`, or lacks too much. Fewer than `objects_min` need none.
 bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,
                 std::uint64_t objects_min);
+
+// Whether the index is due, and renewing it now costs less than its lack. `clones` have walked what it lacks.
+bool DoesIndexPay(const std::vector<PackFile>& packs, const MultiPackIndex& index,
+                  std::uint64_t objects_min, std::uint64_t clones);
 
 // The large shared ones among `packs`. None if an index of those alone would lack too many objects.
 std::vector<PackFile> ChooseSharedToIndex(const std::vector<PackFile>& packs);

@@ -37,6 +37,33 @@ TEST(MergePlanTest, ASeriesStays) {
   EXPECT_EQ(Chosen({Kept(400), Kept(10), Kept(100)}), Sizes());
 }
 
+TEST(MergePlanTest, AFewSmallPushesAreNoReasonToJoin) {
+  const PackFile old{.name = "pack", .objects = 50'000, .bytes = 50 << 20};
+  const auto is_due = [&old](std::size_t count, const PackFile& pack) {
+    const std::vector<PackFile> chosen(count, pack);
+    std::vector<PackFile> all = chosen;
+    all.push_back(old);
+    return IsJoinDue(chosen, all);
+  };
+  EXPECT_FALSE(is_due(7, {.name = "pack", .objects = 5, .bytes = 30 << 10}));
+  EXPECT_TRUE(is_due(8, {.name = "pack", .objects = 5, .bytes = 30 << 10}));
+  EXPECT_TRUE(is_due(2, {.name = "pack", .objects = 3, .bytes = 5 << 20}));
+  EXPECT_TRUE(is_due(3, {.name = "pack", .objects = 500, .bytes = 3 << 20}));
+}
+
+TEST(MergePlanTest, AnIndexPaysWhenClonesHaveMissedItOrItLacksTooMuch) {
+  const MultiPackIndex index{.packs = {"old"}, .objects = 80'000};
+  const auto pays = [&index](std::uint64_t outside, std::uint64_t clones) {
+    return DoesIndexPay({{.name = "old", .objects = 80'000}, Kept(outside)}, index, 500, clones);
+  };
+  EXPECT_FALSE(pays(5000, 1000));
+  EXPECT_FALSE(pays(20'000, 2));
+  EXPECT_TRUE(pays(20'000, 3));
+  EXPECT_TRUE(pays(60'000, 0));
+  EXPECT_TRUE(DoesIndexPay({Kept(80'000)}, index, 500, 0));
+  EXPECT_TRUE(DoesIndexPay({Kept(80'000)}, {}, 500, 0));
+}
+
 TEST(MergePlanTest, OnlyTheLargestSharedPacksStay) {
   std::vector<PackFile> packs = {Kept(1), Kept(1)};
   for (std::uint64_t objects = 100; objects < 124; ++objects) {

@@ -244,6 +244,7 @@ TEST_P(PackJoinTest, ALoneSmallPushIsArchivedWithoutAProcessAndNeedsNoRepack) {
     pack += bytes;
     return Ok();
   }));
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kLater);
   EXPECT_EQ(launcher_.launched, 0);
   EXPECT_LT(pack.size(), kFileBytes / 10);
   EXPECT_EQ(git::ParsePackHeader(pack).value().objects, 6U);

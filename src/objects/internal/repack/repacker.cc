@@ -44,14 +44,6 @@ bool AreMostlyFlushed(const std::vector<PackFile>& packs) {
   return flushed >= CountBytes(packs) / 2;
 }
 
-std::vector<PackFile> ChooseJoin(StoreContext& context, const std::vector<PackFile>& all,
-                                 const std::vector<PackFile>& removable) {
-  const MultiPackIndex index = ReadMultiPackIndex(context.files, context.packs());
-  return IsIndexDue(all, index, context.options.indexed_objects_min)
-             ? ChooseMerge(removable)
-             : ChooseMergeBeside(removable, index);
-}
-
 std::vector<PackFile> UnionOfPacks(std::vector<PackFile> packs, const std::vector<PackFile>& more) {
   for (const PackFile& pack : more) {
     if (std::ranges::find(packs, pack.name, &PackFile::name) == packs.end()) {
@@ -91,16 +83,41 @@ void Tell(const RepackRequest& request, const std::string& line) {
 }  // namespace
 
 Result<RepackNeed> Repacker::Need() {
+  // So many new objects may have left the commit-graph far behind.
+  constexpr std::uint64_t kUnreviewedObjectsMax = 2000;
   const std::vector<PackFile> packs = QUORATE_TRY(List());
-  const std::vector<PackFile> to_join = ChooseJoin(context_, packs, packs);
+  const std::vector<PackFile> to_join = ChooseJoin(packs, packs, /*is_thrifty=*/true);
   if (to_join.size() >= kManyPacks || AwaitsErasure() || HasLastNameOfSpared(packs) ||
       QUORATE_TRY(HasLooseObjects())) {
     return RepackNeed::kSoon;
   }
-  const bool gains =
-      to_join.size() > 1 || IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
-                                       context_.options.indexed_objects_min);
-  return gains || graph_.IsIncomplete() ? RepackNeed::kWhenIdle : RepackNeed::kNone;
+  if (IsJoinDue(to_join, packs) || graph_.IsIncomplete() ||
+      RenewsIndex(packs, /*is_thrifty=*/true)) {
+    return RepackNeed::kWhenIdle;
+  }
+  if (to_join.size() <= 1 && !RenewsIndex(packs, /*is_thrifty=*/false)) {
+    return RepackNeed::kNone;
+  }
+  const MultiPackIndex index = ReadMultiPackIndex(context_.files, context_.packs());
+  return TotalObjects(packs) >
+                 std::max<std::uint64_t>(reviewed_objects_, index.objects) + kUnreviewedObjectsMax
+             ? RepackNeed::kWhenIdle
+             : RepackNeed::kLater;
+}
+
+bool Repacker::RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const {
+  const MultiPackIndex index = ReadMultiPackIndex(context_.files, context_.packs());
+  const std::uint64_t objects_min = context_.options.indexed_objects_min;
+  return is_thrifty ? DoesIndexPay(packs, index, objects_min, clones_)
+                    : IsIndexDue(packs, index, objects_min);
+}
+
+std::vector<PackFile> Repacker::ChooseJoin(const std::vector<PackFile>& all,
+                                           const std::vector<PackFile>& removable,
+                                           bool is_thrifty) const {
+  return RenewsIndex(all, is_thrifty)
+             ? ChooseMerge(removable)
+             : ChooseMergeBeside(removable, ReadMultiPackIndex(context_.files, context_.packs()));
 }
 
 bool Repacker::AwaitsErasure() {
@@ -191,7 +208,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   const bool without_dropped = !with_dropped.empty();
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
-    packs = without_dropped ? with_dropped : ChooseJoin(context_, all, packs);
+    packs = without_dropped ? with_dropped : ChooseJoin(all, packs, request.is_thrifty);
     // The erasure waits for the log. A join that failed for space would put off the next run.
     if (!without_dropped && CountBytes(packs) > request.bytes_max && AwaitsErasure()) {
       packs.clear();
@@ -227,6 +244,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   QUORATE_TRY(ForgetDropped(newest_drop, request));
   QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
   QUORATE_TRY(graph_.CompleteFilters(request));
+  reviewed_objects_ = TotalObjects(QUORATE_TRY(List()));
   return report;
 }
 
@@ -512,8 +530,7 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
     // A start may drop packs from small pushes. Those that came since the flush stay outside.
     return gone.contains(pack.name) || NewestEntryOf(pack.name).has_value();
   });
-  const bool is_due = IsIndexDue(packs, ReadMultiPackIndex(context_.files, context_.packs()),
-                                 context_.options.indexed_objects_min);
+  const bool is_due = RenewsIndex(packs, request.is_thrifty);
   const bool incomplete = !request.tips.empty() && QUORATE_TRY(context_.indexes.AreIncomplete());
   if (packs.empty() || (!is_due && !incomplete)) {
     return Ok();
@@ -521,6 +538,7 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   Tell(request, "indexing " + std::to_string(TotalObjects(packs)) + " objects");
   // The index is durable below, and so are the names of its packs.
   QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  clones_ = 0;
   return context_.indexes.Renew([&] { return RenewIndexes(packs, request); });
 }
 
@@ -597,7 +615,7 @@ Result<StoreFigures> Repacker::Measure() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   figures.packs = packs.size();
   figures.objects = TotalObjects(packs);
-  const std::size_t to_join = ChooseJoin(context_, packs, packs).size();
+  const std::size_t to_join = ChooseJoin(packs, packs, /*is_thrifty=*/false).size();
   figures.joinable = to_join > 1 ? to_join : 0;
   figures.indexed = ReadMultiPackIndex(context_.files, context_.packs()).objects;
   figures.loose_objects =

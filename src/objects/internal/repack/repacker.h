@@ -9,6 +9,7 @@
 // Run() is for one thread at a time and blocks, for minutes with a large store.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -38,6 +39,9 @@ class Repacker {
   Result<RepackNeed> Need();
   Result<RepackReport> Run(const RepackRequest& request);
 
+  // Any thread. A large fetch walks the objects that the multi-pack index lacks.
+  void NoteClone() { ++clones_; }
+
   // Of a run that was killed.
   Status RemoveLeftovers();
 
@@ -60,6 +64,9 @@ class Repacker {
 
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
+  bool RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const;
+  std::vector<PackFile> ChooseJoin(const std::vector<PackFile>& all,
+                                   const std::vector<PackFile>& removable, bool is_thrifty) const;
   bool AwaitsErasure();
   bool HasLastNameOfSpared(const std::vector<PackFile>& packs);
   Result<bool> HasLooseObjects();
@@ -99,7 +106,9 @@ class Repacker {
 
   StoreContext& context_;
   GraphWriter graph_{context_};
-  Mutex mutex_;                                                      // Guards what follows.
+  std::atomic<std::uint64_t> clones_ = 0;            // Since the index was renewed.
+  std::atomic<std::uint64_t> reviewed_objects_ = 0;  // In all packs, after the last run.
+  Mutex mutex_;                                      // Guards what follows.
   std::map<std::string, Lsn> installed_ QUORATE_GUARDED_BY(mutex_);  // Packs that the log may name.
   std::set<std::string> retired_ QUORATE_GUARDED_BY(mutex_);  // Packs that wait for their removal.
   bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) =

@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.3.0 LANGUAGES CXX C DESCRIPTION "Transactional, replicated Git storage server")
+project(quorate VERSION 0.4.0 LANGUAGES CXX C DESCRIPTION "Transactional, replicated Git storage server")
 
 set(CMAKE_CXX_EXTENSIONS OFF)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)

@@ -48,6 +48,8 @@ class Content:
         self.after_base = self._prepare("topic", commits=20, lfs=True)
         self.large = self._prepare("large", commits=5, size=1000, lfs=True)
         self.small = self._prepare("small", commits=1)
+        # Each travels in its log entry. Together they outweigh half of the first pack, so housekeeping joins that too.
+        self.ballast = [self._prepare(f"ballast{number}", commits=6) for number in range(20)]
         self.after_fault = self._prepare("main", commits=1)
         self.archived = [self.first, self.second, self.after_base]
         self.stored = [*self.archived, self.large, self.small]

@@ -1,5 +1,6 @@
 """The steps that destroy data. After a fault the product may refuse each of them; the judge looks only at what is left."""
 
+import contextlib
 import functools
 import random
 import time
@@ -10,6 +11,9 @@ from content import Content, Push, lfs_id
 from processes import Cluster, Node
 from programs import GRACE, PATIENCE, eventually, promise, refusal_of, require
 from subject import Subject
+
+JOINT_INDEX = "pack-" + "[0-9a-f]" * 40 + ".idx"
+JOIN_SECONDS = 12  # A join waits for the flush of the pushes, and for five seconds without one.
 
 
 def expire(cluster: Cluster) -> bytes:
@@ -63,7 +67,9 @@ class Steps:
         client.read_all(self.cluster.victim or self.cluster.witness, subject.name, subject.pushes)
 
     def push(self, subject: Subject) -> None:
-        push = self.content.after_fault
+        self._send(subject, self.content.after_fault)
+
+    def _send(self, subject: Subject, push: Push) -> None:
         if refusal_of(lambda: client.send(self._leader(subject), subject.name, push)):
             refusal = refusal_of(eventually, lambda: client.send(self._intact_voter(subject), subject.name, push))
             promise(not refusal, f"the intact majority takes no push: {refusal}")
@@ -84,6 +90,32 @@ class Steps:
 
     def write_base(self, subject: Subject) -> None:
         self._leader(subject).post(f"repositories/{subject.name}/archive")
+
+    def join(self, subjects: list[Subject]) -> None:
+        """Has housekeeping join the victim's packs, which the server does without Git. That also removes the old ones."""
+        node = self.cluster.victim or self.cluster.witness
+
+        def is_joined(subject: Subject) -> bool:
+            indexes = (node.data / "partitions" / str(subject.partition) / "objects/pack").glob(JOINT_INDEX)
+            with contextlib.suppress(OSError):
+                return any(bytes.fromhex(self.content.ballast[-1].new) in index.read_bytes() for index in indexes)
+            return False
+
+        def require_joined() -> None:
+            waiting[:] = [subject for subject in waiting if not is_joined(subject)]
+            require(not waiting, "the packs are not joined")
+
+        # The others leave the damage to the later steps.
+        waiting = [
+            subject
+            for subject in subjects
+            if self.insist or ("/objects/" in subject.case and random.Random(f"{self.seed} join {subject.case}").random() < 1 / 2)
+        ]
+        for subject in waiting:
+            with subject.failing_as("in the step join"):
+                for push in self.content.ballast:
+                    self._send(subject, push)
+        self._attempt(waiting, "join", require_joined, JOIN_SECONDS)
 
     def expire(self, subjects: list[Subject]) -> None:
         def action() -> None:

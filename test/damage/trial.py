@@ -108,6 +108,7 @@ class Trial:
 
     def _destroy(self) -> None:
         """Scrubbing is off, so that each step must notice the damage by itself."""
+        self.steps.join(self.subjects)
         moves_first = self.seed % 2 == 0
         if moves_first:
             self.steps.move(self.subjects)

@@ -65,7 +65,7 @@ Status PackWithGit(StoreContext& context, const std::vector<git::ObjectId>& tips
   for (const git::ObjectId& id : known) {
     input += id.ToHex() + "\n";
   }
-  const Status written = step->Write(input);  // If Git does not read, its end says why.
+  Status written = step->Write(input);  // If Git does not read, its end says why.
   QUORATE_TRY(step->Finish(sink));
   return written;
 }

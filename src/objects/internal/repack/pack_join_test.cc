@@ -36,7 +36,8 @@ class PackJoinTest : public ObjectStoreFixture {
     std::ranges::generate(text_, [this] { return static_cast<char>(prng_.Next()); });
     Open();
   }
-  ~PackJoinTest() override {
+  // The store uses the launcher.
+  void TearDown() override {
     receiver_.reset();
     store_.reset();
   }

@@ -163,6 +163,7 @@ quorate_module(git
     pack/commit_graph_test.cc
     pack/delta_test.cc
     pack/pack_end_test.cc
+    pack/pack_indexing_test.cc
     pack/pack_reader_test.cc
     pack/pack_stream_check_test.cc
     pack/path_filter_test.cc

@@ -171,6 +171,30 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   EXPECT_FALSE(repository->objects().Contains(left_.blob).value());
 }
 
+TEST_F(PruneTest, ARepackThatGainsLittleWaitsForTheSweep) {
+  ASSERT_TRUE(world_.Open());
+  {
+    const std::shared_ptr<Repository> repository = world_.Create("a").value();
+    std::string numbers;
+    for (int i = 0; i < 20'000; ++i) {
+      numbers += std::to_string(i);
+    }
+    for (const std::string& text : {numbers, std::string("a"), std::string("b")}) {
+      const git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, text);
+      Pack pack = Receive(*repository, push).value();
+      ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, push.commit, std::move(pack))),
+                kCommitted);
+      ASSERT_TRUE(World::Read(*repository, "k") && repository->objects().Flush());
+    }
+    EXPECT_FALSE(WaitForLog("packs joined"));
+  }
+  world_.Close();
+  world_.clock.ahead = std::chrono::hours(2);
+  ASSERT_TRUE(world_.Open());
+
+  EXPECT_TRUE(WaitForLog("packs joined"));
+}
+
 TEST_F(PruneTest, IsDueOnceForEachChangeThatBecomesOld) {
   const std::shared_ptr<Repository> repository = OpenAndCreate();
   const git::SmallPush first = Abandon(*repository, 0);

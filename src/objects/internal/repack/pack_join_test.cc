@@ -252,6 +252,27 @@ TEST_P(PackJoinTest, ALoneSmallPushIsArchivedWithoutAProcessAndNeedsNoRepack) {
   EXPECT_EQ(Refusal(pack), "none");
 }
 
+TEST_P(PackJoinTest, ClonesDecideWhenTheIndexIsRenewed) {
+  options_.indexed_objects_min = 1;
+  Open();
+  Install(Large(1000, 200));
+  ASSERT_TRUE(Join());
+  const std::uint64_t indexed = store_->Measure().value().indexed;
+  Install(Large(200, 300));
+  const auto indexed_after_run = [this] {
+    EXPECT_TRUE(store_->Repack({.durable = newest_, .is_thrifty = true}));
+    return store_->Measure().value().indexed;
+  };
+
+  EXPECT_EQ(indexed_after_run(), indexed);
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kLater);
+  for (int i = 0; i < 4; ++i) {
+    static_cast<void>(store_->NewFetchSource()->FindIndex());
+  }
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kWhenIdle);
+  EXPECT_GT(indexed_after_run(), indexed);
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, PackJoinTest, kBothFormats, NameOfFormat);
 
 }  // namespace

@@ -175,6 +175,8 @@ quorate_module(objects
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
     internal/repack/repacker_dropped.cc
+    internal/repack/repacker_indexes.cc
+    internal/repack/repacker_join.cc
     internal/store_context.cc
     index_copy.cc
     inventory.cc

@@ -48,7 +48,7 @@ struct RepackRequest {
   // Ends the work early: Repack() fails with kCancelled, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step, without its end.
-  std::function<void(std::string_view line)> on_step{};
+  std::function<void(std::string_view line)> on_step = [](std::string_view) {};
 };
 
 struct RepackReport {

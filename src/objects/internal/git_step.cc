@@ -71,4 +71,12 @@ Result<std::string> GitStep::Run(env::ChildLauncher& children, const GitPlace& p
   return output;
 }
 
+std::string JoinLines(const std::vector<std::string>& lines) {
+  std::string joined;
+  for (const std::string& line : lines) {
+    joined += line + "\n";
+  }
+  return joined;
+}
+
 }  // namespace quorate::objects::internal

@@ -49,4 +49,7 @@ class GitStep {
   const std::stop_callback<std::function<void()>> kill_;
 };
 
+// As the input of a step.
+std::string JoinLines(const std::vector<std::string>& lines);
+
 }  // namespace quorate::objects::internal

@@ -83,9 +83,7 @@ Status GraphWriter::CompleteFilters(const RepackRequest& request) {
   std::uint64_t missing = CountMissingFilters();
   // Git computes filters only for the file that it writes, so each slice replaces the whole chain.
   for (bool advances = !request.tips.empty(); advances && missing > 0 && computes_filters_;) {
-    if (request.on_step) {
-      request.on_step("finding the changed paths of " + std::to_string(missing) + " commits");
-    }
+    request.on_step("finding the changed paths of " + std::to_string(missing) + " commits");
     const auto before = std::pair(missing, filters_per_slice_);
     QUORATE_TRY(WriteSlice(request, /*replaces=*/true));
     missing = CountMissingFilters();

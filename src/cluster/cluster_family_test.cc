@@ -62,6 +62,20 @@ class ClusterFamilyTest : public ClusterTest {
       });
     });
   }
+  // Until the former replicas of the family and of the catalog are gone.
+  void RejoinLast() {
+    nodes_[2]->Close();
+    ASSERT_TRUE(nodes_[2]->Rejoin({AddressOf(1)}));
+    Start(2);
+    ASSERT_TRUE(
+        Eventually([&] { return nodes_[2]->logger.Count("damaged replica deleted") == 4; }));
+  }
+  // Returns a further name of the file, which no replica removes.
+  std::string NameAgain(const std::filesystem::path& path) const {
+    const std::string name = nodes_[2]->options.data_directory + "/" + path.stem().string();
+    std::filesystem::create_hard_link(path, name);
+    return name;
+  }
   static std::uintmax_t CountNames(const std::filesystem::path& path) {
     std::error_code gone;
     return std::filesystem::hard_link_count(path, gone);
@@ -124,6 +138,37 @@ TEST_F(ClusterFamilyTest, ACopyFindsARelativeBeyondManyThatAreElsewhere) {
   const std::string data = reader.options.data_directory;
   ASSERT_TRUE(Eventually([&] { return ListPacks(data).size() == 2; }));
   EXPECT_EQ(CountNames(ListPacks(data).front()), 2U);
+}
+
+TEST_F(ClusterFamilyTest, ANodeThatRejoinsKeepsItsIntactFiles) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  Upload("a");
+  ASSERT_TRUE(Eventually([&] { return CountNames(PathOfFile(2, "a")) == 1; }));
+  const std::string lfs_file = NameAgain(PathOfFile(2, "a"));
+  const std::string pack = NameAgain(ListPacks(nodes_[2]->options.data_directory).at(0));
+
+  ASSERT_NO_FATAL_FAILURE(RejoinLast());
+
+  EXPECT_EQ(CountNames(lfs_file), 2U);
+  EXPECT_EQ(CountNames(pack), 4U);
+}
+
+TEST_F(ClusterFamilyTest, ANodeThatRejoinsReplacesItsDamagedFiles) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  Upload("a");
+  ASSERT_TRUE(Eventually([&] { return CountNames(PathOfFile(2, "a")) == 1; }));
+  const std::string lfs_file = NameAgain(PathOfFile(2, "a"));
+  const std::string pack = NameAgain(ListPacks(nodes_[2]->options.data_directory).at(0));
+  nodes_[2]->Close();
+  Rot(lfs_file);
+  Rot(pack);
+
+  ASSERT_NO_FATAL_FAILURE(RejoinLast());
+
+  EXPECT_EQ(CountNames(lfs_file), 1U);
+  EXPECT_EQ(CountNames(pack), 1U);
+  EXPECT_EQ(CountNames(PathOfFile(2, "a")), 1U);
+  EXPECT_EQ(CountNames(ListPacks(nodes_[2]->options.data_directory).at(0)), 3U);
 }
 
 TEST_F(ClusterFamilyTest, UnsharingReachesEveryReplicaAndNamesThoseThatItMisses) {

@@ -28,7 +28,8 @@ struct CopyRequest {
   NodeId from;         // Its replica is open and has every entry that was dropped.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::shared_ptr<Partition> old{};  // The replica that it replaces, if that is open and sound.
-  // The folders of related repositories on this node, the closest first. The copy shares their files.
+  // The folders of related repositories on this node, the closest first, and of former replicas. The copy shares their
+  // intact files.
   std::vector<std::string> relatives{};
   bool complete = false;  // internal::OpenCheckpointRequest
   std::function<bool()> cancelled{};

@@ -162,14 +162,23 @@ bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
   return true;
 }
 
-std::vector<std::string> ReplicaProvisioner::ListFoldersOfFamily(PartitionId partition) const {
+// A former replica that was set aside stays until this copy serves, and the disk may have no space for both.
+std::vector<std::string> ReplicaProvisioner::ListFoldersToLink(PartitionId partition) const {
   // A fork that still waits for its own copy has no packs.
   const auto has_packs = [this](const std::string& folder) {
     const auto packs = deps_.env.files.List(folder + "/objects/pack");
     return packs && !packs->empty();
   };
-  return FindFamilyFolders(partition, deps_.catalog, deps_.records, deps_.data,
-                           {.count = kRelativesUsedMax, .is_useful = has_packs});
+  std::vector<std::string> folders =
+      FindFamilyFolders(partition, deps_.catalog, deps_.records, deps_.data,
+                        {.count = kRelativesUsedMax, .is_useful = has_packs});
+  const PartitionId in_use = deps_.records.StoredAs(partition);
+  for (PartitionId former = partition; former < in_use; former = LocalRecords::NextNumber(former)) {
+    if (std::string folder = deps_.data.partition(former); deps_.env.files.Exists(folder)) {
+      folders.push_back(std::move(folder));
+    }
+  }
+  return folders;
 }
 
 void ReplicaProvisioner::HoldIfVoteRequest(const raft::Message& message) {
@@ -444,7 +453,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
        .from = from,
        .format = record->format,
        .old = std::move(open),
-       .relatives = ListFoldersOfFamily(partition),
+       .relatives = ListFoldersToLink(partition),
        .complete = old == Old::kLost,
        .cancelled = [this, partition,
                      from] { return stopping_ || HasBetterSource(partition, from); },

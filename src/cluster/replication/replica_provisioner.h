@@ -106,7 +106,7 @@ class ReplicaProvisioner {
   bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
   bool TakeTurnOfFamily(PartitionId partition, NodeId from);
-  std::vector<std::string> ListFoldersOfFamily(PartitionId partition) const;
+  std::vector<std::string> ListFoldersToLink(PartitionId partition) const;
   bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
   Status CheckSpace(PartitionId partition);

@@ -17,6 +17,7 @@ class Company:
         self.rights = {}  # For each token, the statuses of a fetch from team/tool and of a push to it.
         self.settings = {}  # Answers of the API, by path.
         self.secrets = []  # Purged bytes, which no node may have.
+        self.pushed_meanwhile = []  # The bytes of each push in the background of this runbook.
 
     def __getitem__(self, name):
         return self.repositories[name]
@@ -141,6 +142,7 @@ class Company:
                     continue
                 size, lfs_size = (repository.random.choice([usual] * 5 + [1000, sizes.INLINE_BYTES + 1]) for usual in (200, 0))
                 repository.push(node, size, lfs_size)
+                self.pushed_meanwhile.append(size + lfs_size)
             if enough.wait(pause):
                 return
             pause *= 1.15  # A slow machine must not get more data.

@@ -6,7 +6,7 @@ import sizes
 from expectations import need
 from nodes import wait_for
 
-PUSHED_BYTES = sizes.INHERITED_BYTES * 3 // 4  # By the clients meanwhile. One fork that stops sharing adds more.
+SLACK_BYTES = sizes.INHERITED_BYTES // 2  # Commits, indexes and the runbook's own pushes. One fork that stops sharing adds more.
 IDLE_BYTES_PER_SECOND = 100_000  # Heartbeats, the status, and the listings of the bucket.
 OVERHEAD = 1.3
 
@@ -39,10 +39,10 @@ def object_bytes(cluster):
     return max(sum(size for path, size in node.files().items() if "/partitions/" in path) for node in cluster.nodes)
 
 
-def check_costs(cluster, budget, data, moved, seconds):
+def check_costs(cluster, budget, data, moved, seconds, pushed):
     for kind, count in moved.items():
-        limit = OVERHEAD * getattr(budget, kind) * data + 2 * PUSHED_BYTES + seconds * IDLE_BYTES_PER_SECOND
+        limit = OVERHEAD * getattr(budget, kind) * data + 2 * (pushed + SLACK_BYTES) + seconds * IDLE_BYTES_PER_SECOND
         need(count <= limit, f"{count} bytes have moved {kind.replace('_', ' ')}, and {limit:.0f} are allowed")
-    limit = data + PUSHED_BYTES + OVERHEAD * budget.unshared * sizes.INHERITED_BYTES
+    limit = data + pushed + SLACK_BYTES + OVERHEAD * budget.unshared * sizes.INHERITED_BYTES
     # A replaced replica, and the packs before a repack, go a little later.
     wait_for(f"the objects of each node to take at most {limit:.0f} bytes instead of {object_bytes(cluster)}", lambda: object_bytes(cluster) <= limit)

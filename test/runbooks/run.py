@@ -70,18 +70,20 @@ def take_step(company, step, options):
         data = object_bytes(cluster)
         cluster.disks.fit(budget.added * data)
     began, before = time.monotonic(), cluster.bytes_moved()
+    company.pushed_meanwhile.clear()
     step(company)
     cluster.await_health()
     seconds, moved = time.monotonic() - began, {kind: count - before[kind] for kind, count in cluster.bytes_moved().items()}
+    pushed = sum(company.pushed_meanwhile)
     disks = [sum(node.files().values()) for node in cluster.nodes]
     compare(company)
     wait_for("sleeping repositories", lambda: all(node.open_repositories() < len(company.repositories) for node in cluster.nodes))
     print(f"{seconds:8.0f}", *(f"{count / 2**20:13.1f}" for count in moved.values()), *(f"{count / 2**20:7.1f}" for count in disks))
     if budget:
-        check_costs(cluster, budget, data, moved, seconds)
+        check_costs(cluster, budget, data, moved, seconds, pushed)
     if options.figures:
         with options.figures.open("a") as file:
-            print(json.dumps({"seed": options.seed, "runbook": step.__name__, "seconds": seconds, "disks": disks} | moved), file=file)
+            print(json.dumps({"seed": options.seed, "runbook": step.__name__, "seconds": seconds, "disks": disks, "pushed": pushed} | moved), file=file)
 
 
 def follow_runbooks(cluster, options):

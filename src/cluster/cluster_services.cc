@@ -387,6 +387,7 @@ void ClusterServices::AddTasks() {
         local_.repositories.ClosedSince(measured_closings_, Closings::kAll);
     survey_.NoteChanged(sizes_.Poll(base_.registry.List(), closed));
     survey_.NoteChanged(closed);
+    capacity_.SetReusable(sizes_.MeasureLargestFormer());
   });
   maintaining_.Add("follow_nodes", round, [this] { departures_.Poll(); });
   maintaining_.Add("catch_up", round, [this] { return catch_up_.Poll(); });

@@ -36,4 +36,20 @@ Result<ReplicaSize> MeasureReplica(env::FileSystem& files, const std::string& ob
   return size;
 }
 
+ReplicaSize MeasureFolder(env::FileSystem& files, const std::string& path) {
+  const Result<std::vector<std::string>> names = files.List(path);
+  if (!names) {
+    const Result<std::uint64_t> size = files.FileSize(path);
+    const std::uint64_t bytes = size ? *size : 0;
+    return {.bytes = bytes, .shared = env::HasOtherNames(path) ? bytes : 0};
+  }
+  ReplicaSize sum;
+  for (const std::string& name : *names) {
+    const ReplicaSize size = MeasureFolder(files, path + "/" + name);
+    sum.bytes += size.bytes;
+    sum.shared += size.shared;
+  }
+  return sum;
+}
+
 }  // namespace quorate::cluster

@@ -21,4 +21,7 @@ struct ReplicaSize {
 Result<ReplicaSize> MeasureReplica(env::FileSystem& files, const std::string& objects,
                                    const txn::Snapshot& state, bool may_share);
 
+// All files at or below `path`, without `has_packs`. Those that go meanwhile count as empty. Blocks.
+ReplicaSize MeasureFolder(env::FileSystem& files, const std::string& path);
+
 }  // namespace quorate::cluster

@@ -71,7 +71,7 @@ NodeSpace NodeCapacity::Here() const {
   NodeSpace space{.held = deps_.records.SumOfSizes()};
   const std::uint64_t spare = deps_.guard.LastSpare();
   if (spare < env::FreeSpace::kNoLimit / 2) {
-    space.spare = spare;
+    space.spare = spare == 0 ? 0 : spare + reusable_;
   }
   return space;
 }

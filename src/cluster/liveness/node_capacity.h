@@ -4,6 +4,7 @@
 // Safe from any thread. The space on this node's disks is that of DiskGuard's last sample, so only Refresh() blocks.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -62,6 +63,8 @@ class NodeCapacity {
   void AskOthers() { static_cast<void>(SendQuestions()); }
   // The same, and waits for the answers.
   void Refresh();
+  // A copy may link so many bytes of a former replica, so they count as space. Each copy checks what it really needs.
+  void SetReusable(std::uint64_t bytes) { reusable_ = bytes; }
   // Answers the call kFreeSpace.
   std::string Answer() const { return EncodeFields(Here()); }
 
@@ -81,6 +84,7 @@ class NodeCapacity {
   NodeSpace Here() const;
 
   const Deps deps_;
+  std::atomic<std::uint64_t> reusable_ = 0;
   const std::shared_ptr<Heard> heard_ = std::make_shared<Heard>();  // Shared with late answers.
 };
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 
+#include "cluster/common/may_have_replica.h"
 #include "cluster/disk/replica_size.h"
 
 namespace quorate::cluster {
@@ -31,6 +32,23 @@ std::vector<PartitionId> ReplicaSizes::Poll(std::vector<std::shared_ptr<Partitio
     MeasureWithRelatives(partition);
   }
   return std::exchange(changed_, {});
+}
+
+std::uint64_t ReplicaSizes::MeasureLargestFormer() {
+  const std::map<PartitionId, std::uint64_t> known = std::exchange(former_, {});
+  std::uint64_t largest = 0;
+  for (const PartitionId number : deps_.records.SetAside()) {
+    const std::uint64_t bytes = known.contains(number)
+                                    ? known.at(number)
+                                    : MeasureFolder(deps_.env.files, deps_.folder_of(number)).bytes;
+    former_.emplace(number, bytes);
+    const PartitionId in_use = deps_.records.StoredAs(LocalRecords::PartitionOf(number));
+    if (bytes >= std::max(kLarge, largest) && number < in_use &&
+        !MayHaveReplica(*deps_.stores.logs, in_use)) {
+      largest = bytes;
+    }
+  }
+  return largest;
 }
 
 void ReplicaSizes::MeasureOpen(std::vector<std::shared_ptr<Partition>> open) {

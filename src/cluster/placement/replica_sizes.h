@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -42,6 +43,9 @@ class ReplicaSizes {
   std::vector<PartitionId> Poll(std::vector<std::shared_ptr<Partition>> open,
                                 const std::vector<PartitionId>& closed);
 
+  // On the same thread. The size of the largest replica that was set aside, and that no copy has succeeded yet.
+  std::uint64_t MeasureLargestFormer();
+
  private:
   struct Seen {
     Lsn applied;
@@ -62,6 +66,7 @@ class ReplicaSizes {
   PartitionId reviewed_{};            // The last one so far.
   std::chrono::nanoseconds reviews_at_{0};
   bool is_first_review_ = true;
+  std::map<PartitionId, std::uint64_t> former_;  // Bytes, by the number of data that was set aside.
 };
 
 }  // namespace quorate::cluster

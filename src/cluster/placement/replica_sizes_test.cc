@@ -2,7 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <cstddef>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
@@ -11,23 +14,57 @@
 namespace quorate::cluster {
 namespace {
 
-TEST(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
-  const env::TemporaryFolder folder;
-  World world(folder.path(), LogMode::kRaft);
-  const NodeEnv env = world.env();
-  NodeStores stores;
-  stores.store = std::make_unique<kv::MemoryStore>();
-  stores.logs = std::make_unique<log::LogStore>(*stores.store, env.storage.NewStrand(),
-                                                log::LogStoreOptions{}, env.logger, env.metrics);
-  ASSERT_TRUE(stores.logs->Join(PartitionId{5}, {.replica = ReplicaId{7}}));
-  LocalRecords records(*stores.store);
-  ASSERT_TRUE(records.Load());
-  ASSERT_TRUE(records.SaveSize(PartitionId{5}, 1ULL << 30));
-  ASSERT_TRUE(records.SaveSize(PartitionId{6}, 1ULL << 30));
-  const auto strand = env.storage.NewStrand();
-  const Catalog catalog(*strand, {});
-  ReplicaSizes({env, stores, records, catalog, nullptr}).Poll({}, {});
-  EXPECT_EQ(records.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 1ULL << 30}}));
+class ReplicaSizesTest : public testing::Test {
+ protected:
+  static NodeStores MakeStores(const NodeEnv& env) {
+    NodeStores stores;
+    stores.store = std::make_unique<kv::MemoryStore>();
+    stores.logs = std::make_unique<log::LogStore>(*stores.store, env.storage.NewStrand(),
+                                                  log::LogStoreOptions{}, env.logger, env.metrics);
+    return stores;
+  }
+  void SetUp() override { ASSERT_TRUE(records_.Load()); }
+  std::string FolderOf(PartitionId number) const {
+    return folder_.path() + "/" + std::to_string(number.value);
+  }
+  void SetAside(PartitionId number, std::size_t pack_bytes, std::size_t lfs_bytes) {
+    for (const auto& [name, bytes] : {std::pair("/objects", pack_bytes), {"/lfs", lfs_bytes}}) {
+      ASSERT_TRUE(env_.files.CreateDirectories(FolderOf(number) + name));
+      ASSERT_TRUE(env_.files.WriteFile(FolderOf(number) + name + "/file", std::string(bytes, 'x')));
+    }
+    ASSERT_TRUE(records_.SaveRejoined({}, {{number, LocalRecords::NextNumber(number)}}));
+  }
+
+  const env::TemporaryFolder folder_;
+  World world_{folder_.path(), LogMode::kRaft};
+  const NodeEnv env_ = world_.env();
+  const NodeStores stores_ = MakeStores(env_);
+  LocalRecords records_{*stores_.store};
+  const std::unique_ptr<env::Strand> strand_ = env_.storage.NewStrand();
+  const Catalog catalog_{*strand_, {}};
+  ReplicaSizes sizes_{
+      {env_, stores_, records_, catalog_, [this](PartitionId number) { return FolderOf(number); }}};
+};
+
+TEST_F(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
+  ASSERT_TRUE(stores_.logs->Join(PartitionId{5}, {.replica = ReplicaId{7}}));
+  ASSERT_TRUE(records_.SaveSize(PartitionId{5}, 1ULL << 30));
+  ASSERT_TRUE(records_.SaveSize(PartitionId{6}, 1ULL << 30));
+  sizes_.Poll({}, {});
+  EXPECT_EQ(records_.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 1ULL << 30}}));
+}
+
+TEST_F(ReplicaSizesTest, AFormerReplicaCountsUntilItsCopyIsThere) {
+  EXPECT_EQ(sizes_.MeasureLargestFormer(), 0U);
+  ASSERT_NO_FATAL_FAILURE(SetAside(PartitionId{5}, 1 << 20, 2 << 20));
+  ASSERT_NO_FATAL_FAILURE(SetAside(PartitionId{6}, 2 << 20, 0));
+  EXPECT_EQ(sizes_.MeasureLargestFormer(), 3U << 20);
+
+  ASSERT_TRUE(stores_.logs->Join(records_.StoredAs(PartitionId{5}), {.replica = ReplicaId{7}}));
+  EXPECT_EQ(sizes_.MeasureLargestFormer(), 2U << 20);
+
+  ASSERT_TRUE(records_.DropSetAside(PartitionId{6}));
+  EXPECT_EQ(sizes_.MeasureLargestFormer(), 0U);
 }
 
 }  // namespace

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "cluster/common/replica_ids.h"
+#include "cluster/disk/replica_size.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
-#include "env/posix/hard_link.h"
 #include "proto/cluster.pb.h"
 #include "txn/usage.h"
 
@@ -51,20 +51,6 @@ std::optional<std::pair<ReplicaId, proto::ReplicaMeasure>> MeasureLeaderOf(
     }
   }
   return std::nullopt;
-}
-
-// Of the files at or below `path` that have no other name. Those that go meanwhile count as empty.
-std::uint64_t SumUnsharedBytes(env::FileSystem& files, const std::string& path) {
-  const Result<std::vector<std::string>> names = files.List(path);
-  if (!names) {
-    const Result<std::uint64_t> size = files.FileSize(path);
-    return size && !env::HasOtherNames(path) ? *size : 0;
-  }
-  std::uint64_t bytes = 0;
-  for (const std::string& name : *names) {
-    bytes += SumUnsharedBytes(files, path + "/" + name);
-  }
-  return bytes;
 }
 
 }  // namespace
@@ -140,7 +126,11 @@ void ReplicaShrinker::Consider(Partition& partition, Resting& resting) {
 
 Status CheckCopyFreesSpace(env::FileSystem& files, const std::string& replica,
                            const std::string& copy) {
-  if (SumUnsharedBytes(files, copy) >= SumUnsharedBytes(files, replica)) {
+  const auto unshared = [&files](const std::string& folder) {
+    const ReplicaSize size = MeasureFolder(files, folder);
+    return size.bytes - size.shared;
+  };
+  if (unshared(copy) >= unshared(replica)) {
     return Error(Code::kResourceExhausted, "the disk is almost full, and the copy frees no space");
   }
   return Ok();

@@ -227,14 +227,19 @@ Status LfsStore::Copy(const NamedPack& file, const ReadLfsPiece& read) {
 
 Status LfsStore::Link(const LfsStore& other, const Sha256Digest& id) {
   const Hold hold = HoldOne(id);
-  const NamedPack file{.digest = id, .entry = {}, .kind = PackKind::kLfsFile};
-  KeepFor(file);
+  KeepFor({.digest = id, .entry = {}, .kind = PackKind::kLfsFile});
   const std::string path = PathOf(id);
   QUORATE_TRY(files_.CreateDirectories(FolderOfPath(path)));
-  if (files_.Exists(path) || env::MakeHardLink(other.PathOf(id), path)) {
+  return files_.Exists(path) ? Ok() : env::MakeHardLink(other.PathOf(id), path);
+}
+
+Status LfsStore::LinkOrCopy(const LfsStore& other, const Sha256Digest& id) {
+  const Hold hold = HoldOne(id);
+  if (Link(other, id)) {
     return Ok();
   }
-  return Copy(file, [&](std::uint64_t offset) { return other.Read(id, offset, kLfsPieceBytes); });
+  return Copy({.digest = id, .entry = {}, .kind = PackKind::kLfsFile},
+              [&](std::uint64_t offset) { return other.Read(id, offset, kLfsPieceBytes); });
 }
 
 Status LfsStore::Install(Lsn lsn, const PackRecord& record) {

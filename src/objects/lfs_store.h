@@ -108,8 +108,10 @@ class LfsStore {
   // Replaces the file if it is here. After kUnavailable from `read`, the next call continues at the same offset. One
   // call at a time for each file. kCorruption: the bytes have another id.
   Status Copy(const NamedPack& file, const ReadLfsPiece& read);
-  // Gives a file of another store a second name here, or copies it from another file system. Keep() makes it durable.
+  // Gives a file of another store a second name here. Keep() makes it durable.
   Status Link(const LfsStore& other, const Sha256Digest& id);
+  // The same, but it copies the file from another file system.
+  Status LinkOrCopy(const LfsStore& other, const Sha256Digest& id);
 
   // As PackInstaller::Install(). A file beside the log was durable here before its entry. If it is lost since, it is
   // repaired or reported like one that is lost later, and the replica continues.

@@ -125,7 +125,7 @@ Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) c
   }
   objects::LfsStore& store = deps_.repository.objects().lfs();
   const objects::LfsStore::Hold hold = store.HoldOne(file.id);
-  QUORATE_TRY(store.Link(deps_.options.origin->objects().lfs(), file.id));
+  QUORATE_TRY(store.LinkOrCopy(deps_.options.origin->objects().lfs(), file.id));
   return store.Adopt(file.id, file.size);
 }
 

@@ -193,7 +193,7 @@ Status ObjectTasks::LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call)
   Status result;
   for (const std::string& hex : call.ids) {
     const std::optional<Sha256Digest> id = git::ParseLfsId(hex);
-    const Status linked = id ? to->objects().lfs().Link(from->objects().lfs(), *id)
+    const Status linked = id ? to->objects().lfs().LinkOrCopy(from->objects().lfs(), *id)
                              : Status(MalformedCall(internal::kShareLfsFiles));
     result = linked ? result : linked;
   }

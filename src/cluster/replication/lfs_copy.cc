@@ -35,18 +35,19 @@ class LfsCopier {
       all_ += file.size;
       const bool is_linked = has_old && deps_.to.Link(request_.old->objects().lfs(), file.id);
       if (!is_linked) {
-        LinkFromRelative(file.id);  // Otherwise it is sent.
+        LinkFromRelative(file.id);  // Otherwise it is sent, within the limits of the disk.
       }
       return CheckCancelled();
     }));
-    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) -> Status {
-      if (deps_.to.Adopt(file.id, file.size)) {
-        done_ += file.size;
-        QUORATE_TRY(Report(done_));
-      } else {
-        missing_.push_back(file);
+    // What is not done yet counts as needing space, so the files that are here come before any transfer.
+    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) {
+      if (!IsHere(file)) {
+        return Ok();
       }
-      return missing_.size() < kExpectedFilesMax ? Ok() : CopyMissing();
+      return deps_.to.Adopt(file.id, file.size) ? Report(done_ += file.size) : AddMissing(file);
+    }));
+    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) {
+      return IsHere(file) ? Ok() : AddMissing(file);
     }));
     QUORATE_TRY(CopyMissing());
     return sent_;
@@ -61,6 +62,15 @@ class LfsCopier {
       return Error(Code::kCancelled, "the copy of a partition was cancelled");
     }
     return Ok();
+  }
+
+  bool IsHere(const txn::LfsFile& file) const {
+    return deps_.env.files.Exists(deps_.to.PathOf(file.id));
+  }
+
+  Status AddMissing(const txn::LfsFile& file) {
+    missing_.push_back(file);
+    return missing_.size() < kExpectedFilesMax ? Ok() : CopyMissing();
   }
 
   // The copy may replace a replica that shared a damaged file with them.

@@ -37,15 +37,22 @@ std::vector<PartitionId> ReplicaSizes::Poll(std::vector<std::shared_ptr<Partitio
 std::uint64_t ReplicaSizes::MeasureLargestFormer() {
   const std::map<PartitionId, std::uint64_t> known = std::exchange(former_, {});
   std::uint64_t largest = 0;
+  int looks = 0;
   for (const PartitionId number : deps_.records.SetAside()) {
-    const std::uint64_t bytes = known.contains(number)
-                                    ? known.at(number)
-                                    : MeasureFolder(deps_.env.files, deps_.folder_of(number)).bytes;
-    former_.emplace(number, bytes);
     const PartitionId in_use = deps_.records.StoredAs(LocalRecords::PartitionOf(number));
-    if (bytes >= std::max(kLarge, largest) && number < in_use &&
-        !MayHaveReplica(*deps_.stores.logs, in_use)) {
-      largest = bytes;
+    const auto awaits_copy = [&] {
+      return number < in_use && !MayHaveReplica(*deps_.stores.logs, in_use);
+    };
+    if (const auto found = known.find(number); found != known.end()) {
+      former_.insert(*found);
+    } else if (++looks <= kPollsMax) {
+      former_[number] =
+          awaits_copy() ? MeasureFolder(deps_.env.files, deps_.folder_of(number)).bytes : 0;
+    } else {
+      continue;
+    }
+    if (former_[number] >= std::max(kLarge, largest) && awaits_copy()) {
+      largest = former_[number];
     }
   }
   return largest;

@@ -43,7 +43,8 @@ class ReplicaSizes {
   std::vector<PartitionId> Poll(std::vector<std::shared_ptr<Partition>> open,
                                 const std::vector<PartitionId>& closed);
 
-  // On the same thread. The size of the largest replica that was set aside, and that no copy has succeeded yet.
+  // On the same thread. The size of the largest replica that was set aside, and whose copy has yet to come. Each call
+  // reads only some further folders.
   std::uint64_t MeasureLargestFormer();
 
  private:

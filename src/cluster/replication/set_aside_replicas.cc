@@ -103,6 +103,9 @@ void SetAsideReplicas::Poll() {
       const bool has_moved = deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number;
       deps_.env.logger.Info(has_moved ? "LFS files handed over" : "damaged replica deleted",
                             {{"partition", LocalRecords::PartitionOf(number).value}});
+      if (const auto successor = deps_.registry.Find(LocalRecords::PartitionOf(number))) {
+        successor->RequestUpkeep();  // It may now erase pruned objects of packs that both had.
+      }
       const MutexLock lock(mutex_);
       kept_.erase(number);
       discarded_.erase(number);

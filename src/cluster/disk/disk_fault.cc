@@ -29,7 +29,7 @@ std::string RemedyFor(const DiskFault& fault, const std::string& data, bool can_
   }
   const std::string first = "Check that the right disk is mounted and readable. If it is, ";
   if (can_rejoin) {
-    return first + repair + ": it then copies everything from the other nodes";
+    return first + repair + ": it then copies what it lacks from the other nodes";
   }
   std::string alone =
       first +

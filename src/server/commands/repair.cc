@@ -32,7 +32,7 @@ Status Repair(const RepairArguments& arguments) {
   }
   if (report.rejoins) {
     cli::Print(
-        "Start the node. It rejoins its cluster under a new id, and copies everything from the "
+        "Start the node. It rejoins its cluster under a new id, and copies what it lacks from the "
         "others.\n");
   } else {
     cli::Print(

@@ -83,7 +83,9 @@ def take_step(company, step, options):
         check_costs(cluster, budget, data, moved, seconds, pushed)
     if options.figures:
         with options.figures.open("a") as file:
-            print(json.dumps({"seed": options.seed, "runbook": step.__name__, "seconds": seconds, "disks": disks, "pushed": pushed} | moved), file=file)
+            print(
+                json.dumps({"seed": options.seed, "runbook": step.__name__, "seconds": seconds, "disks": disks, "pushed": pushed} | moved), file=file
+            )
 
 
 def follow_runbooks(cluster, options):

@@ -71,13 +71,13 @@ test_expect_success 'the package has the licences of what it contains, and depen
   has_licenses "$root/usr" && dpkg-deb --field "$package" Depends | grep libarchive | grep libcmark-gfm-extensions | grep libgumbo'
 
 test_expect_success 'the unit lets the server write to the backup folder of the manual' '
-  folder=$(sed -n "s/^target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
+  folder=$(sed -n "s/^ *target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
   grep --line-regexp "ReadWritePaths=-$folder" "$root/usr/lib/systemd/system/quorate.service"'
 
 test_expect_success 'the unit suits trial restores' '
   unit=$root/usr/lib/systemd/system/quorate.service && grep --line-regexp OOMPolicy=continue "$unit" &&
   same "$(grep ^SystemCallFilter= "$unit" | tail -n 1)" SystemCallFilter=setpriority &&
-  test_must_fail grep "^scratch = .*/tmp/" "$pages/backup.md"'
+  test_must_fail grep "^ *scratch = .*/tmp/" "$pages/backup.md"'
 
 test_expect_success 'the page on the first cluster works with these packages, where namespaces are available' '
   PACKAGES=$PACKAGES bash "$source_dir/test/e2e/first_cluster.sh" || (($? == 77))'

@@ -133,14 +133,17 @@ Result<std::string> RollbackDetector::Answer(NodeId from, const std::string& rep
   }
   const MutexLock lock(mutex_);
   HeardOfNode& known = heard_[from];
-  runs_.erase(from);
   if (known.run != call->run && known.synced > call->begun_at &&
       !QUORATE_INJECTED(injected_bugs, accept_old_disks)) {
     logger_.Warn("node refused: it was started from an old copy of its data directory",
                  {{"node", from.value}});
+    runs_.erase(from);
     return std::string(kForgottenAnswer);
   }
-  runs_.insert_or_assign(from, call->run);
+  // The report of a process that has ended may arrive after that of its successor, whose messages these are then.
+  if (Run& newest = runs_[from]; call->begun_at >= newest.begun_at) {
+    newest = {.id = call->run, .begun_at = call->begun_at};
+  }
   if (call->synced > known.synced) {
     known = {.run = call->run, .synced = call->synced};
   }
@@ -155,7 +158,7 @@ void RollbackDetector::Heard(NodeId from, std::uint64_t synced) {
   }
   HeardOfNode& known = heard_[from];
   if (synced > known.synced) {
-    known = {.run = run->second, .synced = synced};
+    known = {.run = run->second.id, .synced = synced};
   }
 }
 

@@ -94,6 +94,11 @@ class RollbackDetector {
     std::optional<std::size_t> weighed_with{};
   };
 
+  struct Run {
+    std::uint64_t id = 0;
+    std::uint64_t begun_at = 0;
+  };
+
   std::vector<NodeId> ListAccepting() const QUORATE_REQUIRES(mutex_);
 
   const kv::WriteNumbers& writes_;
@@ -111,9 +116,8 @@ class RollbackDetector {
   std::map<NodeId, Listener> listeners_ QUORATE_GUARDED_BY(mutex_);
   std::set<NodeId> objecting_ QUORATE_GUARDED_BY(mutex_);  // Not disputed yet.
   LocalRecords::Heard heard_ QUORATE_GUARDED_BY(mutex_);
-  std::map<NodeId, std::uint64_t> runs_
-      QUORATE_GUARDED_BY(mutex_);                         // Of the nodes that were accepted here.
-  LocalRecords::Heard saved_ QUORATE_GUARDED_BY(mutex_);  // The store has at least this.
+  std::map<NodeId, Run> runs_ QUORATE_GUARDED_BY(mutex_);  // Of the nodes that were accepted here.
+  LocalRecords::Heard saved_ QUORATE_GUARDED_BY(mutex_);   // The store has at least this.
 };
 
 }  // namespace quorate::cluster

@@ -127,6 +127,26 @@ TEST_F(RollbackDetectorTest, WhatAMessageSaidCountsAtOnce) {
   EXPECT_EQ(torn.Tell(other), Verdict::kForgotten);
 }
 
+TEST_F(RollbackDetectorTest, ALateReportOfTheFormerProcessDoesNotMakeAnOldCopy) {
+  Process other(b_);
+  std::string late;
+  {
+    Process former(a_);
+    ASSERT_EQ(former.Tell(other), Verdict::kAccepted);
+    a_.number += 10;
+    late = former.check().NextReport(kB).value();
+  }
+  Process process(a_);
+  ASSERT_EQ(process.Tell(other), Verdict::kAccepted);
+
+  ASSERT_TRUE(other.check().Answer(kA, late));
+  a_.number += 10;
+  other.check().Heard(kA, process.check().durable());
+
+  EXPECT_EQ(process.Tell(other), Verdict::kNothingNew);
+  EXPECT_TRUE(process.check().IsAcceptedBy(kB));
+}
+
 TEST_F(RollbackDetectorTest, AMessageOfANodeThatHasNotReportedCountsForNothing) {
   Process other(b_);
   other.check().Heard(kA, a_.number + 1);

@@ -72,7 +72,7 @@ class ClusterFamilyTest : public ClusterTest {
   }
   // Returns a further name of the file, which no replica removes.
   std::string NameAgain(const std::filesystem::path& path) const {
-    const std::string name = nodes_[2]->options.data_directory + "/" + path.stem().string();
+    std::string name = nodes_[2]->options.data_directory + "/" + path.stem().string();
     std::filesystem::create_hard_link(path, name);
     return name;
   }

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <thread>
 
+#include "base/testing/eventually.h"
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 
@@ -44,11 +45,11 @@ class FollowLoopTest : public ::testing::Test, public Follower {
         {.node = *world_.node, .pool = pool_, .timers = world_.timers, .logger = world_.logger},
         {.total = 2, .per_receiver = 1});
     loop.Start();
-    for (int i = 0; i < 6000 && !condition(); ++i) {
-      world_.clock.ahead = std::chrono::minutes(i);
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
-    return condition();
+    int minutes = 0;
+    return Eventually([&] {
+      world_.clock.ahead = std::chrono::minutes(minutes++);
+      return condition();
+    });
   }
 
   env::TemporaryFolder folder_;

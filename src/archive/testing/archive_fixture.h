@@ -11,7 +11,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -20,6 +19,7 @@
 #include "archive/storage/folder.h"
 #include "archive/write/archiver.h"
 #include "archive/write/positions.h"
+#include "base/testing/eventually.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
@@ -77,13 +77,6 @@ class ArchiveFixture : public ::testing::Test {
   void ArchiveAll(std::chrono::seconds keep = {}) {
     Start(keep);
     Finish();
-  }
-
-  static bool Eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 6000 && !condition(); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    }
-    return condition();
   }
 
   // As after a start from a snapshot of the disk: `later` happens, is archived, and is then lost.

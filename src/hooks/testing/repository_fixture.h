@@ -3,14 +3,13 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
+#include "base/testing/eventually.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
 #include "env/testing/temporary_folder.h"
@@ -56,13 +55,6 @@ class RepositoryTest : public ::testing::Test {
       return Ok();
     });
     return push.commit;
-  }
-
-  static bool Eventually(const std::function<bool()>& condition) {
-    for (int i = 0; i < 6000 && !condition(); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
-    return condition();
   }
 
   env::TemporaryFolder folder_;

@@ -275,5 +275,26 @@ TEST_F(ClusterFamilyTest, DamageInASharedLfsFileIsRepairedForSleepingRelatives) 
       [&] { return nodes_[2]->files.ReadFile(path).value() == file_ && CountNames(path) == 3; }));
 }
 
+TEST_F(ClusterFamilyTest, ALostLfsFileIsLinkedFromARelativeWithoutOtherNodes) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  for (const char* name : {"a", "b", "c"}) {
+    Upload(name);
+  }
+  const std::string path = PathOfFile(2, "c");
+  ASSERT_TRUE(Eventually([&] { return CountNames(path) == 3; }));
+  const std::shared_ptr<Repository> fork = Open(*nodes_[2], "c");
+  const std::string of_origin = PathOfFile(2, "a");  // The closest relative has a damaged file of its own.
+  Stop(0);
+  Stop(1);
+  std::filesystem::remove(path);
+  std::filesystem::remove(of_origin);
+  ASSERT_TRUE(nodes_[2]->files.WriteFile(of_origin, "rot"));
+
+  ASSERT_TRUE(fork->RepairLfsFile(Sha256(file_)));
+
+  EXPECT_EQ(nodes_[2]->files.ReadFile(path).value(), file_);
+  EXPECT_GE(CountNames(path), 2U);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <stop_token>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -16,6 +18,7 @@
 #include "cluster/transfer/pack_parts.h"
 #include "cluster/transfer/transfer.h"
 #include "env/wait.h"
+#include "objects/lfs_relatives.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 
@@ -27,6 +30,40 @@ objects::NamedPack RecordedLfsFile(const Sha256Digest& id,
                                    const txn::TransactionManager& transactions) {
   return {
       .digest = id, .entry = transactions.status().applied, .kind = objects::PackKind::kLfsFile};
+}
+
+void LogRepair(env::Logger& logger, PartitionId partition, const Sha256Digest& id, NodeId from) {
+  logger.Warn("LFS file mended",
+              {{"partition", partition.value}, {"file", id.ToHex()}, {"from", from.value}});
+}
+
+bool HasRecordNow(const Sha256Digest& id, txn::TransactionManager& transactions) {
+  const Result<txn::Snapshot> now = transactions.LocalSnapshot();
+  const auto record = now ? txn::FindLfsFile(*now, id) : now.error();
+  return record && *record;
+}
+
+// A file from another node would be a second one on this disk. Relatives may link it before it gives way to the first.
+bool RepairFromRelative(const Sha256Digest& id, const objects::LfsRelatives& relatives,
+                        objects::LfsStore& lfs, txn::TransactionManager& transactions) {
+  const auto take = [&](const objects::LfsStore& relative) -> Status {
+    const objects::LfsStore::Hold hold = lfs.HoldOne(id);
+    if (!HasRecordNow(id, transactions)) {
+      return Error(Code::kNotFound, "the LFS file was removed");
+    }
+    if (std::error_code missing;
+        !std::filesystem::equivalent(relative.PathOf(id), lfs.PathOf(id), missing)) {
+      // The relative may still rely on its log for these bytes.
+      QUORATE_TRY(relatives.files.Sync(relative.PathOf(id)));
+      QUORATE_TRY(relatives.files.RemoveAll(lfs.PathOf(id)));
+      QUORATE_TRY(lfs.LinkOrCopy(relative, id));
+    }
+    if (!lfs.Keep(RecordedLfsFile(id, transactions))) {
+      return Error(Code::kInternal, "the link to an LFS file cannot be synced");
+    }
+    return lfs.ForgetLoss(id);
+  };
+  return objects::TakeFromRelative(relatives, id, take);
 }
 
 }  // namespace
@@ -65,20 +102,35 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
   EndFetch(id);
   if (copied) {
     Report(Finding::kRepairedLfsFile);
-    env_.logger.Warn(
-        "LFS file mended",
-        {{"partition", options_.id.value}, {"file", id.ToHex()}, {"from", node.value}});
+    LogRepair(env_.logger, options_.id, id, node);
   }
   return copied;
 }
 
 Status Partition::RepairLfsFile(const Sha256Digest& id) {
+  const auto proceed = [this](std::size_t) {
+    return end_repack_.stop_requested()
+               ? Status(Error(Code::kCancelled, "the repair of an LFS file was stopped"))
+               : Ok();
+  };
+  BeginFetch(id, /*waits=*/true);
+  const bool is_linked = RepairFromRelative(id,
+                                            {.roots = options_.list_relatives(),
+                                             .files = env_.files,
+                                             .random = env_.random,
+                                             .on_bytes = proceed},
+                                            objects_->lfs(), *transactions_);
+  EndFetch(id);
+  if (is_linked) {
+    Report(Finding::kRepairedLfsFile);
+    LogRepair(env_.logger, options_.id, id, NodeOf(replica_));
+    return Ok();
+  }
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   const auto report = [&](Error failure) {
     // A purge does not wait for the readers of the file.
-    const Result<txn::Snapshot> now = transactions_->LocalSnapshot();
-    if (const auto record = now ? txn::FindLfsFile(*now, id) : now.error(); record && *record) {
+    if (HasRecordNow(id, *transactions_)) {
       Report(Finding::kLostLfsFile, failure.message());
     }
     return failure;

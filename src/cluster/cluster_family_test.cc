@@ -258,6 +258,19 @@ TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
   EXPECT_EQ(CountNames(ListPacks(data).at(0)), 3U);
 }
 
+TEST_F(ClusterFamilyTest, RelativesThatAreGivenUpTogetherShareTheirNewPack) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  const std::string data = nodes_[2]->options.data_directory;
+  Rot(ListPacks(data).at(0));
+
+  for (const char* name : {"a", "b", "c"}) {
+    nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], name));
+  }
+
+  ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
+  EXPECT_EQ(CountNames(ListPacks(data).at(0)), 3U);
+}
+
 TEST_F(ClusterFamilyTest, DamageInASharedLfsFileIsRepairedForSleepingRelatives) {
   idle_close_after_ = std::chrono::seconds(1);
   ASSERT_NO_FATAL_FAILURE(MakeFamily());

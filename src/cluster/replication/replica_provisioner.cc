@@ -147,16 +147,26 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   };
 }
 
-// Two new replicas of a family would each get the files that they could share. The leader's next message asks again.
-bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
+bool ReplicaProvisioner::CopiesRelativeOf(PartitionId partition) const {
   const PartitionId family = deps_.catalog.FindFirstOrigin(partition);
-  const MutexLock lock(mutex_);
-  for (const auto& [other, transfer] : transfers_) {
+  return std::ranges::any_of(transfers_, [&](const auto& other) {
     // A copy whose source is lost may wait for minutes.
-    if (other != partition && deps_.catalog.FindFirstOrigin(other) == family &&
-        deps_.links.Reaches(transfer.from)) {
-      return false;
-    }
+    return other.first != partition && deps_.catalog.FindFirstOrigin(other.first) == family &&
+           deps_.links.Reaches(other.second.from);
+  });
+}
+
+bool ReplicaProvisioner::AwaitsTurn(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  return CopiesRelativeOf(partition);
+}
+
+// Two new or damaged replicas of a family would each get the files that they could share. The leader's next message, or
+// ReplicaRepair, asks again.
+bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
+  const MutexLock lock(mutex_);
+  if (CopiesRelativeOf(partition)) {
+    return false;
   }
   transfers_.insert_or_assign(partition, TransferDescription{.partition = partition, .from = from});
   return true;
@@ -260,6 +270,9 @@ void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source,
           }
           return [this, partition, number, replica = stored->identity.replica, source,
                   if_log_is_intact] {
+            if (!TakeTurnOfFamily(partition, NodeOf(source))) {
+              return;
+            }
             const Old old = HasIntactLog(number) ? if_log_is_intact : Old::kLost;
             // If its entries will be dropped, it must acknowledge none after the source was asked.
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");

@@ -74,6 +74,8 @@ class ReplicaProvisioner {
   void Damaged(PartitionId partition, ReplicaId source, OldReplica if_log_is_intact);
   // Whether a replica is being opened or copied, or waits for another attempt.
   bool IsBusy(PartitionId partition) const;
+  // Whether Damaged() would do nothing now, because a relative is being copied.
+  bool AwaitsTurn(PartitionId partition) const;
   // This node is one of the first members of a new group, which its directory has.
   // Blocks for a synced write; `done` runs when the replica is open.
   void Bootstrap(const CatalogRecord& record, Callback<Status> done);
@@ -105,6 +107,7 @@ class ReplicaProvisioner {
   void Pause(PartitionId partition);
   bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  bool CopiesRelativeOf(PartitionId partition) const QUORATE_REQUIRES(mutex_);
   bool TakeTurnOfFamily(PartitionId partition, NodeId from);
   std::vector<std::string> ListFoldersToLink(PartitionId partition) const;
   bool HasBetterSource(PartitionId partition, NodeId from) const;

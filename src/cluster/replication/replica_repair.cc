@@ -27,7 +27,7 @@ Status ReplicaRepair::Poll() {
   for (const PartitionId partition : deps_.repositories.ListDamaged()) {
     const auto named = deps_.catalog.FindNamed(partition);
     if (!named || named->second.state == CatalogRecord::State::kDeleting ||
-        deps_.provisioner.IsBusy(partition)) {
+        deps_.provisioner.IsBusy(partition) || deps_.provisioner.AwaitsTurn(partition)) {
       continue;
     }
     const std::string& name = named->first;

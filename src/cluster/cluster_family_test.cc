@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -81,7 +82,38 @@ class ClusterFamilyTest : public ClusterTest {
     return std::filesystem::hard_link_count(path, gone);
   }
 
+  // Node 2 has an LFS file of "a". Returns further names of that file and of the pack.
+  std::pair<std::string, std::string> UploadAndNameAgain() {
+    Upload("a");
+    EXPECT_TRUE(Eventually([&] { return CountNames(PathOfFile(2, "a")) == 1; }));
+    return {NameAgain(PathOfFile(2, "a")),
+            NameAgain(ListPacks(nodes_[2]->options.data_directory).at(0))};
+  }
+  std::string MakeNoise() {
+    std::string noise(100 << 10, ' ');
+    std::ranges::generate(noise, [this] { return static_cast<char>(prng_.Next()); });
+    return noise;
+  }
+  // "team/a" has two packs that are worth a join, and a fork. Returns the directory of a node that has only the origin.
+  std::string CopyOriginAlone() {
+    configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+    EXPECT_TRUE(Start(0).Create("team/a"));
+    EXPECT_TRUE(Push(*nodes_[0], "team/a", MakeNoise()) && Push(*nodes_[0], "team/a", MakeNoise()));
+    EXPECT_TRUE(Fork("team/a", "other"));
+    Resume("choose_repack");
+    std::string data = StartReaderOfTeam();
+    EXPECT_TRUE(Eventually([&] { return ListPacks(data).size() == 2; }));
+    return data;
+  }
+  std::string StartReaderOfTeam() {
+    World& reader = Prepare(1);
+    reader.options.read_replica = true;
+    reader.options.hold = {"team/"};
+    return Start(reader).options.data_directory;
+  }
+
   const std::string file_ = std::string(1000, 'x');
+  Prng prng_{1};
 };
 
 TEST_F(ClusterFamilyTest, EachNodeStoresAnLfsFileOnceForAFamily) {
@@ -130,22 +162,32 @@ TEST_F(ClusterFamilyTest, ACopyFindsARelativeBeyondManyThatAreElsewhere) {
   }
   ASSERT_TRUE(Fork("a", "team/first") && Fork("a", "team/second"));
 
-  World& reader = Prepare(1);
-  reader.options.read_replica = true;
-  reader.options.hold = {"team/"};
-  Start(reader);
+  const std::string data = StartReaderOfTeam();
 
-  const std::string data = reader.options.data_directory;
   ASSERT_TRUE(Eventually([&] { return ListPacks(data).size() == 2; }));
   EXPECT_EQ(CountNames(ListPacks(data).front()), 2U);
 }
 
+TEST_F(ClusterFamilyTest, TheCopyOfAnOriginKeepsItsPacksForAForkThatFollows) {
+  const std::string data = CopyOriginAlone();
+  std::this_thread::sleep_for(std::chrono::seconds(20));
+
+  ASSERT_TRUE(Fork("other", "team/b"));
+
+  ASSERT_TRUE(Eventually([&] { return ListPacks(data).size() > 2; }));
+  EXPECT_EQ(CountNames(ListPacks(data).front()), 2U);
+}
+
+TEST_F(ClusterFamilyTest, TheCopyOfAnOriginJoinsItsPacksIfNoForkFollows) {
+  const std::string data = CopyOriginAlone();
+  std::this_thread::sleep_for(std::chrono::seconds(20));
+
+  EXPECT_TRUE(Eventually([&] { return ListPacks(data).size() == 1; }));
+}
+
 TEST_F(ClusterFamilyTest, ANodeThatRejoinsKeepsItsIntactFiles) {
   ASSERT_NO_FATAL_FAILURE(MakeFamily());
-  Upload("a");
-  ASSERT_TRUE(Eventually([&] { return CountNames(PathOfFile(2, "a")) == 1; }));
-  const std::string lfs_file = NameAgain(PathOfFile(2, "a"));
-  const std::string pack = NameAgain(ListPacks(nodes_[2]->options.data_directory).at(0));
+  const auto [lfs_file, pack] = UploadAndNameAgain();
 
   ASSERT_NO_FATAL_FAILURE(RejoinLast());
 
@@ -155,10 +197,7 @@ TEST_F(ClusterFamilyTest, ANodeThatRejoinsKeepsItsIntactFiles) {
 
 TEST_F(ClusterFamilyTest, ANodeThatRejoinsReplacesItsDamagedFiles) {
   ASSERT_NO_FATAL_FAILURE(MakeFamily());
-  Upload("a");
-  ASSERT_TRUE(Eventually([&] { return CountNames(PathOfFile(2, "a")) == 1; }));
-  const std::string lfs_file = NameAgain(PathOfFile(2, "a"));
-  const std::string pack = NameAgain(ListPacks(nodes_[2]->options.data_directory).at(0));
+  const auto [lfs_file, pack] = UploadAndNameAgain();
   nodes_[2]->Close();
   Rot(lfs_file);
   Rot(pack);
@@ -194,15 +233,9 @@ TEST_F(ClusterFamilyTest, PrunedObjectsLeaveAPackWhenItsLastForkIsDeleted) {
   configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
   Replicate("a");
   ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[0], "a") == 3; }));
-  Prng prng(1);
-  const auto make_noise = [&prng] {
-    std::string noise(100 << 10, ' ');
-    std::ranges::generate(noise, [&prng] { return static_cast<char>(prng.Next()); });
-    return noise;
-  };
   const std::shared_ptr<Repository> origin = Open(*nodes_[0], "a");
-  const git::ObjectId kept = Push(*nodes_[0], "a", make_noise()).value().commit;
-  ASSERT_TRUE(Push(*nodes_[0], "a", make_noise()));
+  const git::ObjectId kept = Push(*nodes_[0], "a", MakeNoise()).value().commit;
+  ASSERT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
   const auto stage_main = [&kept](const auto&, const auto& repository,
                                   txn::Transaction& transaction) {
     return transaction.StageRef(
@@ -296,7 +329,8 @@ TEST_F(ClusterFamilyTest, ALostLfsFileIsLinkedFromARelativeWithoutOtherNodes) {
   const std::string path = PathOfFile(2, "c");
   ASSERT_TRUE(Eventually([&] { return CountNames(path) == 3; }));
   const std::shared_ptr<Repository> fork = Open(*nodes_[2], "c");
-  const std::string of_origin = PathOfFile(2, "a");  // The closest relative has a damaged file of its own.
+  const std::string of_origin =
+      PathOfFile(2, "a");  // The closest relative has a damaged file of its own.
   Stop(0);
   Stop(1);
   std::filesystem::remove(path);

@@ -303,13 +303,17 @@ Status Node::Impl::OpenRepositories() {
       ObjectSyncerOptions{
           .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
       env_, partitions, *unsynced_);
-  housekeeping_ = std::make_unique<Housekeeping>(
-      Housekeeping::Deps{.env = env_,
-                         .archive = archive_,
-                         .catalog = *catalog_,
-                         .grace = options_.prune_grace,
-                         .prunes = [this] { return MayRemove(); },
-                         .may_prune = [this] { return version_.Require(kVersionOfRemovals); }});
+  housekeeping_ = std::make_unique<Housekeeping>(Housekeeping::Deps{
+      .env = env_,
+      .archive = archive_,
+      .catalog = *catalog_,
+      .grace = options_.prune_grace,
+      .prunes = [this] { return MayRemove(); },
+      .may_prune = [this] { return version_.Require(kVersionOfRemovals); },
+      .expects_relatives =
+          [this](PartitionId id) {
+            return others_ != nullptr && others_->services().provisioner().ExpectsRelativesOf(id);
+          }});
   sweep_ = std::make_unique<LeftoverSweep>(
       env_.files, [this](PartitionId id) { return data_->partition(id); },
       QUORATE_TRY(data_->PartitionDirectories()));

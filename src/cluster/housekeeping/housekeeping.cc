@@ -181,7 +181,8 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
     }
     const bool prunes = MayPrune(*partition, seen);
     if (prunes || ReplacedPacksOf(*partition) == objects::ReplacedPacks::kUnused ||
-        (!seen.done && ++looks <= kPollsMax && IsRepackDue(*partition, seen, now))) {
+        (!seen.done && !KeepsPacksForRelatives(*partition) && ++looks <= kPollsMax &&
+         IsRepackDue(*partition, seen, now))) {
       Start(partition, prunes);
       return;
     }
@@ -191,6 +192,12 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
 bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
   return deps_.prunes() && partition.has_objects() && partition.transactions().status().leading &&
          seen.prune_due;
+}
+
+// The packs of a new copy have no second names yet. A relative could not link what a join makes of them.
+bool Housekeeping::KeepsPacksForRelatives(Partition& partition) const {
+  return deps_.expects_relatives(partition.id()) && partition.has_objects() &&
+         !partition.objects().has_dropped();
 }
 
 // A run that leaves removed objects in shared packs is recorded as tried, and the sweep then returns only after days.

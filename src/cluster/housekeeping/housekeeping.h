@@ -41,6 +41,8 @@ class Housekeeping {
     std::chrono::microseconds grace;    // Objects that were not needed for so long are removed.
     std::function<bool()> prunes;       // Whether to remove objects now. Quick.
     std::function<Status()> may_prune;  // Asked before it is done.
+    // Whether relatives may be about to link the packs of the replica. Quick.
+    std::function<bool(PartitionId)> expects_relatives;
   };
   explicit Housekeeping(Deps deps);
 
@@ -93,6 +95,7 @@ class Housekeeping {
   bool IsPruneDue(Partition& partition) const;
   void Choose(std::vector<std::shared_ptr<Partition>> open, std::chrono::nanoseconds now);
   bool MayPrune(Partition& partition, const Seen& seen) const;
+  bool KeepsPacksForRelatives(Partition& partition) const;
   static bool MayBeThrifty(Partition& partition, const Seen& seen);
   bool IsRepackDue(Partition& partition, Seen& seen, std::chrono::nanoseconds now);
   void Start(std::shared_ptr<Partition> partition, bool prunes);

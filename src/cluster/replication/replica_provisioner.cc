@@ -27,6 +27,7 @@ constexpr int kOpeningsMax = 2;
 constexpr int kCopiesMax = 2;
 constexpr std::chrono::seconds kGoneNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
+constexpr std::chrono::minutes kRelativesFollowWithin(1);
 constexpr std::size_t kPieceBytes = 1 << 20;
 constexpr std::size_t kRelativesUsedMax = 8;
 
@@ -170,6 +171,22 @@ bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
   }
   transfers_.insert_or_assign(partition, TransferDescription{.partition = partition, .from = from});
   return true;
+}
+
+void ReplicaProvisioner::ExpectRelativesOf(PartitionId partition) {
+  const bool has_relatives = !deps_.catalog.ListFamily(partition, 1).empty();
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
+  const MutexLock lock(mutex_);
+  std::erase_if(expected_until_, [now](const auto& one) { return one.second <= now; });
+  if (has_relatives) {
+    expected_until_.insert_or_assign(partition, now + kRelativesFollowWithin);
+  }
+}
+
+bool ReplicaProvisioner::ExpectsRelativesOf(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto until = expected_until_.find(partition);
+  return until != expected_until_.end() && until->second > deps_.env.clock.Monotonic();
 }
 
 // A former replica that was set aside stays until this copy serves, and the disk may have no space for both.
@@ -379,6 +396,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
   const auto took = deps_.env.clock.Monotonic() - begun;
   if (installed) {
     deps_.lagging.NoteCopied(partition);
+    ExpectRelativesOf(partition);
     if (old != Old::kSound) {
       deps_.events.Add("replaced its damaged replica of " + *name + " by a copy");
     }

@@ -76,6 +76,8 @@ class ReplicaProvisioner {
   bool IsBusy(PartitionId partition) const;
   // Whether Damaged() would do nothing now, because a relative is being copied.
   bool AwaitsTurn(PartitionId partition) const;
+  // Whether it has just been copied, so that the copies of its relatives may still come and link its packs.
+  bool ExpectsRelativesOf(PartitionId partition) const;
   // This node is one of the first members of a new group, which its directory has.
   // Blocks for a synced write; `done` runs when the replica is open.
   void Bootstrap(const CatalogRecord& record, Callback<Status> done);
@@ -109,6 +111,7 @@ class ReplicaProvisioner {
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
   bool CopiesRelativeOf(PartitionId partition) const QUORATE_REQUIRES(mutex_);
   bool TakeTurnOfFamily(PartitionId partition, NodeId from);
+  void ExpectRelativesOf(PartitionId partition);
   std::vector<std::string> ListFoldersToLink(PartitionId partition) const;
   bool HasBetterSource(PartitionId partition, NodeId from) const;
   void KeepPace(std::size_t bytes);
@@ -133,6 +136,7 @@ class ReplicaProvisioner {
   std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::chrono::nanoseconds> paused_until_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, std::chrono::nanoseconds> expected_until_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -6,7 +6,7 @@ import sizes
 from expectations import need
 from nodes import wait_for
 
-SLACK_BYTES = sizes.INHERITED_BYTES // 2  # Commits, indexes and the runbook's own pushes. One fork that stops sharing adds more.
+SLACK_BYTES = sizes.INHERITED_BYTES * 3 // 8  # Commits, indexes and the runbook's own pushes. Less than one inherited pack or LFS file.
 IDLE_BYTES_PER_SECOND = 100_000  # Heartbeats, the status, and the listings of the bucket.
 OVERHEAD = 1.3
 

@@ -88,7 +88,6 @@ quorate_module(objects
     index_copy.h
     inventory.h
     lfs_pointers.h
-    lfs_relatives.h
     lfs_store.h
     lru_map.h
     object_cache.h
@@ -182,7 +181,6 @@ quorate_module(objects
     index_copy.cc
     inventory.cc
     lfs_receiver.cc
-    lfs_relatives.cc
     lfs_sharing.cc
     lfs_store.cc
     lfs_sweep.cc

@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <cstddef>
+#include <filesystem>
 #include <set>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "env/posix/hard_link.h"
@@ -36,37 +38,53 @@ Status LfsStore::ShareWith(const std::vector<std::string>& relatives,
     if (env::HasOtherNames(PathOf(id))) {
       continue;  // Replacing it would free nothing.
     }
-    for (const std::string& relative : relatives) {
-      const std::string other = relative + "/" + NameOfLfsFile(id);
-      if (files_.Exists(other) && QUORATE_TRY(ReplaceByLink(id, other, cancelled))) {
-        break;
-      }
+    const Hold hold = HoldOne(id);  // A purge waits, so the link cannot bring its file back.
+    if (files_.Exists(PathOf(id))) {
+      (void)QUORATE_TRY(ReplaceByLink(id, relatives, cancelled));
     }
   }
   return Ok();
 }
 
-// The relative may replace its file at any time, so the link is verified, and not the original.
-Result<bool> LfsStore::ReplaceByLink(const Sha256Digest& id, const std::string& other,
-                                     const std::stop_token& cancelled) {
-  const Hold hold = HoldOne(id);  // A purge waits, so the link cannot bring its file back.
-  if (!files_.Exists(PathOf(id))) {
+Result<bool> LfsStore::RepairFrom(const std::vector<std::string>& relatives, const Sha256Digest& id,
+                                  const std::stop_token& cancelled) {
+  if (!QUORATE_TRY(ReplaceByLink(id, relatives, cancelled))) {
     return false;
   }
-  QUORATE_TRY(files_.CreateDirectories(root_ + "/incoming"));
-  const std::string link =
-      fmt::format("{}/incoming/lfs-{}-{:x}", root_, id.ToHex(), random_.Next());
-  const absl::Cleanup remove = [&] { static_cast<void>(files_.RemoveAll(link)); };
+  QUORATE_TRY(SyncName(id));
+  QUORATE_TRY(ForgetLoss(id));
+  return true;
+}
+
+// A relative may replace its file at any time, so the link is verified, and not the original.
+Result<bool> LfsStore::ReplaceByLink(const Sha256Digest& id,
+                                     const std::vector<std::string>& relatives,
+                                     const std::stop_token& cancelled) {
   const auto proceed = [&cancelled](std::size_t) {
     return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "sharing was stopped"))
                                       : Ok();
   };
-  if (!env::MakeHardLink(other, link) || !CheckAt(link, id, proceed)) {
-    return false;
+  std::string rejected;  // Most relatives have further names of one file, which may be large.
+  for (const std::string& relative : relatives) {
+    const std::string other = relative + "/" + NameOfLfsFile(id);
+    if (std::error_code missing;
+        !files_.Exists(other) || std::filesystem::equivalent(other, rejected, missing)) {
+      continue;
+    }
+    QUORATE_TRY(files_.CreateDirectories(root_ + "/incoming"));
+    const std::string link =
+        fmt::format("{}/incoming/lfs-{}-{:x}", root_, id.ToHex(), random_.Next());
+    const absl::Cleanup remove = [&] { static_cast<void>(files_.RemoveAll(link)); };
+    if (env::MakeHardLink(other, link) && CheckAt(link, id, proceed)) {
+      QUORATE_TRY(files_.Sync(link));  // The relative may still rely on its log for these bytes.
+      QUORATE_TRY(
+          files_.CreateDirectories(std::filesystem::path(PathOf(id)).parent_path().string()));
+      QUORATE_TRY(files_.Rename(link, PathOf(id)));
+      return true;
+    }
+    rejected = other;
   }
-  QUORATE_TRY(files_.Sync(link));  // The relative may still rely on its log for these bytes.
-  QUORATE_TRY(files_.Rename(link, PathOf(id)));
-  return true;
+  return false;
 }
 
 }  // namespace quorate::objects

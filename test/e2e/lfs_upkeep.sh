@@ -87,7 +87,7 @@ sys.exit(any(part in f.read_bytes() for d in sys.argv[1:] for f in pathlib.Path(
 test_expect_success 'fsck mends damaged and lost files from other nodes' '
   eventually has_copies dropped.bin 3 &&
   printf rot | dd of="$(stored dropped.bin | sed -n 1p)" conv=notrunc status=none && rm "$(stored dropped.bin | sed -n 2p)" &&
-  repo fsck art >said && cat said && same "$(grep -c "repaired from another node" said)" 2 &&
+  repo fsck art >said && cat said && same "$(grep -c "repaired from an intact copy" said)" 2 &&
   for file in $(stored dropped.bin); do cmp "$file" dropped.bin || return 1; done && has_copies dropped.bin 3'
 
 test_expect_success 'fsck lists pointers without a file' '

@@ -43,7 +43,7 @@ void PrintPurged(const Json& result, const std::string& name) {
 // Pointers without a file are no damage of the server: their files may never have been sent.
 void PrintLfsCheck(const Json& result, const std::string& name) {
   for (const Json& repaired : result.value("mended", Json::array())) {
-    Print("node {}: {}; repaired from another node\n", Text(repaired, "node"),
+    Print("node {}: {}; repaired from an intact copy\n", Text(repaired, "node"),
           repaired.value("reason", ""));
   }
   const Json lfs = result.value("lfs", Json::object());

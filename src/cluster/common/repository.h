@@ -47,8 +47,8 @@ class Repository {
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
   // no `git` process can read them any more.
   virtual Status EraseRemoved(Lsn entry, Erasure erasure) = 0;
-  // Replaces an LFS file that is missing or damaged here with that of another replica. Blocks. kCorruption: no replica
-  // that answers has it intact.
+  // Replaces an LFS file that is missing or damaged here with that of a relative on this node, or of another replica.
+  // Blocks. kCorruption: none that answers has it intact.
   virtual Status RepairLfsFile(const Sha256Digest& id) = 0;
   // After an upload has brought a lost LFS file back to this replica: the others hash their copies and repair them. Ok
   // once a majority has the file intact, and then it no longer counts as lost. Blocks. kUnavailable: upload it again.

@@ -5,10 +5,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <stop_token>
 #include <string>
-#include <system_error>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -18,7 +16,6 @@
 #include "cluster/transfer/pack_parts.h"
 #include "cluster/transfer/transfer.h"
 #include "env/wait.h"
-#include "objects/lfs_relatives.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 
@@ -41,29 +38,6 @@ bool HasRecordNow(const Sha256Digest& id, txn::TransactionManager& transactions)
   const Result<txn::Snapshot> now = transactions.LocalSnapshot();
   const auto record = now ? txn::FindLfsFile(*now, id) : now.error();
   return record && *record;
-}
-
-// A file from another node would be a second one on this disk. Relatives may link it before it gives way to the first.
-bool RepairFromRelative(const Sha256Digest& id, const objects::LfsRelatives& relatives,
-                        objects::LfsStore& lfs, txn::TransactionManager& transactions) {
-  const auto take = [&](const objects::LfsStore& relative) -> Status {
-    const objects::LfsStore::Hold hold = lfs.HoldOne(id);
-    if (!HasRecordNow(id, transactions)) {
-      return Error(Code::kNotFound, "the LFS file was removed");
-    }
-    if (std::error_code missing;
-        !std::filesystem::equivalent(relative.PathOf(id), lfs.PathOf(id), missing)) {
-      // The relative may still rely on its log for these bytes.
-      QUORATE_TRY(relatives.files.Sync(relative.PathOf(id)));
-      QUORATE_TRY(relatives.files.RemoveAll(lfs.PathOf(id)));
-      QUORATE_TRY(lfs.LinkOrCopy(relative, id));
-    }
-    if (!lfs.Keep(RecordedLfsFile(id, transactions))) {
-      return Error(Code::kInternal, "the link to an LFS file cannot be synced");
-    }
-    return lfs.ForgetLoss(id);
-  };
-  return objects::TakeFromRelative(relatives, id, take);
 }
 
 }  // namespace
@@ -108,23 +82,19 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
 }
 
 Status Partition::RepairLfsFile(const Sha256Digest& id) {
-  const auto proceed = [this](std::size_t) {
-    return end_repack_.stop_requested()
-               ? Status(Error(Code::kCancelled, "the repair of an LFS file was stopped"))
-               : Ok();
+  // A file from another node would be a second one on this disk, and a copy of a relative might link that one.
+  const auto link = [&]() -> Result<bool> {
+    const objects::LfsStore::Hold hold = objects_->lfs().HoldOne(id);
+    return HasRecordNow(id, *transactions_) &&
+           QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, stopping()));
   };
-  BeginFetch(id, /*waits=*/true);
-  const bool is_linked = RepairFromRelative(id,
-                                            {.roots = options_.list_relatives(),
-                                             .files = env_.files,
-                                             .random = env_.random,
-                                             .on_bytes = proceed},
-                                            objects_->lfs(), *transactions_);
-  EndFetch(id);
-  if (is_linked) {
+  if (const Result<bool> linked = link(); linked && *linked) {
     Report(Finding::kRepairedLfsFile);
     LogRepair(env_.logger, options_.id, id, NodeOf(replica_));
     return Ok();
+  }
+  if (stopping().stop_requested()) {
+    return Error(Code::kUnavailable, "the repository is being closed");
   }
   const txn::TransactionManager::Members members = transactions_->members();
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);

@@ -11,7 +11,6 @@
 #include "cluster/transfer/pack_parts.h"
 #include "cluster/transfer/transfer.h"
 #include "consensus/conf_state.h"
-#include "objects/lfs_relatives.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::cluster {
@@ -79,12 +78,13 @@ class LfsCopier {
     if (request_.relatives.empty() || deps_.env.files.Exists(deps_.to.PathOf(id))) {
       return;
     }
-    objects::TakeFromRelative(
-        {.roots = request_.relatives,
-         .files = deps_.env.files,
-         .random = deps_.env.random,
-         .on_bytes = [this](std::size_t) { return CheckCancelled(); }},
-        id, [&](const objects::LfsStore& relative) { return deps_.to.Link(relative, id); });
+    for (const std::string& root : request_.relatives) {
+      const objects::LfsStore relative(root, deps_.env.files, deps_.env.random, 0);
+      if (relative.Check(id, [this](std::size_t) { return CheckCancelled(); }) &&
+          deps_.to.Link(relative, id)) {
+        return;
+      }
+    }
   }
 
   Status Report(std::uint64_t done) const {

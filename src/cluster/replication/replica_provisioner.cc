@@ -148,25 +148,29 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   };
 }
 
-bool ReplicaProvisioner::CopiesRelativeOf(PartitionId partition) const {
+// A group may need its damaged replica for a majority, so that one does not wait for moves.
+bool ReplicaProvisioner::CopiesRelativeOf(PartitionId partition, bool is_urgent) const {
   const PartitionId family = deps_.catalog.FindFirstOrigin(partition);
-  return std::ranges::any_of(transfers_, [&](const auto& other) {
+  for (const auto& [other, transfer] : transfers_) {
     // A copy whose source is lost may wait for minutes.
-    return other.first != partition && deps_.catalog.FindFirstOrigin(other.first) == family &&
-           deps_.links.Reaches(other.second.from);
-  });
+    if (other != partition && (!is_urgent || busy_.at(other).urgent) &&
+        deps_.catalog.FindFirstOrigin(other) == family && deps_.links.Reaches(transfer.from)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 bool ReplicaProvisioner::AwaitsTurn(PartitionId partition) const {
   const MutexLock lock(mutex_);
-  return CopiesRelativeOf(partition);
+  return CopiesRelativeOf(partition, /*is_urgent=*/true);
 }
 
 // Two new or damaged replicas of a family would each get the files that they could share. The leader's next message, or
 // ReplicaRepair, asks again.
 bool ReplicaProvisioner::TakeTurnOfFamily(PartitionId partition, NodeId from) {
   const MutexLock lock(mutex_);
-  if (CopiesRelativeOf(partition)) {
+  if (CopiesRelativeOf(partition, busy_.at(partition).urgent)) {
     return false;
   }
   transfers_.insert_or_assign(partition, TransferDescription{.partition = partition, .from = from});

@@ -74,7 +74,7 @@ class ReplicaProvisioner {
   void Damaged(PartitionId partition, ReplicaId source, OldReplica if_log_is_intact);
   // Whether a replica is being opened or copied, or waits for another attempt.
   bool IsBusy(PartitionId partition) const;
-  // Whether Damaged() would do nothing now, because a relative is being copied.
+  // Whether Damaged() would do nothing now, because the replica of a relative is being replaced.
   bool AwaitsTurn(PartitionId partition) const;
   // Whether it has just been copied, so that the copies of its relatives may still come and link its packs.
   bool ExpectsRelativesOf(PartitionId partition) const;
@@ -109,7 +109,7 @@ class ReplicaProvisioner {
   void Pause(PartitionId partition);
   bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
-  bool CopiesRelativeOf(PartitionId partition) const QUORATE_REQUIRES(mutex_);
+  bool CopiesRelativeOf(PartitionId partition, bool is_urgent) const QUORATE_REQUIRES(mutex_);
   bool TakeTurnOfFamily(PartitionId partition, NodeId from);
   void ExpectRelativesOf(PartitionId partition);
   std::vector<std::string> ListFoldersToLink(PartitionId partition) const;

@@ -27,7 +27,7 @@ Status ReplicaRepair::Poll() {
   for (const PartitionId partition : deps_.repositories.ListDamaged()) {
     const auto named = deps_.catalog.FindNamed(partition);
     if (!named || named->second.state == CatalogRecord::State::kDeleting ||
-        deps_.provisioner.IsBusy(partition) || deps_.provisioner.AwaitsTurn(partition)) {
+        deps_.provisioner.IsBusy(partition)) {
       continue;
     }
     const std::string& name = named->first;
@@ -64,6 +64,9 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
   const Result<Lsn> applied = AppliedAt(partition);  // The state may be what is damaged.
   if (applied && deps_.version.in_use() >= kVersionOfGroupRecords) {
     QUORATE_TRY(deps_.records.SaveFence(number, *applied));  // For `quorate recover`.
+  }
+  if (deps_.provisioner.AwaitsTurn(partition)) {
+    return Ok();
   }
 
   // Two concurrent checks can stop two replicas at the same entry.

@@ -85,6 +85,7 @@ quorate_module(archive COLD
     restore/trial.cc
     storage/bucket.cc
     storage/bucket_credentials.cc
+    storage/bucket_failure.cc
     storage/bucket_requests.cc
     storage/cipher.cc
     storage/folder.cc
@@ -137,5 +138,5 @@ quorate_module(archive COLD
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
 quorate_fuzzer(archive format/archive_files_fuzz.cc CORPUS archive_files
-  ONLY format/archive_files.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/manifest_times.cc format/server_records.cc format/words.cc ../git/object/object_id.cc ../access/mirrors.cc ../access/records.cc
+  ONLY format/archive_files.cc storage/bucket_failure.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/manifest_times.cc format/server_records.cc format/words.cc ../git/object/object_id.cc ../access/mirrors.cc ../access/records.cc
   LINK OpenSSL::Crypto quorate::proto)

@@ -19,8 +19,6 @@ constexpr std::size_t kPartsMax = 10'000;
 constexpr std::uint64_t kPartBytesMin = 16 << 20;
 constexpr std::uint64_t kPartBytesMax = 1 << 30;
 
-struct BucketFailure final : ErrorDetail {};
-
 // kUnavailable unless `body` is XML with this root. A proxy may answer with a page of its own.
 Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view root,
                                    pugi::xml_document& document) {
@@ -273,14 +271,6 @@ std::string OrVariable(const std::string& given, const char* name, const char* o
 }
 
 }  // namespace
-
-bool IsBucketFailure(const Error& error) {
-  return dynamic_cast<const BucketFailure*>(error.detail()) != nullptr;
-}
-
-Error AsBucketFailure(Error error) {
-  return std::move(error).WithDetail(std::make_shared<const BucketFailure>());
-}
 
 // Half of the parts are spare, for encryption and a low estimate.
 std::uint64_t PartBytesFor(std::uint64_t file_bytes) {

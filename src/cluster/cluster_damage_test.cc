@@ -272,6 +272,20 @@ TEST_F(ClusterDamageTest, AFenceOutlastsARestartAlthoughAllObjectsAreWhole) {
   ExpectFenceOutlastsRestart(/*rots=*/false);
 }
 
+TEST_F(ClusterDamageTest, ACommitThatMeetsAFencedLeaderGoesToTheNextOne) {
+  ReplicatePack();
+  const std::shared_ptr<Repository> leader = Open(*nodes_[0], "a");
+  const std::shared_ptr<Repository> follower = Open(*nodes_[1], "a");
+  ASSERT_TRUE(txn::AwaitSnapshot(follower->transactions()));
+  ASSERT_TRUE(leader->transactions().status().leading);
+  nodes_[0]->node->ReplaceReplica(*leader);
+
+  const Status written = World::Write(*follower, "k", "2");
+
+  ASSERT_TRUE(written) << written.error().ToString();
+  EXPECT_EQ(Read(*nodes_[2], "a", "k"), "2");
+}
+
 TEST_F(ClusterDamageTest, AFencedReplicaServesAfterARestartIfNoOtherIsIntact) {
   const PartitionId partition = ReplicatePack(
       0, internal::kDescribeReplica, [] { return Status(Error(Code::kUnavailable, "no copy")); });

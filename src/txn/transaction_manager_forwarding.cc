@@ -73,6 +73,10 @@ void TransactionManager::CommitForwarded(std::string transaction, FetchPacks fet
     const std::size_t size = bytes.size();
     CommitDone answer = [this, size,
                          done = std::move(done)](Result<CommitOutcome> outcome) mutable {
+      // The damage is this replica's alone, and the sender should try the next leader.
+      if (!outcome && outcome.error().code() == Code::kCorruption && status_->fenced()) {
+        outcome = Error(Code::kUnavailable, outcome.error().message());
+      }
       large_->Run(
           size, [outcome = std::move(outcome)] { return internal::EncodeAnswer(outcome); },
           [done = std::move(done)](std::string encoded) mutable {

@@ -112,13 +112,17 @@ function(quorate_module name)
     if(M_SIMULATED_TESTS)
       set(main quorate_simulated_main)
     endif()
+    set(seconds 300)
+    if(M_SIMULATED_TESTS AND QUORATE_SANITIZE)  # Time is real then, and a test may outwait a limit of five minutes.
+      set(seconds 600)
+    endif()
     add_executable(${name}_test ${M_TESTS})
     target_link_libraries(${name}_test PRIVATE quorate::${name} ${M_TEST_DEPS}
                           GTest::gtest GTest::gmock ${main})
     quorate_precompile_test(${name}_test)
     quorate_unity(${name}_test)
     gtest_discover_tests(${name}_test TEST_PREFIX ${name}. WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-                         PROPERTIES LABELS unit TIMEOUT 300 DISCOVERY_TIMEOUT 120)
+                         PROPERTIES LABELS unit TIMEOUT ${seconds} DISCOVERY_TIMEOUT 120)
   endif()
 endfunction()
 

@@ -11,8 +11,14 @@ for group in json.load(sys.stdin)["partitions"]:
     if "".join(group["repositories"]).startswith(sys.argv[1]) and 1 not in group["voters"]:
         print(*group["repositories"])' "$1"
 }
-# lands_elsewhere FUNCTION: calls it with a new name. Succeeds once node 1 lacks one of its repositories, or after a failure.
-lands_elsewhere() { "$1" "$1-$((++made))" || touch failed; [[ -e failed || -n $(elsewhere "$1") ]]; }
+# lands_elsewhere FUNCTION: calls it with new names until node 1 lacks one of its repositories. A node keeps its first eleven.
+lands_elsewhere() {
+  for _ in {1..30}; do
+    "$1" "$1-$((++made))" || return
+    [[ -z $(elsewhere "$1") ]] || return 0
+  done
+  return 1
+}
 made=0
 create() {
   quorate repo create "$1" && quorate cluster status --json >status && grep "\"$1\"" status && quorate repo list >list && grep --word-regexp "$1" list
@@ -29,7 +35,7 @@ test_expect_success 'five nodes are healthy' '
   for file in 1 2 3 4; do head -c 300000 /dev/urandom >art/$file.psd || return 1; done && git -C art add . && test_commit art one'
 
 test_expect_success 'commands, pushes, LFS uploads and imports create repositories on other nodes too' '
-  for way in create push upload import; do eventually lands_elsewhere $way && test ! -e failed || return 1; done &&
+  for way in create push upload import; do lands_elsewhere $way || return 1; done &&
   git clone --quiet --bare "${url_of[1]}/$(elsewhere upload).git" art.git && git -C art.git lfs fetch --all'
 
 served_by_three() {

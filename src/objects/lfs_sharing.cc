@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <set>
 #include <string>
@@ -13,6 +14,15 @@
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {
+namespace {
+
+constexpr std::size_t kRelativePieceBytes = 1 << 20;
+
+Status UnlessCancelled(const std::stop_token& cancelled) {
+  return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "sharing was stopped")) : Ok();
+}
+
+}  // namespace
 
 bool LfsStore::needs_sharing() const {
   const MutexLock lock(mutex_);
@@ -40,7 +50,8 @@ Status LfsStore::ShareWith(const std::vector<std::string>& relatives,
     }
     const Hold hold = HoldOne(id);  // A purge waits, so the link cannot bring its file back.
     if (files_.Exists(PathOf(id))) {
-      (void)QUORATE_TRY(ReplaceByLink(id, relatives, cancelled));
+      std::vector<std::string> unlinkable;
+      (void)QUORATE_TRY(ReplaceByLink(id, relatives, cancelled, unlinkable));
     }
   }
   return Ok();
@@ -48,22 +59,31 @@ Status LfsStore::ShareWith(const std::vector<std::string>& relatives,
 
 Result<bool> LfsStore::RepairFrom(const std::vector<std::string>& relatives, const Sha256Digest& id,
                                   const std::stop_token& cancelled) {
-  if (!QUORATE_TRY(ReplaceByLink(id, relatives, cancelled))) {
-    return false;
+  std::vector<std::string> unlinkable;
+  if (QUORATE_TRY(ReplaceByLink(id, relatives, cancelled, unlinkable))) {
+    QUORATE_TRY(SyncName(id));
+    QUORATE_TRY(ForgetLoss(id));
+    return true;
   }
-  QUORATE_TRY(SyncName(id));
-  QUORATE_TRY(ForgetLoss(id));
-  return true;
+  for (const std::string& other : unlinkable) {
+    const auto read = [&](std::uint64_t offset) -> Result<std::string> {
+      QUORATE_TRY(UnlessCancelled(cancelled));
+      return files_.ReadRange(other, offset, kRelativePieceBytes);
+    };
+    if (CheckAt(other, id, [&](std::size_t) { return UnlessCancelled(cancelled); })) {
+      QUORATE_TRY(Copy({.digest = id, .entry = {}, .kind = PackKind::kLfsFile}, read));
+      return true;
+    }
+  }
+  return false;
 }
 
 // A relative may replace its file at any time, so the link is verified, and not the original.
+// Adds to `unlinkable` the files that can have no name here, such as those of another file system.
 Result<bool> LfsStore::ReplaceByLink(const Sha256Digest& id,
                                      const std::vector<std::string>& relatives,
-                                     const std::stop_token& cancelled) {
-  const auto proceed = [&cancelled](std::size_t) {
-    return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "sharing was stopped"))
-                                      : Ok();
-  };
+                                     const std::stop_token& cancelled,
+                                     std::vector<std::string>& unlinkable) {
   std::string rejected;  // Most relatives have further names of one file, which may be large.
   for (const std::string& relative : relatives) {
     const std::string other = relative + "/" + NameOfLfsFile(id);
@@ -75,7 +95,9 @@ Result<bool> LfsStore::ReplaceByLink(const Sha256Digest& id,
     const std::string link =
         fmt::format("{}/incoming/lfs-{}-{:x}", root_, id.ToHex(), random_.Next());
     const absl::Cleanup remove = [&] { static_cast<void>(files_.RemoveAll(link)); };
-    if (env::MakeHardLink(other, link) && CheckAt(link, id, proceed)) {
+    if (!env::MakeHardLink(other, link)) {
+      unlinkable.push_back(other);
+    } else if (CheckAt(link, id, [&](std::size_t) { return UnlessCancelled(cancelled); })) {
       QUORATE_TRY(files_.Sync(link));  // The relative may still rely on its log for these bytes.
       QUORATE_TRY(
           files_.CreateDirectories(std::filesystem::path(PathOf(id)).parent_path().string()));

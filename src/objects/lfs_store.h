@@ -136,8 +136,8 @@ class LfsStore {
   // whose duration would reveal the files of other repositories. After a crash or an error, a name has the old file or
   // the link, and the next opening tries again. One call at a time.
   Status ShareWith(const std::vector<std::string>& relatives, const std::stop_token& cancelled);
-  // Replaces a missing or damaged file in the same way, and durably. Returns whether one of the stores has it intact.
-  // REQUIRES: the caller has a hold on the file, and has found its record since.
+  // Replaces a missing or damaged file in the same way, and durably, or with a Copy() if no link is possible. Returns
+  // whether one of the stores has it intact. REQUIRES: the caller has a hold on the file, and has found its record since.
   Result<bool> RepairFrom(const std::vector<std::string>& relatives, const Sha256Digest& id,
                           const std::stop_token& cancelled);
 
@@ -169,7 +169,8 @@ class LfsStore {
   Status CheckAt(const std::string& path, const Sha256Digest& id,
                  const std::function<Status(std::size_t)>& on_bytes) const;
   Result<bool> ReplaceByLink(const Sha256Digest& id, const std::vector<std::string>& relatives,
-                             const std::stop_token& cancelled);
+                             const std::stop_token& cancelled,
+                             std::vector<std::string>& unlinkable);
   Status SyncName(const Sha256Digest& id);
   std::unique_ptr<Part> TakeUnfinished(const Sha256Digest& id);
   void Release(const Sha256Digest& id);

@@ -9,9 +9,12 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "env/posix/file_system.h"
 #include "env/posix/hard_link.h"
+#include "env/testing/file_system_wrapper.h"
 #include "env/testing/full_disk.h"
 #include "env/testing/power_cut_files.h"
 #include "objects/testing/object_store_fixture.h"
@@ -115,6 +118,71 @@ TEST_F(LfsStoreTest, TheNextOpeningSharesWhatIsLeftAndBringsNothingBack) {
 
   EXPECT_TRUE(env::HasOtherNames(reopened.PathOf(Sha256(large_))));
   EXPECT_EQ(CountFiles("/1"), 1U);
+}
+
+// Shows the files below a folder at a path that the kernel does not know, so that it links none.
+class OtherMount final : public env::FileSystemWrapper {
+ public:
+  static constexpr std::string_view kPath = "/other mount";
+
+  OtherMount(env::FileSystem& files, std::string folder)
+      : FileSystemWrapper(files), folder_(std::move(folder)) {}
+
+  bool Exists(const std::string& path) override { return below().Exists(Resolve(path)); }
+  Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
+                                std::size_t size_max) override {
+    return below().ReadRange(Resolve(path), offset, size_max);
+  }
+
+ private:
+  std::string Resolve(const std::string& path) const {
+    return path.starts_with(kPath) ? folder_ + path.substr(kPath.size()) : path;
+  }
+
+  const std::string folder_;
+};
+
+TEST_F(LfsStoreTest, ARepairCopiesTheIntactFileOfARelativeThatItCannotLink) {
+  const Sha256Digest id = Sha256(large_);
+  ASSERT_TRUE(Upload(store_, large_) && Upload(other_, large_));
+  ASSERT_TRUE(files_.WriteFile(store_.PathOf(id), "rot"));
+  OtherMount files(files_, directory_.path());
+  const std::string mount(OtherMount::kPath);
+  LfsStore fork(directory_.path() + "/3", files, random_, kInlineMax);
+  fork.NoteLost(id);
+
+  EXPECT_FALSE(fork.RepairFrom({mount + "/1"}, id, {}).value());
+  EXPECT_TRUE(fork.RepairFrom({mount + "/1", mount + "/2"}, id, {}).value());
+
+  EXPECT_TRUE(Has(fork, large_));
+  EXPECT_EQ(CountFiles("/3"), 1U);
+}
+
+TEST_F(LfsStoreTest, ARepairThatEndsAtAnyStepLeavesTheOldFileOrTheIntactOne) {
+  const std::string bytes(1000, 'x');
+  const Sha256Digest id = Sha256(bytes);
+  for (std::uint64_t fatal = 1;; ++fatal) {
+    const git::TemporaryDirectory disk;
+    LfsStore origin(disk.path() + "/1", real_, random_, kInlineMax);
+    LfsStore restarted(disk.path() + "/2", real_, random_, kInlineMax);
+    ASSERT_TRUE(Upload(origin, bytes) && Upload(restarted, bytes));
+    ASSERT_TRUE(real_.WriteFile(restarted.PathOf(id), "rot"));
+    restarted.NoteLost(id);
+    env::PowerCutFiles files(real_, disk.path());
+    LfsStore fork(disk.path() + "/2", files, random_, kInlineMax);
+    files.EndAt(fatal);
+
+    const bool repaired = fork.RepairFrom({disk.path() + "/1"}, id, {}).has_value();
+
+    EXPECT_TRUE(Has(origin, bytes)) << fatal;
+    EXPECT_TRUE(Has(restarted, bytes) || (!repaired && restarted.IsLost(id) &&
+                                          real_.ReadFile(restarted.PathOf(id)).value() == "rot"))
+        << fatal;
+    if (!files.ended()) {
+      EXPECT_TRUE(repaired && !restarted.IsLost(id));
+      break;
+    }
+  }
 }
 
 TEST_F(LfsStoreTest, OnlyASmallFileTravelsInItsEntry) {

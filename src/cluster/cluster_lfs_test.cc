@@ -188,6 +188,24 @@ TEST_F(ClusterLfsTest, ACopyThatKeepsManyFilesShowsProgressAndCanBeStopped) {
   EXPECT_LT(disk.synced, kFiles);
 }
 
+TEST_F(ClusterLfsTest, AFileIsNotLostBecauseItsRepairDoesNotFit) {
+  Replicate("art");
+  const std::string bytes = Content(0);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  nodes_[0]->disk.Fill("/incoming/lfs-");
+  std::filesystem::remove(PathOf(0, bytes));
+
+  const Status repaired = repository->RepairLfsFile(Sha256(bytes));
+
+  ASSERT_FALSE(repaired);
+  EXPECT_EQ(repaired.error().code(), Code::kResourceExhausted);
+  EXPECT_FALSE(repository->objects().lfs().IsLost(Sha256(bytes)));
+  nodes_[0]->disk.Free();
+  EXPECT_TRUE(repository->RepairLfsFile(Sha256(bytes)));
+}
+
 TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   Replicate("art");
   const std::string bytes = Content(0);

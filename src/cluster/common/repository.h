@@ -48,7 +48,7 @@ class Repository {
   // no `git` process can read them any more.
   virtual Status EraseRemoved(Lsn entry, Erasure erasure) = 0;
   // Replaces an LFS file that is missing or damaged here with that of a relative on this node, or of another replica.
-  // Blocks. kCorruption: none that answers has it intact.
+  // Blocks. kCorruption: none that answers has it intact. kResourceExhausted: the disk has no space for it.
   virtual Status RepairLfsFile(const Sha256Digest& id) = 0;
   // After an upload has brought a lost LFS file back to this replica: the others hash their copies and repair them. Ok
   // once a majority has the file intact, and then it no longer counts as lost. Blocks. kUnavailable: upload it again.

@@ -88,7 +88,10 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     return HasRecordNow(id, *transactions_) &&
            QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, stopping()));
   };
-  if (const Result<bool> linked = link(); linked && *linked) {
+  BeginFetch(id, /*waits=*/true);
+  const Result<bool> linked = link();
+  EndFetch(id);
+  if (linked && *linked) {
     Report(Finding::kRepairedLfsFile);
     LogRepair(env_.logger, options_.id, id, NodeOf(replica_));
     return Ok();
@@ -105,6 +108,8 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     }
     return failure;
   };
+  // A file that this node cannot store is not lost.
+  Status stored = linked ? Ok() : Status(linked.error());
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
     Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
     bool delivers = false;
@@ -117,11 +122,16 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     if (replaced) {
       return Ok();
     }
-    // A file that this node cannot store is not lost.
     const Code code = replaced.error().code();
     if (delivers && (code == Code::kInternal || code == Code::kNotFound)) {
       return report(Error(Code::kInternal, replaced.error().message()));
     }
+    if (code == Code::kResourceExhausted) {
+      stored = replaced;
+    }
+  }
+  if (!stored) {
+    return report(stored.error());
   }
   objects_->lfs().NoteLost(id);
   return report(Error(

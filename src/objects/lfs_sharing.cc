@@ -11,12 +11,11 @@
 #include <vector>
 
 #include "env/posix/hard_link.h"
+#include "objects/internal/lfs_part.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {
 namespace {
-
-constexpr std::size_t kRelativePieceBytes = 1 << 20;
 
 Status UnlessCancelled(const std::stop_token& cancelled) {
   return cancelled.stop_requested() ? Status(Error(Code::kCancelled, "sharing was stopped")) : Ok();
@@ -68,7 +67,7 @@ Result<bool> LfsStore::RepairFrom(const std::vector<std::string>& relatives, con
   for (const std::string& other : unlinkable) {
     const auto read = [&](std::uint64_t offset) -> Result<std::string> {
       QUORATE_TRY(UnlessCancelled(cancelled));
-      return files_.ReadRange(other, offset, kRelativePieceBytes);
+      return files_.ReadRange(other, offset, kLfsPieceBytes);
     };
     if (CheckAt(other, id, [&](std::size_t) { return UnlessCancelled(cancelled); })) {
       QUORATE_TRY(Copy({.digest = id, .entry = {}, .kind = PackKind::kLfsFile}, read));

@@ -20,8 +20,6 @@
 namespace quorate::objects {
 namespace {
 
-constexpr std::size_t kLfsPieceBytes = 1 << 20;
-
 std::string FolderOfPath(const std::string& path) {
   return std::filesystem::path(path).parent_path().string();
 }

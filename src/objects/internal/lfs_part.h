@@ -2,6 +2,7 @@
 // LfsStore::Place() has moved it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -14,6 +15,8 @@
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {
+
+inline constexpr std::size_t kLfsPieceBytes = 1 << 20;
 
 class LfsStore::Part {
  public:

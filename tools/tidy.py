@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "204431efa295453dc83c5a941de3f11ca503dd96"
+BASE = "a4914435cb59f498755c9af7b381a42a0b51b6df"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

@@ -32,7 +32,7 @@ namespace quorate::peer {
 // earlier release would misread, and the minimum when the code for an old version goes.
 struct Versions {
   std::uint32_t min = 1;
-  std::uint32_t max = 6;
+  std::uint32_t max = 7;
 };
 
 // How a node introduces itself to others.

@@ -70,7 +70,7 @@ restores() {
 }
 
 # Before version 3, ordinary commands raise the version, and the archive has another format.
-newest_version=6
+newest_version=7
 founder=probe QUORATE=$former start_member probe && former_version=$(status probe 's["version"]') && end probe || exit 1
 is_before_version_3=$((former_version < 3))
 mkdir "$work/archive" && touch "$work/config"

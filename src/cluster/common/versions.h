@@ -1,7 +1,7 @@
 // The features that need a cluster version (cluster/meta/cluster_version.h). Code names a feature, never a number.
 //
-// A released version is closed: 2 and 3 belong to builds of 0.1, 4 to 0.2, and 5 to 0.3. A new feature gets a row with a version
-// that is not released yet, which becomes the maximum of peer::Versions.
+// A released version is closed: 2 and 3 belong to builds of 0.1, 4 to 0.2, 5 to 0.3, and 6 to 0.4. A new feature gets a row with a
+// version that is not released yet, which becomes the maximum of peer::Versions.
 #pragma once
 
 #include <array>
@@ -26,6 +26,10 @@ inline constexpr std::uint32_t kVersionOfFiveReplicas = 5;  // The number of rep
 inline constexpr std::uint32_t kVersionOfPrefixRules  = 5;  // Rules for all repositories below a prefix.
 inline constexpr std::uint32_t kVersionOfClientIds    = 5;  // The client id with which a user was bound to a provider.
 inline constexpr std::uint32_t kVersionOfRemoteAccess = 6;  // The Authorization header of a webhook; mirrors without LFS, or with unusual SSH URLs.
+inline constexpr std::uint32_t kVersionOfRunningTime  = 7;  // The counter by which data ages.
+inline constexpr std::uint32_t kVersionOfPurgedIds    = 7;  // A repository remembers its purged objects, and its restored copies.
+inline constexpr std::uint32_t kVersionOfEventStarts  = 7;  // A webhook starts at a position of the log, and its positions are archived.
+inline constexpr std::uint32_t kVersionOfSuspensions  = 7;  // Suspended credentials; SSH keys that expire.
 // clang-format on
 
 // What `quorate cluster status` lists until the version has risen.
@@ -46,6 +50,12 @@ inline constexpr auto kProtections = std::to_array<Protection>({
     {kVersionOfQuotas, "quotas can limit the size of repositories"},
     {kVersionOfFiveReplicas, "repositories can have five replicas"},
     {kVersionOfPrefixRules, "a prefix can have rules"},
+    {kVersionOfRunningTime, "unreachable objects and old backups are removed by age"},
+    {kVersionOfPurgedIds, "a repository refuses its purged objects"},
+    {kVersionOfEventStarts, "a new webhook gets its first events whatever the clocks say"},
+    {kVersionOfEventStarts, "a restore sends the events that were waiting"},
+    {kVersionOfSuspensions, "a person whom the provider refuses loses tokens and keys"},
+    {kVersionOfSuspensions, "an SSH key expires with the token that added it"},
 });
 
 }  // namespace quorate::cluster

@@ -28,9 +28,11 @@ constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by ent
 constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
 constexpr int kWithFiveReplicas = 8;  // Earlier releases would remove two of them.
 constexpr int kWithRemoteAccess = 9;  // Earlier releases would drop those settings.
+constexpr int kWithRunningTime = 10;  // Earlier releases would remove data by the wall clock.
 constexpr std::array kKnownVersions = {
     kWithoutIdentity,  kPlain,      kWithUsers,        kWithRemovals,
-    kWithServiceLayer, kWithQuotas, kWithFiveReplicas, kWithRemoteAccess};
+    kWithServiceLayer, kWithQuotas, kWithFiveReplicas, kWithRemoteAccess,
+    kWithRunningTime};
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -217,6 +219,9 @@ Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
     if (!bootstrapped_ || version < kVersionOfRemovals) {
       return Ok();
     }
+  }
+  if (version >= kVersionOfRunningTime) {
+    return RaiseVersion(kWithRunningTime);
   }
   if (version >= kVersionOfRemoteAccess) {
     return RaiseVersion(kWithRemoteAccess);

@@ -82,14 +82,14 @@ TEST_F(DataDirectoryTest, ASecondOneIsRefusedAndSaysWhoHasIt) {
 TEST_F(DataDirectoryTest, RefusesVersionsThatItDoesNotKnow) {
   Found();
 
-  ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "quorate data 10\n"));
+  ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "quorate data 11\n"));
   const Error later = OpenError();
   ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "8\n"));
   const Error strange = OpenError();
 
   EXPECT_EQ(later.code(), Code::kInvalidArgument);
-  EXPECT_THAT(later.message(), HasSubstr("was written by another release: 'quorate data 10'"));
-  EXPECT_THAT(later.message(), HasSubstr("this binary knows 'quorate data 9'"));
+  EXPECT_THAT(later.message(), HasSubstr("was written by another release: 'quorate data 11'"));
+  EXPECT_THAT(later.message(), HasSubstr("this binary knows 'quorate data 10'"));
   EXPECT_EQ(strange.code(), Code::kInvalidArgument);
   EXPECT_THAT(strange.message(), HasSubstr("has a strange VERSION: '8'"));
 }
@@ -110,6 +110,8 @@ TEST_F(DataDirectoryTest, TheClusterVersionIsMarkedOnceItIsFounded) {
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 8\n");
   ASSERT_TRUE(data->MarkClusterVersion(6));
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 9\n");
+  ASSERT_TRUE(data->MarkClusterVersion(7));
+  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 10\n");
 }
 
 TEST_F(DataDirectoryTest, ADirectoryOfTheReleaseBeforeBecomesCurrent) {

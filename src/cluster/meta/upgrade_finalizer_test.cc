@@ -79,8 +79,8 @@ class UpgradeFinalizerTest : public ClusterTest {
 TEST_F(UpgradeFinalizerTest, ANewClusterBeginsAtTheNewestVersion) {
   EXPECT_EQ(Start(0).node->version_in_use(), kNewest);
   EXPECT_EQ(Start(1).node->version_in_use(), kNewest);
-  EXPECT_EQ(VersionFile(*nodes_[0]), "quorate data 9\n");
-  EXPECT_EQ(VersionFile(*nodes_[1]), "quorate data 9\n");
+  EXPECT_EQ(VersionFile(*nodes_[0]), "quorate data 10\n");
+  EXPECT_EQ(VersionFile(*nodes_[1]), "quorate data 10\n");
   EXPECT_FALSE(nodes_[1]->node->admin().DescribeCluster()->finalization);
 }
 
@@ -96,7 +96,7 @@ TEST_F(UpgradeFinalizerTest, ASingleNodeCanGoBackUntilItIsFinalized) {
 
   EXPECT_EQ(node.node->admin().Finalize()->before, 1U);
   EXPECT_EQ(node.node->admin().Finalize()->before, kNewest);
-  EXPECT_EQ(VersionFile(node), "quorate data 9\n");
+  EXPECT_EQ(VersionFile(node), "quorate data 10\n");
   EXPECT_EQ(node.logger.Count("cluster version raised"), 1);
   node.Close();
   node.options.version = kFormer;
@@ -153,7 +153,7 @@ TEST_F(UpgradeFinalizerTest, ANodeThatIsDownOrWentBackHoldsTheRiseBack) {
   EXPECT_FALSE(FinalizeAt(first).time);
   SetClocks(std::chrono::days(4));
   EXPECT_TRUE(Eventually([&] {
-    const std::string held = "cannot rise to 6; node 3 does not answer";
+    const std::string held = "cannot rise to 7; node 3 does not answer";
     return first.logger.Count(held) + nodes_[1]->logger.Count(held) > 0;
   }));
 

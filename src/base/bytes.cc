@@ -1,9 +1,10 @@
 #include "base/bytes.h"
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <array>
+#include <utility>
 
 #include "base/check.h"
 
@@ -108,29 +109,13 @@ std::string Printable(std::string_view bytes, std::size_t size_max) {
 }
 
 std::optional<std::string> Base64Decode(std::string_view text) {
-  std::string padded(text);
-  padded.resize((text.size() + 3) / 4 * 4, '=');
-  std::string bytes(padded.size() / 4 * 3, '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                   reinterpret_cast<const unsigned char*>(padded.data()),
-                                   static_cast<int>(padded.size()));
-  if (size < 0) {
-    return std::nullopt;
-  }
-  // OpenSSL decodes padding as zeros.
-  const std::size_t end = padded.find_last_not_of('=');
-  const std::size_t padding = end == std::string::npos ? 0 : padded.size() - end - 1;
-  bytes.resize(static_cast<std::size_t>(size) - std::min(padding, static_cast<std::size_t>(size)));
-  return bytes;
+  std::string bytes;
+  return absl::Base64Unescape({text.data(), text.size()}, &bytes) ? std::optional(std::move(bytes))
+                                                                  : std::nullopt;
 }
 
 std::string Base64Encode(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
+  return absl::Base64Escape({bytes.data(), bytes.size()});
 }
 
 }  // namespace quorate

@@ -23,7 +23,7 @@ std::string HexEncode(std::string_view bytes);
 // Returns nullopt unless `hex` is an even number of hexadecimal digits in lower or upper case.
 std::optional<std::string> HexDecode(std::string_view hex);
 
-// With or without the padding at its end. Nothing: it has other characters.
+// Skips white space, and takes a text without padding. Returns nothing if it is cut or padded wrongly.
 std::optional<std::string> Base64Decode(std::string_view text);
 // With padding.
 std::string Base64Encode(std::string_view bytes);

@@ -46,5 +46,18 @@ TEST(BytesTest, Base64WithAndWithoutPadding) {
   EXPECT_FALSE(Base64Decode("!!!"));
 }
 
+TEST(BytesTest, Base64MayHaveLineBreaks) {
+  EXPECT_EQ(Base64Decode("YW55\nYW55\n"), "anyany");
+  EXPECT_EQ(Base64Decode("YW\r\n55YQ=\r\n=\r\n\r\n"), "anya");
+}
+
+TEST(BytesTest, IrregularBase64IsRefused) {
+  using std::string_view_literals::operator""sv;
+  for (const std::string_view text : {"YW55="sv, "YQ==="sv, "YQ="sv, "YQ==Yg=="sv, "YW=jZGVm"sv,
+                                      "YWJjZ"sv, "="sv, "YW55\0YW55"sv, "YW5-"sv}) {
+    EXPECT_EQ(Base64Decode(text), std::nullopt) << text;
+  }
+}
+
 }  // namespace
 }  // namespace quorate

@@ -40,9 +40,7 @@ std::string Md5(std::string_view bytes) {
   unsigned int size = 0;
   QUORATE_CHECK(EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_md5(), nullptr) ==
                 1);
-  std::array<unsigned char, std::size_t{2} * EVP_MAX_MD_SIZE> text{};
-  const int length = EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(size));
-  return {reinterpret_cast<const char*>(text.data()), static_cast<std::size_t>(length)};
+  return Base64Encode({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 std::vector<std::string> HeadersOf(const BucketRequest& request, const std::string& token) {

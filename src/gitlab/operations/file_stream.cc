@@ -1,5 +1,6 @@
 #include "gitlab/operations/file_stream.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <array>
@@ -29,13 +30,10 @@ class ActionReader {
       return has_content() ? content_.Append(bytes) : Ok();
     }
     std::copy_if(bytes.begin(), bytes.end(), std::back_inserter(digits_),
-                 [](char c) { return c != '\r' && c != '\n'; });
+                 [](char c) { return !absl::ascii_isspace(static_cast<unsigned char>(c)); });
     const std::string_view whole = std::string_view(digits_).substr(0, digits_.size() / 4 * 4);
-    // The library would decode padding in the middle as zeros.
-    const std::size_t end = std::min(whole.find_first_not_of(kDigits), whole.size());
-    const std::string_view padding = whole.substr(end);
-    const bool is_valid = (padding.empty() || padding == "=" || padding == "==") &&
-                          (whole.empty() || !std::exchange(has_ended_, !padding.empty()));
+    // Only the last piece may have padding.
+    const bool is_valid = whole.empty() || !std::exchange(has_ended_, whole.ends_with('='));
     const std::optional<std::string> decoded = is_valid ? Base64Decode(whole) : std::nullopt;
     digits_.erase(0, whole.size());
     return decoded ? content_.Append(*decoded) : NotBase64();
@@ -64,9 +62,6 @@ class ActionReader {
   }
 
  private:
-  static constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
   bool has_content() const {
     return header_.action() == ActionHeader::CREATE || header_.action() == ActionHeader::UPDATE ||
            (header_.action() == ActionHeader::MOVE && !header_.infer_content());

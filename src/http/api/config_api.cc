@@ -1,6 +1,7 @@
 #include "http/api/config_api.h"
 
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -46,10 +47,14 @@ Result<service::ConfigChange> ParseChange(const std::string& name, const JsonReq
 Result<std::vector<service::ConfigChange>> ParseChanges(const std::string& body) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(body, {"config"}));
   std::vector<service::ConfigChange> changes;
+  std::set<std::string> names;
   for (const JsonRequest& one :
        QUORATE_TRY(json.RequiredObjects("config", {"name", "values", "expected"}))) {
     const std::string name = QUORATE_TRY(one.RequiredText("name"));
     changes.push_back(QUORATE_TRY(ParseChange(name, one)));
+    if (!names.insert(changes.back().name).second) {
+      return Error(Code::kInvalidArgument, changes.back().name + " is changed twice");
+    }
   }
   return changes;
 }

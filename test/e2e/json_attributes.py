@@ -11,7 +11,7 @@ import sys
 ATTRIBUTES = [
     *("text", "-text", "!text", "text=auto", "text=input", "text=other", "binary", "crlf", "-crlf eol=lf", "crlf=input", "text -crlf"),
     *("eol=lf", "eol=crlf", "eol=other", "text=auto eol=crlf", "-text eol=lf", "ident", "ident=other", "source", "source -ident"),
-    *("filter=lfs -text", "filter=lfs text ident", "filter=unknown text", "-filter"),
+    *("filter=lfs -text", "filter=lfs text ident", "-filter"),
     *("working-tree-encoding=latin-1 text", "working-tree-encoding=utf8", "-working-tree-encoding"),
 ]
 SAMPLES = [
@@ -38,7 +38,7 @@ def main() -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
         actions.append({"path": name, "content_base64": base64.b64encode(content).decode()})
-    print(json.dumps({"branch": "main", "message": "samples", "apply_attributes": True, "files": actions}))
+    print(json.dumps({"branch": "main", "message": "samples", "files": actions}))
 
 
 main()

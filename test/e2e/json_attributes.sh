@@ -11,7 +11,9 @@ quorate() { "$QUORATE" "$@" --server "$url"; }
 # gives STATUS NAME [CURL OPTIONS]: posts standard input. The answer is in `said`.
 gives() { same "$(curl --silent --output said --write-out '%{http_code}' --json @- "${@:3}" "$url/api/v1/repositories/$2.git/commits")" "$1" || ! cat said; }
 # request PATH [true|false]: commits standard input.
-request() { printf '{"branch":"main","message":"m","apply_attributes":%s,"files":[{"path":"%s","content_base64":"%s"}]}' "${2:-true}" "$1" "$(base64 --wrap 0)"; }
+request() { printf '{"branch":"main","message":"m",%s"files":[{"path":"%s","content_base64":"%s"}]}' "${2:+\"apply_attributes\":$2,}" "$1" "$(base64 --wrap 0)"; }
+# move FROM TO [MEMBERS]
+move() { printf '{"branch":"main","message":"m",%s"files":[{"action":"move","from":"%s","path":"%s"}]}' "${3:-}" "$1" "$2"; }
 # blob NAME PATH
 blob() { curl --silent --fail "$url/api/v1/repositories/$1.git/file?rev=main&path=$2"; }
 with_lfs() { quorate repo create "$1" && echo '*.bin filter=lfs -text' | request .gitattributes | gives 200 "$1"; }
@@ -24,8 +26,16 @@ equals_git_add() {
 }
 
 test_expect_success 'every sample becomes the blob that git add makes of it' '
-  quorate repo create samples && git init --quiet samples && equals_git_add 0 && equals_git_add 1 && equals_git_add 2 &&
-  grep --quiet "without filter=unknown" said'
+  quorate repo create samples && git init --quiet samples && equals_git_add 0 && equals_git_add 1 && equals_git_add 2'
+
+test_expect_success 'a file with a filter that the server cannot run is stored only on request' '
+  quorate repo create vault && printf "secrets/** filter=git-crypt\n*.txt text\n" | request .gitattributes | gives 200 vault &&
+  echo hunter2 | request secrets/a | gives 400 vault && grep "secrets/a.*filter=git-crypt.*apply_attributes" said &&
+  echo hunter2 | request secrets/a true | gives 400 vault && test_must_fail blob vault secrets/a &&
+  printf "sealed\r\n" | tee sealed | request secrets/a false | gives 200 vault &&
+  move secrets/a secrets/b.txt | gives 200 vault && blob vault secrets/b.txt | cmp - sealed &&
+  move secrets/b.txt open | gives 400 vault && grep "leaves filter=git-crypt" said &&
+  echo clear | request open | gives 200 vault && move open secrets/open | gives 400 vault'
 
 test_expect_success 'content that lacks its encoding is refused' '
   printf ab | request e/UTF-16 | gives 400 samples && grep "e/UTF-16.*needs a byte order mark" said &&
@@ -44,9 +54,14 @@ test_expect_success 'a symbolic link is not converted' '
   ln --symbolic a.bin copy/link.bin && git -C copy add link.bin && git -C copy commit --quiet --message link && git -C copy push --quiet --force &&
   printf b.bin | request link.bin | gives 200 art && same "$(blob art link.bin)" b.bin'
 
-test_expect_success 'without the member the bytes stay, with a warning' '
+test_expect_success 'with apply_attributes: false the bytes stay, with a warning' '
   echo plain | request plain.bin false | gives 200 art && grep "warning: .plain.bin. .*apply_attributes" said && same "$(blob art plain.bin)" plain &&
   echo plain | request plain.txt false | gives 200 art && grep "\"messages\": *\"\"" said'
+
+test_expect_success 'a pointer does not become the content of a file that leaves LFS' '
+  move a.bin b.txt | gives 400 art && grep "leaves filter=lfs.*send its content" said &&
+  move plain.bin moved.txt | gives 200 art && same "$(blob art moved.txt)" plain &&
+  move a.bin b.txt "\"apply_attributes\":false," | gives 200 art && blob art b.txt | cmp - pointer'
 
 test_expect_success 'a commit that loses a race obeys the attributes of the winner' '
   quorate repo create raced && git init --quiet rival && test_commit rival one && git -C rival push --quiet "$url/raced.git" main &&

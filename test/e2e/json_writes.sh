@@ -113,6 +113,20 @@ test_expect_success 'mistakes are named' '
   gives 409 commits "$(commit main "$(file b x action create)")" && gives 409 commits "$(commit main "$(file b/c)")" &&
   gives 409 commits "$(commit main/x "$(file x)" start main)" && name=none gives 404 commits "$(commit main "$(file x)")"'
 
+test_expect_success 'a file replaces a folder only on request' '
+  gives 200 commits "$(commit main "$(file docs/a),$(file docs/b),$(file page)")" &&
+  for files in "$(file docs)" "$(file docs x action create)" "$(object action move from page path docs)"; do
+    gives 409 commits "$(commit main "$files")" && said "is a folder" || return
+  done &&
+  gives 200 commits "$(commit main "$(object action delete path docs),$(file docs x action create)")" && same "$(g show main:docs)" x'
+
+test_expect_success 'Base64 is stored exactly, or refused' '
+  seq 200 >numbers && gives 200 commits "$(commit main "$(object path numbers content_base64 "$(base64 numbers | sed -z "s/\n/\\\\r\\\\n/g")")")" &&
+  g show main:numbers | cmp - numbers &&
+  for text in YW55= YQ==Yg== YWJjZ; do
+    gives 400 commits "$(commit main "$(object path numbers content_base64 "$text")")" || return
+  done'
+
 test_expect_success 'large commits work up to the limit of a body' '
   head -c 5000000 /dev/urandom >large && gives 200 commits "$(commit main "$(object path large content_base64 "$(base64 -w0 large)")")" &&
   g show main:large | cmp - large && gives 200 commits "$(commit main "$(seq -f "{\"path\":\"many/%g\",\"content\":\"\"}" -s , 1000)")" &&

@@ -155,16 +155,18 @@ Status CheckMembersOfAction(const service::FileChange& change) {
 }
 
 Result<service::FileChange> FileChangeIn(const JsonRequest& file, git::ObjectFormat format) {
+  using Kind = query::FileAction::Kind;
+  const Kind kind = QUORATE_TRY(KindOfAction(QUORATE_TRY(file.Text("action")).value_or("write")));
+  const bool adds_file = kind == Kind::kWrite || kind == Kind::kCreate || kind == Kind::kMove;
   const std::string from = QUORATE_TRY(NameIn(file, "from"));
   service::FileChange change{
-      .action = {.kind =
-                     QUORATE_TRY(KindOfAction(QUORATE_TRY(file.Text("action")).value_or("write"))),
+      .action = {.kind = kind,
                  .path =
                      QUORATE_TRY(query::CheckFilePath(QUORATE_TRY(RequiredNameIn(file, "path")))),
                  .from = from.empty() ? from : QUORATE_TRY(query::CheckFilePath(from)),
                  .executable = QUORATE_TRY(file.Flag("executable")),
                  .expected = QUORATE_TRY(IdIn(file, "old_blob", format)),
-                 .keeps_folder = QUORATE_TRY(file.Flag("keep_folder")).value_or(false)},
+                 .keeps_folder = QUORATE_TRY(file.Flag("keep_folder")).value_or(adds_file)},
       .content = QUORATE_TRY(ContentIn(file))};
   QUORATE_TRY(CheckMembersOfAction(change));
   return change;
@@ -234,7 +236,7 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
   QUORATE_TRY(json.CheckNotEmpty("start"));
   QUORATE_TRY(json.CheckNotEmpty("start_escaped"));
   request.change.start = QUORATE_TRY(NameIn(json, "start"));
-  request.change.applies_attributes = QUORATE_TRY(json.Flag("apply_attributes")).value_or(false);
+  request.change.applies_attributes = QUORATE_TRY(json.Flag("apply_attributes")).value_or(true);
   request.change.may_be_root = request.write.old.has_value();
   request.write.is_light = request.change.is_light();
   return request;

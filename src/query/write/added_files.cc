@@ -76,15 +76,39 @@ class AddedFileConverter {
       return wanted;
     }
     const Conversion former = Conversion::Of(QUORATE_TRY(former_attributes_.FindAll(origin.path)));
-    if (wanted == former) {
+    // The output of a foreign filter is opaque, so no other attribute can be applied to it.
+    if (wanted == former || (wanted.filter == former.filter && HasForeignFilter(wanted))) {
       return Conversion();
     }
-    if (!former.filter.empty() && former.filter != wanted.filter) {
-      Warn(path, fmt::format("leaves filter={} and keeps what that has stored; send its content",
-                             Printable(former.filter)));
+    if (former.filter != wanted.filter && QUORATE_TRY(IsFiltered(path, former))) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format("it leaves filter={}, which the server cannot undo; send its content",
+                      Printable(former.filter)));
     }
     wanted.encoding.clear();  // A blob does not have the encoding of a working tree.
     return wanted;
+  }
+
+  static bool HasForeignFilter(const Conversion& conversion) {
+    return !conversion.filter.empty() && conversion.filter != "lfs";
+  }
+
+  // Returns nothing for a link, and for a file that a later action has deleted.
+  Result<std::optional<Entry>> FindRegularFile(const std::string& path) {
+    const std::optional<Entry> entry = QUORATE_TRY(editor_.Find(path));
+    return entry && (entry->mode & git::kTypeMask) == git::kRegularMode ? entry : std::nullopt;
+  }
+
+  // Whether the blob at `path` is the output of the filter of `conversion`.
+  Result<bool> IsFiltered(const std::string& path, const Conversion& conversion) {
+    const std::optional<Entry> entry = QUORATE_TRY(FindRegularFile(path));
+    if (!entry || conversion.filter != "lfs") {
+      return entry && HasForeignFilter(conversion);
+    }
+    return git::ParseLfsPointer(
+               QUORATE_TRY(ReadBlobStart(repo_, entry->id, git::kLfsPointerBytesEnd)))
+        .has_value();
   }
 
   Status Convert(const std::string& path, const FileOrigin& origin) {
@@ -92,13 +116,18 @@ class AddedFileConverter {
     if (conversion == Conversion()) {
       return Ok();
     }
-    const std::optional<Entry> entry = QUORATE_TRY(editor_.Find(path));
-    if (!entry || (entry->mode & git::kTypeMask) != git::kRegularMode) {
+    const std::optional<Entry> entry = QUORATE_TRY(FindRegularFile(path));
+    if (!entry) {
       return Ok();
     }
-    if (!conversion.filter.empty() && conversion.filter != "lfs") {
-      Warn(path, fmt::format("is stored without filter={}, which the server cannot run",
-                             Printable(conversion.filter)));
+    if (HasForeignFilter(conversion)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("it has filter={}, which the server cannot run{}",
+                               Printable(conversion.filter),
+                               use_ == AttributeUse::kApply
+                                   ? "; push it with Git, or send what the filter makes of it "
+                                     "with \"apply_attributes\": false"
+                                   : ""));
     }
     // For the content, and the input and output of one step. Decoding needs more.
     const std::uint64_t copies = conversion.encoding.empty() ? 3 : 10;
@@ -114,7 +143,7 @@ class AddedFileConverter {
     if (use_ == AttributeUse::kWarn) {
       Warn(entry.path,
            fmt::format("is stored as it is, but .gitattributes {}. Clones may show it "
-                       "as modified; set \"apply_attributes\": true",
+                       "as modified; omit \"apply_attributes\"",
                        converted.lfs_file ? "puts it into LFS" : "asks for a conversion"));
       return Ok();
     }

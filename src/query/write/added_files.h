@@ -27,7 +27,8 @@ struct AddedFiles {
 };
 
 // `after` is what ApplyActions() has made of `before`, and its attributes count. With kApply it also fails like
-// ConvertForBlob(). REQUIRES: the repository's objects are a draft.
+// ConvertForBlob(), and with kInvalidArgument if a filter other than LFS would have to run, or any to be undone.
+// REQUIRES: the repository's objects are a draft.
 Result<AddedFiles> ConvertAddedFiles(Repo& repo, const ObjectId& before, const ObjectId& after,
                                      const std::vector<FileAction>& actions, AttributeUse use);
 

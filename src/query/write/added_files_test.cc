@@ -40,7 +40,8 @@ class AddedFilesTest : public testing::Test {
                       "*.rc working-tree-encoding=UTF-16\n"},
                      {"old.txt", "a\r\n"},
                      {"old.auto", "a\r\n"},
-                     {"old.bin", "pointer"}})};
+                     {"old.key", "sealed"},
+                     {"old.bin", "no pointer"}})};
 };
 
 TEST_F(AddedFilesTest, OnlyTheLastPathAndContentCount) {
@@ -62,8 +63,9 @@ TEST_F(AddedFilesTest, AMoveConvertsOnlyForOtherAttributes) {
   EXPECT_EQ(Stored(Add({Move("old.auto", "new.txt")}), "new.txt"), "a\n");
   EXPECT_EQ(Stored(Add({Move("old.txt", "new.rc")}), "new.rc"), "a\r\n");
   EXPECT_EQ(Add({Move("old.txt", "new.bin")}).lfs_files.size(), 1U);
-  EXPECT_THAT(Add({Move("old.bin", "new")}).warnings,
-              testing::ElementsAre(testing::HasSubstr("leaves filter=lfs")));
+  EXPECT_EQ(Stored(Add({Move("old.bin", "new")}), "new"), "no pointer");
+  EXPECT_THAT(Add({Move("old.key", "new")}, AttributeUse::kWarn).warnings,
+              testing::ElementsAre(testing::HasSubstr("leaves filter=crypt")));
 }
 
 TEST_F(AddedFilesTest, AMovedFileKeepsItsRightToCrlf) {

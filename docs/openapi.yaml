@@ -1790,7 +1790,7 @@ components:
     event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
     node: {name: node, in: path, required: true, schema: {type: integer}}
     pageAfter: {name: after, in: query, description: 'Asks for a page in the order of partitions: 0, or the `next` of the page before', schema: {type: integer, minimum: 0}}
-    pageLimit: {name: limit, in: query, description: 'The greatest length of a page. Only with `after`', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+    pageLimit: {name: limit, in: query, description: 'The greatest length of a page. Without `after`, it asks for the first page', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
     rev: {name: rev, in: query, description: 'A branch, tag or commit', schema: {type: string, default: HEAD}}
     path: {name: path, in: query, description: 'A file or folder. Without it, the top folder', schema: {type: string}}
     filePath: {name: path, in: query, required: true, schema: {type: string}}
@@ -2143,7 +2143,7 @@ components:
         content: {type: string}
         content_base64: {type: string, format: byte}
         executable: {type: boolean}
-        keep_folder: {type: boolean, default: false}
+        keep_folder: {type: boolean, description: 'Refuse a folder at `path`. Default: true for write, create and move'}
         old_blob: {$ref: '#/components/schemas/IdOrNull'}
     NewCommit:
       allOf:
@@ -2153,7 +2153,7 @@ components:
           properties:
             start: {type: string}
             start_escaped: {type: string}
-            apply_attributes: {type: boolean, default: false}
+            apply_attributes: {type: boolean, default: true}
             files: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/FileAction'}}
     NewMerge:
       description: Needs source or source_escaped

@@ -215,7 +215,7 @@ quorate_module(http
     transport/uri_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
   DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service mirror health
-  PRIVATE_EXTERNAL ZLIB::ZLIB fmt::fmt quorate::asio OpenSSL::SSL nlohmann_json::nlohmann_json
+  PRIVATE_EXTERNAL absl::strings ZLIB::ZLIB fmt::fmt quorate::asio OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 
 target_sources(quorate_http PRIVATE ${page_source})

@@ -12,6 +12,7 @@
 #include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
+#include "http/common/json_request.h"
 #include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
 #include "http/git/git_channel.h"
@@ -114,6 +115,19 @@ Awaitable<void> SendErrorOfAmbiguousName(Exchange& exchange, const Error& error)
                         error.message() + "; if the name is longer, write .git after it");
   const Error& sent = error.code() == Code::kNotFound ? explained : error;
   co_await SendError(exchange, sent);
+}
+
+// For a route that takes no body: its handler would ignore a member such as "dry_run".
+Awaitable<Status> CheckBodyAsksForNothing(Exchange& exchange) {
+  constexpr std::size_t kBytesMax = 4 << 10;
+  const Result<std::string> body = co_await ReadWholeBody(exchange, kBytesMax, nullptr);
+  if (!body && body.error().code() != Code::kResourceExhausted) {
+    co_return body.error();
+  }
+  if (!body || (!body->empty() && !JsonRequest::Parse(*body, {}))) {
+    co_return Error(Code::kInvalidArgument, "this request takes no body");
+  }
+  co_return Ok();
 }
 
 // One request.
@@ -492,6 +506,11 @@ Awaitable<Status> Dispatcher::RunBlocking(const Route& route) {
       co_return Ok();
     }
     request_.body = *std::move(body);
+  } else if (!exchange_.body().finished()) {
+    Status is_empty = co_await CheckBodyAsksForNothing(exchange_);
+    if (!is_empty) {
+      co_return is_empty;
+    }
   }
   if (route.runs == Runs::kAtCurrentReplica) {  // Waits without a thread.
     Result<txn::Snapshot> snapshot = co_await service::TakeSnapshot(*request_.repository);

@@ -1,10 +1,16 @@
 #include "http/route_match.h"
 
+#include <absl/strings/str_split.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/api_path.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/percent.h"
 #include "http/transport/uri.h"
@@ -99,6 +105,36 @@ Status Decode(const std::vector<Parameter>& parameters, RouteMatch& match) {
   return match.repository.empty() ? Ok() : cluster::Node::CheckRepositoryName(match.repository);
 }
 
+std::vector<std::string> SplitAt(std::string_view text, char separator) {
+  return absl::StrSplit(absl::string_view(text.data(), text.size()), separator, absl::SkipEmpty());
+}
+
+// A handler would ignore any other part of the query, and act on a default instead of what the caller meant.
+Status CheckQuery(const Route& route, std::string_view query) {
+  if (query.empty() || !route.path.starts_with("/api/") || route.parameters == kAnyParameter) {
+    return Ok();
+  }
+  std::vector<std::string> known = SplitAt(route.parameters, ' ');
+  if (QueriesRepository(route)) {
+    known.emplace_back("repository");
+  }
+  std::set<std::string> seen;
+  for (const std::string& pair : SplitAt(query, '&')) {
+    const std::string name = pair.substr(0, pair.find('='));
+    if (std::ranges::find(known, name) == known.end()) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("unknown parameter '{}'; there are {}{}", Printable(name),
+                               fmt::join(known, ", "), known.empty() ? "none" : ""));
+    }
+    if (name == pair || !seen.insert(name).second) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("the parameter '{}' {}", name,
+                               name == pair ? "has no value" : "is given twice"));
+    }
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
@@ -129,6 +165,7 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
       match.repository = std::move(queried);
     }
     QUORATE_TRY(Decode(*parameters, match));
+    QUORATE_TRY(match.route == nullptr ? Ok() : CheckQuery(*match.route, query));
     return match;
   }
   return Error(Code::kNotFound, "no such resource");

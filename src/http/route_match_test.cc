@@ -78,7 +78,7 @@ TEST(RouteMatchTest, AQueryMayNameTheRepository) {
   EXPECT_EQ(Matched("GET", "webhooks", "repository=a%2Fb"),
             "webhooks?repository={repository} [a/b] []");
   EXPECT_EQ(Matched("GET", "webhooks", "repository="), "webhooks [] []");
-  EXPECT_EQ(Matched("POST", "webhooks", "repository=a"), "webhooks [] []");
+  EXPECT_EQ(Matched("POST", "webhooks", "repository=a"), "invalid_argument");
   EXPECT_EQ(Matched("PUT", "webhooks", "repository=a"), "only GET, POST");
 }
 

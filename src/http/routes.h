@@ -42,7 +42,12 @@ struct Route {
   std::variant<Command, BeginJob, Streaming, Serving> handler;
   std::size_t body_bytes_max = 0;  // Of a JSON body; 0: none is read.
   unsigned status = 200;           // Of a command that succeeds.
+  // The names of the query parameters that `path` does not show, separated by spaces. A route below /api refuses all
+  // others, unless this is kAnyParameter.
+  std::string_view parameters{};
 };
+
+inline constexpr std::string_view kAnyParameter = "*";
 
 // The first row whose path fits a request decides which resource is meant.
 std::span<const Route> Routes();

@@ -3,12 +3,16 @@
 #include "http/routes.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -92,8 +96,9 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kAdminButNoJob, api, {"POST webhooks"},
       R"({"name":"ci","url":"https://ci.example/","scope":"team/"})");
   add(Need::kAdminButNoJob, api, {"PATCH webhooks/{webhook}"}, R"({"secret":"new"})");
+  add(Need::kAdminButNoJob, api, {"DELETE webhooks/{webhook}"});
   add(Need::kAdminButNoJob, api + "webhooks/{webhook}",
-      {"DELETE ", "POST /redeliver", "POST /redeliver?repository={repository}",
+      {"POST /redeliver", "POST /redeliver?repository={repository}",
        "POST /skip?repository={repository}"},
       R"({"repository":"team/tool"})");
   add(Need::kToBeTheOwner, api + "users/{user}/",
@@ -271,24 +276,120 @@ TEST_F(RouteTableTest, EveryRowAdmitsExactlyThoseWhoHaveItsRight) {
   }
 }
 
-TEST(OpenApiTest, DescribesExactlyTheRowsOfTheTable) {
-  std::set<std::string> rows;
+TEST_F(RouteTableTest, EveryRowOfTheApiRefusesAnUnknownParameter) {
   for (const Route& route : Routes()) {
-    rows.insert(absl::AsciiStrToLower(
-        fmt::format("{} {}", route.method, route.path.substr(0, route.path.find('?')))));
-  }
-  std::set<std::string> described;
-  std::ifstream file("docs/openapi.yaml");
-  std::string path;
-  for (std::string line; std::getline(file, line);) {
-    path = line.starts_with("  /") ? line.substr(2, line.size() - 3) : path;
-    for (const std::string_view method : {"get", "post", "put", "patch", "delete"}) {
-      if (line == fmt::format("    {}:", method)) {
-        described.insert(fmt::format("{} {}", method, path));
-      }
+    if (route.path.starts_with("/api/") && route.parameters != kAnyParameter) {
+      std::string target = TargetOf(route, Need::kServer);
+      target += target.find('?') == std::string::npos ? "?dry_run=true" : "&dry_run=true";
+      EXPECT_THAT(As(ann_, std::string(route.method), target, "{}"),
+                  testing::ContainsRegex("^400 .*unknown parameter 'dry_run'; there are "))
+          << route.method << " " << target;
     }
   }
-  EXPECT_EQ(described, rows);
+}
+
+TEST_F(RouteTableTest, NoPartOfARequestIsIgnored) {
+  const std::string repository = "/api/v1/repositories/a.git";
+  EXPECT_THAT(As(ann_, "GET", repository + "/log?&ref=&forced=true&"), testing::StartsWith("200"));
+  for (const std::string query : {"forced", "forced=1", "limit=1&limit=2", "%72ef=main"}) {
+    EXPECT_THAT(As(ann_, "GET", fmt::format("{}/log?{}", repository, query)),
+                testing::StartsWith("400"))
+        << query;
+  }
+  EXPECT_THAT(As(ann_, "DELETE", repository, R"({"dry_run":true})"),
+              testing::ContainsRegex("^400 .*takes no body"));
+  EXPECT_THAT(As(ann_, "DELETE", repository, "{}"), testing::StartsWith("200"));
+}
+
+TEST_F(RouteTableTest, ProbesAndGitIgnoreUnknownParameters) {
+  EXPECT_EQ(Status(Request("GET", "/livez?verbose")), "200");
+  EXPECT_THAT(As(ann_, "GET", "/a.git/info/refs?service=git-upload-pack&x=1"),
+              testing::StartsWith("200"));
+}
+
+TEST_F(RouteTableTest, ARuleThatIsNamedTwiceIsRefused) {
+  const std::string body = R"({"config":[{"name":"pushRule.maxFileSize","values":["50m"]},)"
+                           R"({"name":"pushrule.maxfilesize","values":[]}]})";
+  for (const std::string path : {"repositories/a.git/config", "rules?scope=team/"}) {
+    EXPECT_THAT(As(ann_, "PATCH", "/api/v1/" + path, body),
+                testing::ContainsRegex("^400 .*changed twice"));
+  }
+}
+
+using QueryNames = std::set<std::string>;
+
+// The text that follows each `before` in `line`, up to a comma or an apostrophe.
+std::vector<std::string> WordsAfter(const std::string& before, const std::string& line) {
+  std::vector<std::string> words;
+  for (std::size_t at = line.find(before); at != std::string::npos; at = line.find(before, at)) {
+    at += before.size();
+    words.push_back(line.substr(at, line.find_first_of(",'", at) - at));
+  }
+  return words;
+}
+
+// The query parameters that `line` describes, or takes from the components among `lines`.
+QueryNames QueryNamesIn(const std::string& line, const std::vector<std::string>& lines) {
+  std::string expanded = line;
+  for (const std::string& component : WordsAfter("#/components/parameters/", line)) {
+    for (const std::string& other : lines) {
+      expanded += other.starts_with("    " + component + ": {name: ") ? other : "";
+    }
+  }
+  QueryNames names;
+  for (const std::string& name : WordsAfter("{name: ", expanded)) {
+    if (expanded.find("{name: " + name + ", in: query") != std::string::npos) {
+      names.insert(name);
+    }
+  }
+  return names;
+}
+
+// By method and path, in lower case.
+std::map<std::string, QueryNames> DescribedRoutes() {
+  std::vector<std::string> lines;
+  std::ifstream file("docs/openapi.yaml");
+  for (std::string line; std::getline(file, line);) {
+    lines.push_back(line);
+  }
+  std::map<std::string, QueryNames> described;
+  std::string path;
+  QueryNames of_path;
+  QueryNames* current = &of_path;
+  for (const std::string& line :
+       std::span(lines.begin(), std::ranges::find(lines, "components:"))) {
+    if (line.starts_with("  /")) {
+      path = line.substr(2, line.size() - 3);
+      of_path.clear();
+      current = &of_path;
+    }
+    for (const std::string_view method : {"get", "post", "put", "patch", "delete"}) {
+      if (line == fmt::format("    {}:", method)) {
+        current = &(described[fmt::format("{} {}", method, path)] = of_path);
+      }
+    }
+    current->merge(QueryNamesIn(line, lines));
+  }
+  return described;
+}
+
+TEST(OpenApiTest, DescribesExactlyTheRowsOfTheTable) {
+  const std::map<std::string, QueryNames> described = DescribedRoutes();
+  std::map<std::string, QueryNames> rows;
+  for (const Route& route : Routes()) {
+    const std::string row = absl::AsciiStrToLower(
+        fmt::format("{} {}", route.method, route.path.substr(0, route.path.find('?'))));
+    QueryNames& names = rows[row];
+    if (!route.path.starts_with("/api/") || route.parameters == kAnyParameter) {
+      names = described.contains(row) ? described.at(row) : QueryNames();
+      continue;
+    }
+    names.merge(QueryNames(absl::StrSplit(std::string(route.parameters), ' ', absl::SkipEmpty())));
+    if (route.path.ends_with("?repository={repository}")) {
+      names.insert("repository");
+    }
+  }
+  EXPECT_THAT(described, testing::ContainerEq(rows));
 }
 
 // Generated clients have a type of each schema's name.

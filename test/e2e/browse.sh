@@ -191,8 +191,8 @@ test_expect_success 'what only a hidden reference reaches cannot be guessed' '
     same "$(status_of "tree?rev=$rev" "${bob[@]}") $(status_of "tree?rev=$rev" "${ann[@]}")" "404 200" || return
   done &&
   same "$(status_of "tree?rev=$(git -C "$w" rev-parse --short main~1)" "${bob[@]}") $(status_of "tree?rev=$id" "${bob[@]}")" "200 200" &&
-  for route in text markdown search; do
-    same "$(status_of "$route?q=a&rev=refs/private/x" "${bob[@]}") $(status_of "$route?q=a&rev=refs/private/x" "${ann[@]}")" "404 200" || return
+  for route in "text?" "markdown?" "search?q=a&"; do
+    same "$(status_of "${route}rev=refs/private/x" "${bob[@]}") $(status_of "${route}rev=refs/private/x" "${ann[@]}")" "404 200" || return
   done &&
   config uploadpack.allowAnySHA1InWant false "${ann[@]}" &&
   same "$(status_of "tree?rev=$id" "${bob[@]}") $(status_of "tree?cursor=$id.0" "${bob[@]}")" "404 404"'

@@ -71,7 +71,7 @@ test_expect_success 'a node without a replica allows no more than the others' '
     status --request DELETE "$api/webhooks/idle?repository=group/project" &&
     status --oauth2-bearer "$reader" --json "{\"name\":\"fork$node\"}" "$api/repositories/group/project/fork" &&
     echo || return 1
-  done >answers && same "$(sort -u answers)" "401 401 403 "'
+  done >answers && same "$(sort -u answers)" "401 400 403 "'
 
 test_expect_success 'a new token works at once, also through a node that applies late' '
   python3 - "${url_of[1]##*:}" "${url_of[2]##*:}" <<\PYTHON

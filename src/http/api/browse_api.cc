@@ -308,7 +308,7 @@ Status ShowTree(Browser& browser) {
       query::UntilEnough(query::PageFolder(repo, folder, RangeOf(start, limit), add_entry)));
 
   nlohmann::json commits = nlohmann::json::object();  // Finds a member quickly.
-  if (QUORATE_TRY(browser.Parameter("last_commits")) == "true" && !list.empty()) {
+  if (QUORATE_TRY(browser.Flag("last_commits")) && !list.empty()) {
     std::size_t named = 0;
     const auto add_commit = [&](const git::ObjectId& id) -> Status {
       QUORATE_TRY(NameCommit(browser, id, list[named]["last_commit"], commits));

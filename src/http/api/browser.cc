@@ -165,13 +165,7 @@ Result<std::string> Browser::Parameter(std::string_view key, std::string_view fa
 }
 
 Result<bool> Browser::Flag(std::string_view key, bool fallback) const {
-  const std::string value = QUORATE_TRY(Parameter(key, fallback ? "true" : "false"));
-  if (value != "true" && value != "false") {
-    return Error(
-        Code::kInvalidArgument,
-        fmt::format("the parameter '{}' is true or false, not '{}'", key, Printable(value)));
-  }
-  return value == "true";
+  return request_.QueryFlag(key, fallback);
 }
 
 Result<std::string> Browser::Path(const NamesSomething& exists) const {

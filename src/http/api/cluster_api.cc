@@ -240,28 +240,24 @@ Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*
 
 Result<Json> ShowCluster(Request& request) {
   const std::optional<PageQuery> page = QUORATE_TRY(request.QueryPage());
-  const std::string summary = FindQueryValue(request.query, "summary").value_or("false");
-  if (summary != "false" && (summary != "true" || page)) {
+  const bool is_summary = QUORATE_TRY(request.QueryFlag("summary"));
+  const bool judges = QUORATE_TRY(request.QueryFlag("health"));
+  const bool has_mirrors = QUORATE_TRY(request.QueryFlag("mirrors", /*fallback=*/true));
+  if (is_summary ? page.has_value() : judges) {
     return Error(Code::kInvalidArgument,
-                 "the parameter 'summary' is true or false, and a summary has no pages");
-  }
-  const std::string judges = FindQueryValue(request.query, "health").value_or("false");
-  if (judges != "false" && (judges != "true" || summary != "true")) {
-    return Error(Code::kInvalidArgument,
-                 "the parameter 'health' is true or false, and true needs summary=true");
+                 is_summary ? "a summary has no pages" : "health=true needs summary=true");
   }
   cluster::Node& node = request.node();
   if (page) {
     return DescribePageOfPartitions(node, *page);
   }
   const cluster::ClusterDescription cluster = QUORATE_TRY(
-      summary == "true" ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
+      is_summary ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
   Json json = DescribeCluster(request.frontend, cluster);
-  if (judges == "true") {
+  if (judges) {
     Json verdict = QUORATE_TRY(JudgeCluster(request, json));
     json["health"] = std::move(verdict);
   }
-  const bool has_mirrors = FindQueryValue(request.query, "mirrors") != "false";
   if (Json mirrors = has_mirrors ? SummarizeMirrors(request) : Json(); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);
   }

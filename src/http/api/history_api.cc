@@ -77,8 +77,7 @@ Result<Json> ShowLog(Request& request) {
       QUORATE_TRY(request.QueryNumber("limit", kLogLimitDefault, 1, kLogLimitMax));
   const std::string ref = FindQueryValue(request.query, "ref").value_or("");
   // Each of these events costs a walk of commits.
-  const std::size_t compared =
-      FindQueryValue(request.query, "forced") == "true" ? kLogLimitDefault : 0;
+  const std::size_t compared = QUORATE_TRY(request.QueryFlag("forced")) ? kLogLimitDefault : 0;
   Json list = Json::array();
   std::size_t option_bytes = 0;
   for (const txn::RefEvent& event : QUORATE_TRY(ReadEvents(request, ref, limit))) {

@@ -22,11 +22,7 @@ constexpr std::uint64_t kLfsFilesPerPageMax = 50'000;
 
 Result<service::LfsFileQuery> ParseLfsFileQuery(const Request& request) {
   service::LfsFileQuery query;
-  const std::string missing = FindQueryValue(request.query, "missing").value_or("false");
-  if (missing != "true" && missing != "false") {
-    return Error(Code::kInvalidArgument, "missing must be true or false");
-  }
-  query.missing = missing == "true";
+  query.missing = QUORATE_TRY(request.QueryFlag("missing"));
   query.limit =
       QUORATE_TRY(request.QueryNumber("limit", kLfsFilesPerPageMax, 1, kLfsFilesPerPageMax));
   if (const std::optional<std::string> cursor = FindQueryValue(request.query, "cursor")) {

@@ -37,14 +37,15 @@ TEST_F(LongListsTest, ThePagesHaveWhatTheCallerMaySee) {
               Fetch(token, "repositories").at("repositories"));
   }
   EXPECT_EQ(Fetch(bob_, "repositories?limit=1&after=2").at("next"), 4) << "3 is secret";
+  EXPECT_EQ(Fetch(ann_, "repositories?limit=1").at("repositories").size(), 1U);
   EXPECT_EQ(FetchPages(ann_, "cluster", "partitions").size(), 4U);
   EXPECT_EQ(Fetch(ann_, "cluster?summary=true").at("partitions").size(), 4U);
 }
 
 TEST_F(LongListsTest, WrongParametersAreRefused) {
-  for (const std::string path :
-       {"cluster?limit=0&after=0", "cluster?limit=10001&after=0", "cluster?after=x",
-        "cluster?summary=yes", "cluster?summary=true&after=1", "repositories?after=-1"}) {
+  for (const std::string path : {"cluster?limit=0&after=0", "cluster?limit=10001&after=0",
+                                 "cluster?after=x", "cluster?summary=yes", "cluster?mirrors=0",
+                                 "cluster?summary=true&after=1", "repositories?after=-1"}) {
     EXPECT_THAT(As(ann_, "GET", "/api/v1/" + path), testing::StartsWith("400")) << path;
   }
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "access/mirrors.h"
+#include "base/bytes.h"
 #include "http/transport/uri.h"
 #include "service/repository_settings.h"
 
@@ -39,10 +40,20 @@ Result<std::uint64_t> Request::QueryNumber(std::string_view key, std::uint64_t f
   return *number;
 }
 
+Result<bool> Request::QueryFlag(std::string_view key, bool fallback) const {
+  const std::string value = FindQueryValue(query, key).value_or("");
+  if (!value.empty() && value != "true" && value != "false") {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("the parameter '{}' is true or false, not '{}'", key, Printable(value)));
+  }
+  return value.empty() ? fallback : value == "true";
+}
+
 Result<std::optional<PageQuery>> Request::QueryPage() const {
   constexpr std::uint64_t kDefaultLimit = 1000;
   constexpr std::uint64_t kLimitMax = 10'000;
-  if (!FindQueryValue(query, "after")) {
+  if (!FindQueryValue(query, "after") && !FindQueryValue(query, "limit")) {
     return std::optional<PageQuery>();
   }
   const PartitionId after{QUORATE_TRY(QueryNumber("after", 0, 0, UINT64_MAX))};

@@ -66,7 +66,9 @@ struct Request {
   // Returns a number of the query, or `fallback` if it is missing.
   Result<std::uint64_t> QueryNumber(std::string_view key, std::uint64_t fallback, std::uint64_t min,
                                     std::uint64_t max) const;
-  // The parameters `after` and `limit`. Nothing without `after`: the caller wants the whole list.
+  // Returns `fallback` if the parameter is missing or empty. Refuses all values but "true" and "false".
+  Result<bool> QueryFlag(std::string_view key, bool fallback = false) const;
+  // The parameters `after` and `limit`. Returns nothing without both: the caller wants the whole list.
   Result<std::optional<PageQuery>> QueryPage() const;
 };
 

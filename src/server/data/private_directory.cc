@@ -17,6 +17,24 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// Follows a symbolic link.
+void CloseFolder(const fs::path& folder) {
+  if (IsOpenToOthers(folder)) {
+    std::error_code ignored;
+    fs::permissions(folder, fs::perms::others_all, fs::perm_options::remove, ignored);
+  }
+}
+
+// Ends early after an error.
+template <class Visit>
+void ForEachEntry(const fs::path& folder, Visit visit) {
+  std::error_code error;
+  for (fs::directory_iterator entry(folder, error); entry != fs::directory_iterator();
+       entry.increment(error)) {
+    visit(*entry);
+  }
+}
+
 }  // namespace
 
 Status CreatePrivateDirectory(const std::string& path) {
@@ -31,10 +49,26 @@ Status CreatePrivateDirectory(const std::string& path) {
     return env::SystemError(errno, "create directory " + path);
   }
   std::error_code ignored;  // The caller finds out whether it can use the directory.
-  if (fs::is_directory(path, ignored) && fs::is_empty(path, ignored)) {
-    fs::permissions(path, fs::perms::others_all, fs::perm_options::remove, ignored);
+  bool is_empty = fs::is_directory(path, ignored);
+  ForEachEntry(path, [&is_empty](const fs::directory_entry& entry) {
+    is_empty = is_empty && entry.path().filename() == "lost+found";
+  });
+  if (is_empty) {
+    CloseFolder(path);
   }
   return Ok();
+}
+
+void CloseToOthers(const std::string& data) {
+  const fs::path top = data;
+  for (const fs::path& folder : {top, top / "db", top / "partitions", top / "views"}) {
+    CloseFolder(folder);
+  }
+  ForEachEntry(top / "partitions", [](const fs::directory_entry& entry) {
+    if (std::error_code ignored; entry.is_symlink(ignored)) {
+      CloseFolder(entry.path());
+    }
+  });
 }
 
 bool IsOpenToOthers(const std::string& path) {

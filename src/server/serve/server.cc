@@ -214,6 +214,7 @@ Status Server::StartNode(const Options& options) {
   if (is_new && options.mistaken_by.empty()) {
     new_until_ = deps_.clock.Monotonic() + kNewFor;
   }
+  CloseToOthers(config_.data);
   if (IsOpenToOthers(config_.data)) {
     deps_.logger.Warn("other accounts may enter the data directory; close it with chmod o-rwx",
                       {{"data", config_.data}});

@@ -75,15 +75,32 @@ TEST_F(ServerTest, ARestoredDataDirectoryIsPrivate) {
   EXPECT_EQ(Mode(), perms::owner_all);
 }
 
-TEST_F(ServerTest, AnEmptyDirectoryIsClosedAndOneInUseIsReported) {
-  std::filesystem::create_directory(config_.data);
+TEST_F(ServerTest, ARestoreClosesTheTopOfANewDisk) {
+  std::filesystem::create_directories(config_.data + "/lost+found");
   std::filesystem::permissions(config_.data, perms::all);
+  ASSERT_TRUE(LocalNode::Open(config_.data));
+  EXPECT_EQ(Mode(), perms::owner_all | perms::group_all);
+}
+
+TEST_F(ServerTest, ADirectoryInUseIsClosedWithItsOtherDisks) {
+  const std::string disk = folder_.path() + "/disk";
+  std::filesystem::create_directory(disk);
+  std::filesystem::create_directory(config_.data);
+  std::filesystem::create_directory_symlink(disk, config_.data + "/db");
+  ASSERT_TRUE(Start());
+  std::filesystem::permissions(config_.data, perms::all);
+  std::filesystem::permissions(disk, perms::all);
   ASSERT_TRUE(Start());
   EXPECT_EQ(Mode(), perms::owner_all | perms::group_all);
+  EXPECT_EQ(std::filesystem::status(disk).permissions(), perms::owner_all | perms::group_all);
+  EXPECT_EQ(logger_.Count("other accounts"), 0);
+}
+
+TEST_F(ServerTest, AWrongDirectoryStaysOpen) {
+  std::filesystem::create_directories(config_.data + "/photos");
   std::filesystem::permissions(config_.data, perms::all);
-  ASSERT_TRUE(Start());
+  ASSERT_FALSE(Start());
   EXPECT_EQ(Mode(), perms::all);
-  EXPECT_EQ(logger_.Count("other accounts may enter the data directory"), 1);
 }
 
 }  // namespace

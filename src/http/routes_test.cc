@@ -296,6 +296,11 @@ TEST_F(RouteTableTest, NoPartOfARequestIsIgnored) {
                 testing::StartsWith("400"))
         << query;
   }
+  EXPECT_THAT(As(ann_, "POST", "/api/v1/repositories", R"({"name":"b","name":"c"})"),
+              testing::ContainsRegex("^400 .*name.* is given twice"));
+  EXPECT_THAT(As(ann_, "POST", "/api/v1/users/ann/tokens",
+                 R"({"name":"t","expires_unix":18446744073709551615})"),
+              testing::ContainsRegex("^400 .*must be a whole number"));
   EXPECT_THAT(As(ann_, "DELETE", repository, R"({"dry_run":true})"),
               testing::ContainsRegex("^400 .*takes no body"));
   EXPECT_THAT(As(ann_, "DELETE", repository, "{}"), testing::StartsWith("200"));

@@ -4,8 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <stdexcept>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 
@@ -34,6 +36,26 @@ Error SyntaxErrorAt(std::string_view body, std::size_t byte) {
                       std::ranges::count(before, '\n') + 1, before.size() - line_begin + 1)};
 }
 
+// Throws for a member that an object has twice, because the library would keep only the last value.
+void NoteMemberName(Json::parse_event_t event, const Json& parsed,
+                    std::vector<std::set<std::string>>& names) {
+  using Event = Json::parse_event_t;
+  if (event == Event::object_start) {
+    names.emplace_back();
+  } else if (event == Event::object_end) {
+    names.pop_back();
+  } else if (event == Event::key && !names.back().insert(parsed.get<std::string>()).second) {
+    throw std::invalid_argument(
+        fmt::format("\"{}\" is given twice", Printable(parsed.get<std::string>())));
+  }
+}
+
+// The library would wrap a larger one around.
+bool IsInt64(const Json& json) {
+  return json.is_number_unsigned() ? std::in_range<std::int64_t>(json.get<std::uint64_t>())
+                                   : json.is_number_integer();
+}
+
 bool IsText(const Json& json) {
   return json.is_string();
 }
@@ -60,7 +82,9 @@ Result<JsonRequest> JsonRequest::ParseAny(const std::string& body, int members_m
   using Event = Json::parse_event_t;
   int members = 0;
   int values = 0;
-  const auto keep = [&](int depth, Event event, const Json& /*parsed*/) {
+  std::vector<std::set<std::string>> names;  // Of each open object.
+  const auto keep = [&](int depth, Event event, const Json& parsed) {
+    NoteMemberName(event, parsed, names);
     members += event == Event::key ? 1 : 0;
     values += event == Event::value || event == Event::object_start || event == Event::array_start
                   ? 1
@@ -82,7 +106,7 @@ Result<JsonRequest> JsonRequest::ParseAny(const std::string& body, int members_m
     return SyntaxErrorAt(body, error.byte);
   } catch (const Json::out_of_range&) {
     return Error(Code::kInvalidArgument, "the body has a number that is too large");
-  } catch (const std::length_error& error) {
+  } catch (const std::logic_error& error) {
     return Error(Code::kInvalidArgument, error.what());
   }
   if (!json.is_object()) {
@@ -133,8 +157,7 @@ Result<std::optional<bool>> JsonRequest::Flag(std::string_view member) const {
 }
 
 Result<std::optional<std::int64_t>> JsonRequest::Number(std::string_view member) const {
-  return Find<std::int64_t>(
-      member, [](const Json& json) { return json.is_number_integer(); }, "a whole number");
+  return Find<std::int64_t>(member, IsInt64, "a whole number");
 }
 
 Result<std::optional<std::uint64_t>> JsonRequest::Count(std::string_view member) const {

@@ -44,6 +44,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/leftover_sweep.h
     disk/local_record_codec.h
     disk/local_records.h
+    disk/name_record.h
     disk/node_mark.h
     disk/pack_scanner.h
     disk/replica_size.h
@@ -210,6 +211,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/local_records.cc
     disk/local_records_recovery.cc
     disk/local_records_sizes.cc
+    disk/name_record.cc
     disk/node_mark.cc
     disk/pack_scanner.cc
     disk/replica_size.cc

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/placement/takeover.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -103,11 +105,41 @@ void AdviseOnForeignNodes(const ClusterDescription& cluster, std::vector<std::st
   }
 }
 
+// Returns the running node that has the name of `node`, or null.
+const NodeDescription* FindSuccessor(const ClusterDescription& cluster,
+                                     const NodeDescription& node) {
+  const auto successor = std::ranges::find_if(cluster.nodes, [&node](const NodeDescription& one) {
+    return one.alive && !one.read_replica && one.peer_address == node.peer_address;
+  });
+  return successor != cluster.nodes.end() && IsNameOfNode(node.peer_address) ? &*successor
+                                                                             : nullptr;
+}
+
+// Starting a former id stops its successor, and a repository may have votes on several successors.
+void AdviseOnTakeovers(const ClusterDescription& cluster, const std::vector<NodeId>& formers,
+                       std::vector<std::string>& advice) {
+  for (const NodeId id : formers) {
+    const NodeDescription& successor = *FindSuccessor(cluster, *FindNode(cluster, id));
+    advice.push_back(fmt::format(
+        "Node {0} is not reachable, and node {1} runs under its name {2}. If node {0} stays "
+        "listed, "
+        "start its data directory under another name or in place of that of node {1}, or give it "
+        "up with `quorate cluster remove-node {0}`.",
+        id.value, successor.id.value, successor.peer_address));
+  }
+  if (formers.size() > 1) {
+    advice.emplace_back(
+        "Return one volume at a time, and read the status again before the next. Keep the volume "
+        "that you take out until its node is no longer listed.");
+  }
+}
+
 void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::string>& advice) {
   std::vector<NodeId> away;
+  std::vector<NodeId> formers;
   for (const NodeDescription& node : cluster.nodes) {
     if (!node.alive && !node.read_replica) {
-      away.push_back(node.id);
+      (FindSuccessor(cluster, node) != nullptr ? formers : away).push_back(node.id);
     }
   }
   std::vector<PartitionId> stopped;
@@ -120,18 +152,20 @@ void AdviseOnLostNodes(const ClusterDescription& cluster, std::vector<std::strin
   }
   if (!stopped.empty()) {
     advice.push_back(fmt::format(
-        "Most replicas of {} are not reachable from here, so nothing is accepted there: start {} "
-        "again, or repair the network. `quorate recover` is for nodes that are lost for good.",
-        Name("partition", "partitions", stopped, unlisted), Nodes(away)));
-    return;
+        "Most replicas of {} are not reachable from here, so nothing is accepted there: {}, or "
+        "repair the network. `quorate recover` is for nodes that are lost for good.",
+        Name("partition", "partitions", stopped, unlisted),
+        away.empty() && !formers.empty() ? "return one former volume"
+                                         : fmt::format("start {} again", Nodes(away))));
   }
   std::erase_if(away, [&cluster](NodeId id) { return Runs(cluster, *FindNode(cluster, id)); });
-  if (!away.empty()) {
+  if (stopped.empty() && !away.empty()) {
     advice.push_back(fmt::format(
         "Not reachable: {}. Start {} again, or remove {} with `quorate cluster remove-node` if the "
         "disk is lost.",
         Nodes(away), away.size() == 1 ? "it" : "them", away.size() == 1 ? "it" : "each"));
   }
+  AdviseOnTakeovers(cluster, formers, advice);
 }
 
 void AdviseOnFindings(NodeId node, const ReplicaFindings& findings,

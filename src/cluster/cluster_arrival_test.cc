@@ -228,6 +228,81 @@ TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   }));
 }
 
+TEST_F(ClusterArrivalTest, SuccessorsGetNoOtherVotesAndBothOldDisksCanReturn) {
+  Resume("balance");
+  Form(5, {"a", "b", "c", "d", "e", "f", "g", "h"});
+  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->meta().members().voters.size() == 5; }));
+  std::this_thread::sleep_for(30s);  // For the balancer.
+  std::vector<NodeId> emptied = VotersOfLast(*nodes_[0]);
+  emptied.erase(emptied.begin());
+  for (const NodeId node : emptied) {
+    Stop(node.value - 1);
+  }
+  for (const NodeId node : emptied) {
+    StartEmpty(node.value - 1);
+  }
+  std::this_thread::sleep_for(40s);
+  ASSERT_TRUE(nodes_[0]->Create("new"));
+
+  EXPECT_LT(VotersOfLast(*nodes_[0]).back(), NodeId{6});
+  EXPECT_FALSE(nodes_[emptied[0].value - 1]->node->CheckWithinShare("other"));
+  const ClusterDescription cluster = nodes_[0]->node->admin().DescribeCluster().value();
+  for (const PartitionDescription& one : cluster.partitions) {
+    const auto is_new = [](NodeId voter) { return voter >= NodeId{6}; };
+    EXPECT_TRUE(one.id == kMetaPartition || std::ranges::count_if(one.voters, is_new) < 2);
+  }
+  const PartitionId last = cluster.partitions.back().id;
+  EXPECT_FALSE(nodes_[0]->node->admin().MoveReplica(last, NodeId{1}, NodeId{6}));
+
+  for (const NodeId node : emptied) {
+    Stop(node.value - 1);
+    std::filesystem::remove_all(DataOf(node.value - 1));
+    std::filesystem::rename(DataOf(node.value - 1) + ".old", DataOf(node.value - 1));
+  }
+  for (const NodeId node : emptied) {
+    Start(node.value - 1);
+  }
+  EXPECT_TRUE(Eventually([&] {
+    return ListNodes(0) == std::vector<std::uint64_t>{1, 2, 3, 4, 5};
+  }));
+}
+
+TEST_F(ClusterArrivalTest, AMemberUnderTheNameOfAnotherReplacesNoNodeAndIsNotReplaced) {
+  Form(3);
+  Stop(1);
+  Stop(2);
+  for (int starts = 0; starts < 2; ++starts) {
+    World& moved = Prepare(2);
+    moved.options.peer_address = Advertised(AddressOf(1));
+    Start(moved);
+    ASSERT_TRUE(AllCatchUp());
+    std::this_thread::sleep_for(20s);
+    Stop(2);
+  }
+  Start(1);  // The catalog lists node 3 under its name now.
+  ASSERT_TRUE(AllCatchUp());
+  std::this_thread::sleep_for(20s);
+
+  EXPECT_EQ(ListNodes(0), (std::vector<std::uint64_t>{1, 2, 3}));
+  EXPECT_EQ(VotersOfLast(*nodes_[0]).size(), 3U);
+}
+
+TEST_F(ClusterArrivalTest, ASuccessorThatRestartsFinishesItsTakeover) {
+  copy_bytes_per_second_ = 1;
+  Form(3);
+  ASSERT_TRUE(Push(*nodes_[0], "a", std::string(1000, 'x')));
+  Stop(2);
+  StartEmpty(2);
+  std::this_thread::sleep_for(10s);
+  ASSERT_EQ(ListNodes(0).size(), 4U);
+
+  Stop(2);
+  copy_bytes_per_second_ = 0;
+  Start(2);
+
+  EXPECT_TRUE(Eventually([&] { return ListNodes(0) == std::vector<std::uint64_t>{1, 2, 4}; }));
+}
+
 TEST_F(ClusterArrivalTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
   Form(5);
   const std::vector<NodeId> voters = VotersOfLast(*nodes_[0]);

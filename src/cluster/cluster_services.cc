@@ -203,6 +203,8 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
       takeover_({.self = self_,
                  .address = network_.identity.peer_address(),
                  .env = base_.env,
+                 .store = *base_.stores->store,
+                 .records = base_.records,
                  .events = base_.events,
                  .nodes = network_.nodes,
                  .meta = local_.meta,
@@ -540,7 +542,7 @@ Status ClusterServices::CheckWithinShare(const std::string& name) {
   std::vector<NodeId> unfit = nodes.usable;
   std::erase_if(unfit, [&](NodeId node) {
     return health_.table().RankOf(node).risk == ForwardingRank::Risk::kNone &&
-           roles_.FitnessOf(node) <= needed;
+           !nodes.namesakes.contains(node) && roles_.FitnessOf(node) <= needed;
   });
   const std::uint64_t salt =
       name.empty() ? base_.env.random.Next() : std::hash<std::string>()(name);

@@ -48,6 +48,24 @@ class ClusterStatusTest : public testing::Test {
   NodeReports reports_;
 };
 
+TEST_F(ClusterStatusTest, FormerVolumesReturnOneAtATime) {
+  for (const std::size_t index : {1U, 2U}) {
+    NodeDescription& former = cluster_.nodes[index];
+    former.peer_address = "git" + std::to_string(former.id.value) + ":7081";
+    NodeDescription successor = former;
+    successor.id = NodeId{former.id.value + 2};
+    former.alive = false;
+    reports_.erase(former.id);
+    cluster_.nodes.push_back(successor);
+  }
+
+  const std::vector<std::string> advice = Advice();
+
+  EXPECT_THAT(advice, testing::Contains(HasSubstr("there: return one former volume")));
+  EXPECT_THAT(advice, testing::Contains(HasSubstr("node 4 runs under its name git2:7081")));
+  EXPECT_THAT(advice, testing::Contains(HasSubstr("Return one volume at a time")));
+}
+
 TEST_F(ClusterStatusTest, FiveReplicasAreMissedOnThreeNodes) {
   cluster_.replicas = 5;
 

@@ -79,7 +79,7 @@ set(capacity cluster/capacity.cc cluster/disk_space.cc)
 set_source_files_properties(${capacity} PROPERTIES UNITY_GROUP capacity)
 add_executable(cluster_seeds ${year} ${capacity} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
                            cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
-                           cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/volume.cc
+                           cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/takeovers.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc cluster/rules.cc runtime/synced_files.cc)
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
 target_link_libraries(cluster_seeds PRIVATE quorate_scheduler quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
@@ -112,6 +112,11 @@ if(NOT QUORATE_SANITIZE)  # There, time is real.
   set_tests_properties(cluster_sim.long_detour PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
   add_test(NAME cluster_sim.recover_some COMMAND cluster_seeds --seeds 1..60 --often recover-some --jobs 2)
   set_tests_properties(cluster_sim.recover_some PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  foreach(event undo-takeovers borrow-name)
+    string(REPLACE "-" "_" name ${event})
+    add_test(NAME cluster_sim.${name} COMMAND cluster_seeds --seeds 1..40 --often ${event} --jobs 2)
+    set_tests_properties(cluster_sim.${name} PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  endforeach()
   add_test(NAME cluster_sim.twice COMMAND cluster_seeds --seeds 16..25 --twice)
   set_tests_properties(cluster_sim.twice PROPERTIES LABELS slow TIMEOUT 1200)
 endif()

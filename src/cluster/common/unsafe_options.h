@@ -25,6 +25,8 @@ struct UnsafeOptions {
   bool take_no_detour = false;            // Sends nothing around a cut link.
   bool forget_detours = false;            // Takes a node for away since its link was cut.
   bool keep_damaged_replicas = false;
+  bool take_over_any = false;           // A member takes over from each id that has its name.
+  bool fill_successors = false;         // A node gets any votes before its former id is removed.
   bool wait_for_lost_source = false;    // Of a copy, although another node leads now.
   bool install_unchecked = false;       // A copy takes packs without checking them.
   bool begin_alone = false;             // A new group counts only on the nodes that run.

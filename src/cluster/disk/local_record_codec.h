@@ -26,6 +26,7 @@ enum class LocalKind : char {
   kIdentity = 'I',
   kRejoining = 'J',
   kSharedSize = 'K',
+  kName = 'M',
   kNumber = 'N',
   kOverruled = 'O',
   kInventory = 'P',

@@ -77,6 +77,7 @@ Status Arrival::Advance() {
   if (!catalog_barrier_.HasPassed(deps_.meta)) {
     return Waiting("its catalog is not known to be current");
   }
+  QUORATE_TRY(deps_.takeover.FollowName());
   const std::vector<NodeId> witnesses = QUORATE_TRY(FindWitnesses());
   const Debtor self = QUORATE_TRY(DescribeSelf(witnesses));
   TakeNextGroups();

@@ -56,7 +56,7 @@ class Arrival {
     const MutualReach& reach;
     const GroupSurvey& survey;
     const CatchUp& catch_up;
-    const Takeover& takeover;
+    Takeover& takeover;
     const peer::Links& links;
     std::size_t woken_max;
     std::function<bool(PartitionId, bool counts_checks)> awaits_repair;  // Scrubber::AwaitsRepair()

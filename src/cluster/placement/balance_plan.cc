@@ -373,7 +373,7 @@ class ReplicaPlanner {
     const std::uint64_t cost = loads_.Costs(cargo, to.node->node);
     const std::uint64_t room =
         to.reserved + (full > 0 ? cost + kSmallBytes : std::max(cost, kSmallBytes) + to.margin);
-    if (group.too_large_for == to.node->node ||
+    if (group.too_large_for == to.node->node || to.node->takes_over ||
         (!begun && room >= to.node->spare.value_or(~std::uint64_t{0}))) {
       return;
     }

@@ -35,7 +35,8 @@ struct BalancedNode {
   // Bytes that fit on its disks; nothing if unknown. Without them all nodes count as equally large.
   std::optional<std::uint64_t> spare{};
   bool in_leader_zone = false;
-  bool is_full = false;  // It refuses pushes, and takes no replica.
+  bool is_full = false;     // It refuses pushes, and takes no replica.
+  bool takes_over = false;  // Its former id is not removed yet, so no replica moves to it.
 
   friend bool operator==(const BalancedNode&, const BalancedNode&) = default;
 };

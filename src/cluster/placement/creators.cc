@@ -39,11 +39,14 @@ std::optional<NodeId> Creators::ChooseOther(const NodesForReplicas& nodes, const
   for (const NodeId node : others) {
     zones.insert(nodes.zones.at(node));
   }
-  if (zones.size() <= nodes.replicas) {  // Every zone gets a replica, however many it has.
+  // The creator becomes a member, which a node must not while its takeover can be undone.
+  const bool takes_over = nodes.namesakes.contains(self_);
+  if (zones.size() <= nodes.replicas &&
+      !takes_over) {  // Every zone gets a replica, however many it has.
     std::erase_if(others, [&](NodeId node) { return nodes.zones.at(node) != zone; });
   }
   std::erase_if(others, [&unfit](NodeId node) { return std::ranges::count(unfit, node) > 0; });
-  if (others.empty() || !IsAboveShare(others, weights)) {
+  if (others.empty() || (!takes_over && !IsAboveShare(others, weights))) {
     return std::nullopt;
   }
   return DrawNode(std::move(others), salt, weights);

@@ -80,6 +80,24 @@ TEST(GroupDebtTest, Cases) {
   }
 }
 
+TEST(TakeoverTest, AFormerIdStaysWhileAGroupMayNeedItsVote) {
+  const auto has_left = [](PartitionId partition, const DebtIds& voters, std::size_t replicas) {
+    SurveyedGroup group{.partition = partition};
+    for (const std::uint64_t voter : voters) {
+      group.voters.push_back(NodeId{voter});
+    }
+    return CheckHasLeft(group, NodeId{3}, NodeId{9}, replicas).has_value();
+  };
+  constexpr PartitionId kRepository{2};
+  EXPECT_TRUE(has_left(kRepository, {1, 2, 9}, 3));
+  EXPECT_FALSE(has_left(kRepository, {1, 2, 3}, 3));
+  EXPECT_TRUE(has_left(kRepository, {1, 2, 3, 4, 9}, 5)) << "no node is free for its vote";
+  EXPECT_FALSE(has_left(kRepository, {1, 2, 9, 3}, 3)) << "a joint change";
+  EXPECT_FALSE(has_left(kRepository, {1, 2, 5, 8, 9, 3, 4}, 5)) << "one of two votes";
+  EXPECT_TRUE(has_left(kMetaPartition, {1, 2, 3, 4, 5}, 3));
+  EXPECT_FALSE(has_left(kMetaPartition, {1, 2, 9, 3}, 3));
+}
+
 TEST(TakeoverTest, OnlyANameStandsForANode) {
   EXPECT_TRUE(IsNameOfNode("quorate-2.quorate-peers:7081"));
   EXPECT_TRUE(IsNameOfNode("1a:7081"));

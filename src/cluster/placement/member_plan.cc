@@ -135,7 +135,7 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
       std::ranges::any_of(voters,
                           [&](ReplicaId voter) { return is_other(voter) && is_unwanted(voter); }) ||
       std::ranges::count(view.nodes.usable, group.move->to) == 0 || !votes(group.move->from) ||
-      group.move->from == group.move->to ||
+      group.move->from == group.move->to || nodes.namesakes.contains(group.move->to) ||
       (votes(group.move->to) && voters.size() == nodes.replicas)) {
     return view;
   }
@@ -298,7 +298,12 @@ class Planner {
     return {.change = consensus::ConfChange{.changes = std::move(steps), .context = {}}};
   }
 
-  static MemberPlan WaitForRoom() {
+  MemberPlan WaitForRoom() const {
+    if (!nodes_.namesakes.empty()) {
+      return {.waits_for =
+                  "no other node can take its replica. Finish the takeover that `quorate cluster "
+                  "status` names, add a node, or free space on one"};
+    }
     return {.waits_for =
                 "no other node has room for its replica. Add a node, or free space on one"};
   }
@@ -319,6 +324,25 @@ class Planner {
                                 : "is behind, and that node is down or its disk is almost full")};
   }
 
+  // The node has the name of another id, which is no member of this group.
+  bool TakesOverElsewhere(NodeId node) const {
+    const auto formers = nodes_.namesakes.find(node);
+    const auto is_former = [&formers](ReplicaId member) { return Has(formers->second, member); };
+    return !meta_ && formers != nodes_.namesakes.end() &&
+           std::ranges::none_of(group_.members.voters, is_former) &&
+           std::ranges::none_of(group_.members.learners, is_former);
+  }
+
+  // A replica that may be given up again is better than none, but not better than one on a node that leaves.
+  void LeaveOutTakeovers(std::vector<NodeId>& free) const {
+    const auto is_busy = [this](NodeId node) { return TakesOverElsewhere(node); };
+    const auto leaves = [this](ReplicaId voter) { return Has(nodes_.leaving, voter); };
+    const auto leaving = static_cast<std::size_t>(std::ranges::count_if(unwanted_voters_, leaves));
+    if (GoodMembers() + leaving >= members_ || !std::ranges::all_of(free, is_busy)) {
+      std::erase_if(free, is_busy);
+    }
+  }
+
   std::optional<NodeId> FreeNode() const {
     std::vector<NodeId> free = nodes_.usable;
     std::erase_if(free, [this](NodeId node) {
@@ -329,6 +353,7 @@ class Planner {
              std::ranges::any_of(good_voters_, lives_there) ||
              std::ranges::any_of(good_learners_, lives_there);
     });
+    LeaveOutTakeovers(free);
     SortByRank(free, SaltOf(group_), weights_);
     std::vector<NodeId> members = NodesOf(good_voters_);
     for (const ReplicaId learner : good_learners_) {

@@ -78,6 +78,8 @@ struct NodesForReplicas {
   std::vector<ReadReplica> read_replicas{};
   std::vector<NodeId> may_return{};         // Those that are gone, but were not removed.
   std::size_t replicas = kDefaultReplicas;  // Of each repository, if there are as many nodes.
+  // FindNamesakes(). Such a node takes only the votes of its former ids, unless a group would stay short of replicas.
+  std::map<NodeId, std::vector<NodeId>> namesakes{};
 
   friend bool operator==(const NodesForReplicas&, const NodesForReplicas&) = default;
 };

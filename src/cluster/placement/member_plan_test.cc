@@ -90,6 +90,33 @@ class MemberPlanTest : public ::testing::Test {
   bool had_even_voters_ = false;  // Then a split of the network can leave no side a majority.
 };
 
+TEST_F(MemberPlanTest, ASuccessorTakesAnotherVoteOnlyIfTheGroupWouldStayShort) {
+  Settle(3);
+  NodesForReplicas nodes{.usable = {NodeId{1}, NodeId{2}, NodeId{5}},
+                         .leaving = {NodeId{3}},
+                         .gone = {NodeId{4}},
+                         .namesakes = {{NodeId{5}, {NodeId{4}}}}};
+  EXPECT_NE(Settle(nodes).waits_for.find("takeover"), std::string::npos);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{3}}));
+
+  nodes.gone.push_back(NodeId{3});
+  nodes.leaving.clear();
+  EXPECT_TRUE(Settle(nodes).complete);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{5}}));
+}
+
+TEST_F(MemberPlanTest, OnlyItsOwnSuccessorTakesTheVoteOfAFormerId) {
+  Settle(3);
+  NodesForReplicas nodes = Nodes(20);
+  std::erase(nodes.usable, NodeId{3});
+  nodes.gone = {NodeId{3}};
+  for (std::uint64_t id = 4; id <= 20; ++id) {
+    nodes.namesakes[NodeId{id}] = {NodeId{id == 11 ? 3 : id + 100}};
+  }
+  Settle(nodes);
+  EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{11}}));
+}
+
 TEST_F(MemberPlanTest, AReplicaThatCannotLeaveHasAReason) {
   Settle(3);
   NodesForReplicas nodes = {.usable = {NodeId{1}, NodeId{2}}, .leaving = {NodeId{3}}, .gone = {}};

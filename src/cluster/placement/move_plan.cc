@@ -23,7 +23,7 @@ bool CanMove(const SurveyedGroup& group, const MemberMove& move,
     return std::ranges::find(nodes, node, &BalancedNode::node) != nodes.end();
   };
   const auto target = std::ranges::find(nodes, move.to, &BalancedNode::node);
-  return target != nodes.end() && !target->is_full &&
+  return target != nodes.end() && !target->is_full && !target->takes_over &&
          std::ranges::all_of(group.voters,
                              [&](NodeId node) { return node == move.from || runs(node); });
 }

@@ -267,7 +267,14 @@ Status NodeCommands::CheckTarget(PartitionId partition, std::uint64_t bytes, Nod
   if (!deps_.roles.IsAlive(to)) {
     return Error(Code::kConflict, fmt::format("node {} cannot be reached", to.value));
   }
-  if (std::ranges::count(deps_.roles.Sort(NodeRoles::Silent::kLeftOut).usable, to) == 0) {
+  const NodesForReplicas nodes = deps_.roles.Sort(NodeRoles::Silent::kLeftOut);
+  if (const auto formers = nodes.namesakes.find(to); formers != nodes.namesakes.end()) {
+    return Error(Code::kConflict,
+                 fmt::format("node {0} has the name of node {1}, and takes only its replicas until "
+                             "node {1} is removed or has another name",
+                             to.value, formers->second.front().value));
+  }
+  if (std::ranges::count(nodes.usable, to) == 0) {
     return Error(Code::kConflict,
                  fmt::format("node {} takes no replicas: it is drained or being removed, or its "
                              "disk is almost full",

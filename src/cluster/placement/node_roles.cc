@@ -6,6 +6,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/placement/takeover.h"
 
 namespace quorate::cluster {
 namespace {
@@ -60,6 +61,7 @@ NodesForReplicas NodeRoles::Sort(Silent silent_ones) const {
   nodes.replicas = replicas();
   nodes.read_replicas = ListReadReplicas();
   const NodeTable::Nodes known = ListFullNodes();
+  nodes.namesakes = FindNamesakes(known);
   for (const auto& [node, record] : known) {
     const bool alive = IsAlive(node);
     nodes.zones.emplace(node, record.zone);
@@ -157,7 +159,8 @@ std::vector<BalancedNode> NodeRoles::ListToBalance() const {
                      .zone = known.zones.at(node),
                      .may_lead = std::ranges::count(may_lead, node) > 0 && FitnessOf(node) == best,
                      .in_leader_zone = std::ranges::count(preferred, node) > 0,
-                     .is_full = std::ranges::count(known.full, node) > 0});
+                     .is_full = std::ranges::count(known.full, node) > 0,
+                     .takes_over = known.namesakes.contains(node)});
   }
   return nodes;
 }

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
+#include "cluster/common/unsafe_options.h"
 #include "cluster/liveness/mutual_reach.h"
 
 namespace quorate::cluster {
@@ -27,14 +29,76 @@ bool IsNameOfNode(std::string_view address) {
          parsed->host.find_first_not_of("0123456789.") != std::string::npos;
 }
 
+Namesakes FindNamesakes(const NodeTable::Nodes& nodes) {
+  const auto counts = [](const NodeRecord& record) {
+    return record.state != NodeRecord::State::kRemoved && !record.is_read_replica() &&
+           !QUORATE_INJECTED(injected_bugs, fill_successors);
+  };
+  Namesakes namesakes;
+  for (const auto& [node, record] : nodes) {
+    for (const auto& [other, its] : nodes) {
+      if (other != node && its.peer_address == record.peer_address && counts(record) &&
+          counts(its) && IsNameOfNode(record.peer_address)) {
+        namesakes[node].push_back(other);
+      }
+    }
+  }
+  return namesakes;
+}
+
+// Where the successor has taken the vote of another lost node, no node may be free for that of the former.
+Status CheckHasLeft(const SurveyedGroup& group, NodeId former, NodeId successor,
+                    std::size_t replicas) {
+  if (std::ranges::count(group.voters, former) == 0) {
+    return Ok();
+  }
+  // A joint change lists the old and the new voters, and needs a majority of both.
+  const bool is_meta = group.partition == kMetaPartition;
+  const bool changes =
+      group.voters.size() % 2 == 0 || group.voters.size() > (is_meta ? kReplicasMax : replicas);
+  if (changes || (!is_meta && std::ranges::count(group.voters, successor) == 0)) {
+    return Error(Code::kUnavailable,
+                 fmt::format("partition {} still has a voter there", group.partition.value));
+  }
+  return Ok();
+}
+
+Status Takeover::FollowName() {
+  const NodeIdentity& self = *deps_.records.identity();
+  if (!has_name() && deps_.nodes.List().size() < 2) {
+    return Ok();
+  }
+  if (!name_) {
+    name_ = QUORATE_TRY(NameRecord::Load(deps_.store, self));
+  }
+  // A member without a record has founded the cluster, or has joined with an earlier release.
+  const bool has_joined = !name_ && QUORATE_TRY(deps_.records.IsArriving());
+  const auto may_take_over = [&](NodeId node) {
+    return has_joined || QUORATE_INJECTED(injected_bugs, take_over_any) ||
+           (name_ && name_->address == deps_.address &&
+            (node > name_->newest || std::ranges::count(name_->formers, node) > 0));
+  };
+  NameRecord next{.address = deps_.address, .newest = deps_.self};
+  for (const auto& [node, record] : has_name() ? deps_.nodes.List() : NodeTable::Nodes()) {
+    next.newest = std::max(next.newest, node);
+    if (node != deps_.self && record.peer_address == deps_.address && may_take_over(node)) {
+      next.formers.push_back(node);
+    }
+  }
+  QUORATE_TRY(next == name_ ? Ok() : next.Save(deps_.store, self));
+  name_ = std::move(next);
+  return Ok();
+}
+
 NodeTable::Nodes Takeover::ListFormerIds() const {
   NodeTable::Nodes nodes = deps_.nodes.List();
   // A read replica cannot take the votes of a full node.
   const bool only_reads = deps_.nodes.IsReadReplica(deps_.self);
   std::erase_if(nodes, [&](const auto& one) {
     const auto& [node, record] = one;
-    return node == deps_.self || record.peer_address != deps_.address || !has_name() ||
-           (only_reads && !record.is_read_replica()) || deps_.links.Reaches(node);
+    return !name_ || std::ranges::count(name_->formers, node) == 0 ||
+           record.peer_address != deps_.address || (only_reads && !record.is_read_replica()) ||
+           deps_.links.Reaches(node);
   });
   return nodes;
 }
@@ -54,6 +118,7 @@ bool Takeover::IsMissedByMost(NodeId former) const {
 }
 
 Status Takeover::Poll(bool has_caught_up) {
+  QUORATE_TRY(has_caught_up ? FollowName() : Ok());  // Until then Arrival calls it.
   NodeTable::Nodes missed = ListFormerIds();
   std::erase_if(missed, [this](const auto& one) {
     return one.second.state == NodeRecord::State::kRemoved || !IsMissedByMost(one.first);
@@ -93,14 +158,9 @@ Status Takeover::Replace(NodeId former) {
 }
 
 // Its disk may have the only intact replica of a repository that has not moved, and a removal is final.
-// Where this node has taken the vote of another lost one, no node may be free for that of the former.
 Status Takeover::RemoveIfEmptied(NodeId former) {
   for (const auto& [partition, group] : deps_.survey.Ask()) {
-    if (partition != kMetaPartition && std::ranges::count(group.voters, former) > 0 &&
-        std::ranges::count(group.voters, deps_.self) == 0) {
-      return Error(Code::kUnavailable,
-                   fmt::format("partition {} still has a voter there", partition.value));
-    }
+    QUORATE_TRY(CheckHasLeft(group, former, deps_.self, deps_.nodes.replicas()));
   }
   QUORATE_TRY(deps_.survey.CheckCanLose(former));
   if (!IsMissedByMost(former)) {  // The surveys take their time.

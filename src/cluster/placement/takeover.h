@@ -4,20 +4,29 @@
 //   2. This node marks it as replaced, so its groups move their replicas. It is a member again if it returns.
 //   3. Once each repository with a vote there has moved it or has one here, this node marks it as removed.
 //
-// Each step is derived from the catalog, so a restart continues with the next one. Poll() is for one thread at a time,
-// and blocks on other nodes. The rest is safe from any thread.
+// Until step 3 the former disk can return, so placement gives this node only the votes of that id (FindNamesakes()).
+//
+// A node takes over only from the ids that had its name when it joined, and from those that joined under that name later.
+// The second kind undoes a takeover. A member that moves to the name of another one replaces none (docs/decisions/0086).
+//
+// Each step is derived from the catalog and a NameRecord, so a restart continues with the next one. One thread at a time;
+// calls block, Poll() also on other nodes.
 #pragma once
 
 #include <chrono>
-#include <functional>
+#include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/node_events.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/disk/name_record.h"
 #include "cluster/liveness/peer_table.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/group_survey.h"
@@ -28,6 +37,14 @@ namespace quorate::cluster {
 // Whether HOST:PORT stands for one node. An IP address or `localhost` passes from one to the next.
 bool IsNameOfNode(std::string_view address);
 
+// The full nodes that share a name, each with the others. They are the two sides of a takeover that can still be undone.
+using Namesakes = std::map<NodeId, std::vector<NodeId>>;
+Namesakes FindNamesakes(const NodeTable::Nodes& nodes);
+
+// kUnavailable: the group may still need the disk of `former`. It keeps `replicas` voters.
+Status CheckHasLeft(const SurveyedGroup& group, NodeId former, NodeId successor,
+                    std::size_t replicas);
+
 class Takeover {
  public:
   // All references outlive it.
@@ -35,6 +52,8 @@ class Takeover {
     NodeId self;
     std::string address;  // That this node advertises.
     const NodeEnv& env;
+    kv::Store& store;
+    const LocalRecords& records;
     NodeEvents& events;
     NodeTable& nodes;
     txn::TransactionManager& meta;
@@ -45,7 +64,9 @@ class Takeover {
   explicit Takeover(Deps deps) : deps_(std::move(deps)) {}
 
   bool has_name() const { return IsNameOfNode(deps_.address); }
-  // The other nodes with this node's name that it does not reach, also removed ones.
+  // Decides which of the ids with this node's name it may take over from. REQUIRES: the catalog has passed a read barrier.
+  Status FollowName();
+  // Those ids, unless this node reaches them. Removed ones are included.
   NodeTable::Nodes ListFormerIds() const;
 
   // Twice a second. Step 3 surveys all groups, so it waits until this node `has_caught_up`.
@@ -63,6 +84,7 @@ class Takeover {
   Status RemoveIfEmptied(NodeId former);
 
   const Deps deps_;
+  std::optional<NameRecord> name_;  // Set by FollowName().
   std::map<NodeId, Absence> absences_;
 };
 

@@ -274,6 +274,16 @@ injected_bugs.fixed_timeouts = true;
        options.often = "roll";
        injected_bugs.owe_nothing = true;
      }},
+    {"filled-successor", "a node gets any votes while its takeover can be undone", 20,
+     [](ClusterRunOptions& options) {
+       options.often = "undo-takeovers";
+       injected_bugs.fill_successors = true;
+     }},
+    {"member-takes-over", "a member that moves to the name of another one replaces it", 20,
+     [](ClusterRunOptions& options) {
+       options.often = "borrow-name";
+       injected_bugs.take_over_any = true;
+     }},
     {"no-detour", "a node without a link to the leader fails its clients", 40,
  [](ClusterRunOptions& options) {
  options.grey = true;

@@ -52,6 +52,8 @@ std::span<const SimulationRun::Event> SimulationRun::Events() {
       {"leave", 4, 2, &SimulationRun::Leave},
       {"replace", 1, 2, &SimulationRun::ReplaceNode},
       {"roll", 2, 3, &SimulationRun::RollNodes},
+      {"undo-takeovers", 0, 5, &SimulationRun::UndoTakeovers},
+      {"borrow-name", 0, 3, &SimulationRun::BorrowName},
       {"recover", 2, 2, &SimulationRun::LoseMajority},
       {"recover-some", 0, 5, &SimulationRun::LoseAllButOneMajority},
       {"two-histories", 1, 3, &SimulationRun::SplitHistory},

@@ -305,6 +305,11 @@ void SimulatedNode::RestoreDisk() {
   restored_ = true;
 }
 
+void SimulatedNode::DropCopyOfDisk() {
+  std::filesystem::remove_all(folder_ + "/copy");
+  copied_store_.reset();
+}
+
 void SimulatedNode::LoseDisk() {
   QUORATE_CHECK(life() == nullptr);
   std::filesystem::remove_all(data());

@@ -96,11 +96,14 @@ class SimulatedNode {
   void CutPower(Prng& prng);
   // REQUIRES: it does not run.
   void LoseDisk();
-  // These four, too.
+  // These, too.
   Result<std::string> Summarize();  // Like `quorate recover summary`.
   void CopyDisk();
   void RestoreDisk();  // From the copy.
+  void SwapAddress(SimulatedNode& other) { address_.swap(other.address_); }
   void Move() { address_.insert(name_.size(), "'"); }
+
+  void DropCopyOfDisk();
 
   // These hold for its later processes, too.
   void SetClock(std::chrono::seconds ahead);

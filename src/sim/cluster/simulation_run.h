@@ -206,6 +206,10 @@ class SimulationRun {
   void DeleteLostAsAdvised(const std::string& advice, NodeLife& through);
   void ExpectRemoval(NodeId id, const SimulatedNode& through);
 
+  // takeovers.cc
+  void UndoTakeovers();
+  void BorrowName();
+
   // read_replicas.cc
   void AddReadReplica();
   SimulatedNode& AnyReadReplica();

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "cluster/rpc/calls.h"
@@ -240,6 +241,26 @@ TEST_F(ClusterDamageTest, ACheckWaitsForANodeThatIsBusy) {
 
   ASSERT_EQ(report.replicas.size(), 3U);
   EXPECT_EQ(report.replicas[1].not_checked, "");
+}
+
+TEST_F(ClusterDamageTest, AReplicaThatStaysBehindIsNotChecked) {
+  ReplicatePack();
+  const std::shared_ptr<Repository> behind = Open(*nodes_[2], "a");
+  nodes_[2]->mounts.SetSpace("", env::FreeSpace{.bytes = 1, .files = 1 << 30});
+  std::this_thread::sleep_for(std::chrono::seconds(5));
+  ASSERT_TRUE(Write(*nodes_[0], "a", "k", "2"));
+
+  const CheckReport report = Check(0);
+  EXPECT_EQ(report.replicas[0].not_checked + report.replicas[1].not_checked, "");
+  EXPECT_TRUE(report.replicas[2].not_checked.starts_with("its replica is behind"));
+  EXPECT_NE(nodes_[2]->node->Check(*behind, {}).value().replicas.front().not_checked, "");
+
+  const auto free_space = [this](std::string_view) {
+    nodes_[2]->mounts.SetSpace("", env::FreeSpace{.bytes = 1ULL << 40, .files = 1 << 30});
+  };
+  const std::shared_ptr<Repository> leader = Open(*nodes_[0], "a");
+  const CheckReport again = nodes_[0]->node->Check(*leader, {.on_step = free_space}).value();
+  EXPECT_EQ(again.replicas[2].not_checked, "") << "the check waits for it";
 }
 
 TEST_F(ClusterDamageTest, TheOnlyReplicaRemembersItsDamageUntilACheckFindsItWhole) {

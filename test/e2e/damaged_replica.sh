@@ -31,7 +31,7 @@ test_expect_success 'a node that is damaged itself gets a copy after its answer'
 misses_a_node() { "$QUORATE" cluster status --server "$first" | grep "Not reachable: node"; }
 test_expect_success 'without an answer of all nodes, nothing is replaced' '
   kill -9 "${other_pids[0]}" && eventually misses_a_node && test_must_fail fsck "$first" >said 2>&1 && cat said &&
-  grep "^tool is whole on the nodes that were checked:" said && grep "tool was not checked on node 2" said &&
+  grep "^no damage was found on node" said && grep "tool was not checked on node 2" said &&
   rm -f "$(pack_of "$data-3")" && test_must_fail fsck "$first" >said 2>&1 && cat said &&
   grep "^node 2 was not checked: " said && grep "^node 3: " said'
 

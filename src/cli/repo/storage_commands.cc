@@ -284,10 +284,11 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
                  fmt::format("{} is damaged: {}. {}", name, Count(result, "damages", "finding"),
                              AdviseOnDamage(nodes)));
   }
-  if (!json) {
-    Print("{} is whole{}: {} with {}\n", name,
-          nodes.unchecked.empty() ? "" : " on the nodes that were checked",
-          Count(result, "packs", "pack"), Count(result, "objects", "object"));
+  if (!json && nodes.unchecked.empty()) {
+    Print("{} is whole: {} with {}\n", name, Count(result, "packs", "pack"),
+          Count(result, "objects", "object"));
+  } else if (!json && !nodes.intact.empty()) {
+    Print("no damage was found on node {}\n", fmt::join(nodes.intact, ", "));
   }
   if (!nodes.unchecked.empty()) {
     return Error(Code::kUnavailable,

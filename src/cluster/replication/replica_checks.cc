@@ -92,6 +92,33 @@ bool HasIntactSource(const std::vector<CheckedReplica*>& replicas,
   return IsComplete(*replicas.front()) && !lags_here;
 }
 
+// A replica that is a moment behind may refuse the first barrier. Returns whether one has passed.
+bool CatchUpForCheck(Repository& repository, const std::stop_token& cancelled) {
+  env::Retry retry({.pause = kPollPause, .timeout = kCatchUpTimeout, .cancelled = [&] {
+                      return cancelled.stop_requested() || repository.closing().stop_requested();
+                    }});
+  Status current = Ok();
+  do {
+    current = internal::WaitUntilCurrent(repository.transactions(), kCatchUpTimeout);
+  } while (!current && current.error().code() == Code::kUnavailable && retry.Pause());
+  return current.has_value();
+}
+
+// The check vouches for the entries up to `first`. If this node has passed no barrier, only the others know them.
+void MarkLagging(const std::vector<CheckedReplica*>& replicas,
+                 const std::vector<internal::CheckReplicaResponse>& answers, Lsn first,
+                 bool is_current) {
+  const Lsn newest = std::ranges::max(answers, {}, &internal::CheckReplicaResponse::lsn).lsn;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const Lsn needed = i == 0 && !is_current ? newest : first;
+    if (answers[i].lsn < needed && !replicas[i]->replaced) {
+      replicas[i]->not_checked =
+          fmt::format("its replica is behind: it has the entries up to {}, not up to {}",
+                      answers[i].lsn.value, needed.value);
+    }
+  }
+}
+
 }  // namespace
 
 void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answers,
@@ -115,6 +142,8 @@ void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answer
 }
 
 Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOptions& options) {
+  // Before the others pass their barriers, so that each reaches `begun_at`. Without a leader the check runs all the same.
+  const bool is_current = CatchUpForCheck(repository, options.cancelled);
   const txn::TransactionManager::Members members = repository.transactions().members();
   const std::string request =
       EncodeFields(internal::CheckReplicaRequest{.partition = repository.partition()});
@@ -172,22 +201,27 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   }
   const Lsn applied = repository.transactions().status().applied;
   const bool all_answered = HaveVotersAnswered(report, members.voters);
-  if ((!all_answered && !deps_.verdict_on(repository.partition()).fenced) ||
-      !HasIntactSource(checked, answers, begun_at, applied)) {
-    return report;
+  if ((all_answered || deps_.verdict_on(repository.partition()).fenced) &&
+      HasIntactSource(checked, answers, begun_at, applied)) {
+    ReplaceDamaged(repository.partition(), options, all_answered, report);
   }
-  // One at a time, so that the others go on serving.
+  MarkLagging(checked, answers, begun_at, is_current);  // Last: a lag delays no repair.
+  return report;
+}
+
+// One at a time, so that the others go on serving.
+void ReplicaChecks::ReplaceDamaged(PartitionId partition, const CheckOptions& options,
+                                   bool all_answered, CheckReport& report) {
   for (CheckedReplica& replica : report.replicas) {
     if (all_answered && NeedsCopyOfReplica(replica.found) && replica.node != deps_.self) {
-      Replace(repository.partition(), options, replica);
+      Replace(partition, options, replica);
       if (!replica.replaced) {
-        return report;
+        return;
       }
     }
   }
   report.replace_here =
       NeedsCopyOfReplica(report.replicas.front().found) && !options.cancelled.stop_requested();
-  return report;
 }
 
 // The node runs another check, or its replica is about to open or arrive.
@@ -394,6 +428,7 @@ Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository, NodeId
     }
   }
   const std::stop_callback closing(repository.closing(), [&stop] { stop.request_stop(); });
+  CatchUpForCheck(repository, stop.get_token());  // The caller compares the LSNs.
   const Result<Checked> checked = CheckHere(repository, {.cancelled = stop.get_token()});
   const MutexLock lock(mutex_);
   running_.erase(repository.partition());
@@ -407,8 +442,6 @@ Result<std::string> ReplicaChecks::CheckForOthers(Repository& repository, NodeId
 
 Result<ReplicaChecks::Checked> ReplicaChecks::CheckHere(Repository& repository,
                                                         const CheckOptions& options) {
-  // Without a leader it can be checked all the same.
-  static_cast<void>(internal::WaitUntilCurrent(repository.transactions(), kCatchUpTimeout));
   std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   const auto info = QUORATE_TRY(snapshot->FindRepository(repository.id()));
   if (!info) {

@@ -10,6 +10,8 @@
 // One replica at a time. That of this node comes last, after the caller has its answer. A check gives a replica up only if
 // all voters have answered, unless an earlier process of this node had given it up already.
 //
+// Each replica gets ten seconds to apply what was committed when the check began. Otherwise it counts as not checked.
+//
 // Safe from any thread. Everything blocks, for hours with a very large repository.
 #pragma once
 
@@ -90,6 +92,8 @@ class ReplicaChecks {
   Result<std::string> Ask(NodeId node, std::string_view method, PartitionId partition,
                           const std::stop_token& cancelled);
   Status WaitUntilComplete(NodeId node, PartitionId partition, const std::stop_token& cancelled);
+  void ReplaceDamaged(PartitionId partition, const CheckOptions& options, bool all_answered,
+                      CheckReport& report);
   void Replace(PartitionId partition, const CheckOptions& options, CheckedReplica& replica);
 
   void StopOthers(const internal::Answers& others, const std::string& request);

@@ -154,6 +154,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
+    replication/damaged_packs.h
     replication/history_comparison.h
     replication/inventory_audit.h
     replication/lfs_checks.h
@@ -328,6 +329,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/checkpoint_client.cc
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
+    replication/damaged_packs.cc
     replication/history_comparison.cc
     replication/inventory_audit.cc
     replication/lfs_checks.cc

@@ -115,6 +115,26 @@ class ClusterFamilyTest : public ClusterTest {
     return Start(reader).options.data_directory;
   }
 
+  void ForkMany(int count) {
+    for (int i = 0; i < count; ++i) {
+      const std::string name = "fork" + std::to_string(i);
+      ASSERT_TRUE(Fork("a", name));
+      ASSERT_EQ(Read(*nodes_.back(), name, "k"), "1");
+    }
+  }
+  // The node meets the damage in a check of "a", and replaces nothing yet.
+  void RotAndNotice(std::size_t node) {
+    Rot(ListPacks(nodes_[node]->options.data_directory).at(0));
+    const CheckReport report = nodes_[node]->node->Check(*Open(*nodes_[node], "a"), {}).value();
+    ASSERT_GT(report.replicas.front().found.found, 0U);
+  }
+  bool CountsDamaged(std::size_t node, std::size_t count) {
+    return Eventually([&] {
+      const ClusterDescription cluster = nodes_[node]->node->admin().DescribeCluster().value();
+      return cluster.nodes[node].findings.value().damaged.size() == count;
+    });
+  }
+
   const std::string file_ = std::string(1000, 'x');
   Prng prng_{1};
 };
@@ -344,6 +364,110 @@ TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
 
   ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
   EXPECT_EQ(CountNames(ListPacks(data).at(0)), 3U);
+}
+
+TEST_F(ClusterFamilyTest, OneCopyRepairsAllLinksOfADamagedPack) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  ASSERT_NO_FATAL_FAILURE(ForkMany(7));
+  const std::string data = nodes_[2]->options.data_directory;
+  Rot(ListPacks(data).at(0));
+
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.back().replaced);
+
+  ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
+  EXPECT_TRUE(CountsDamaged(2, 0));
+  EXPECT_LE(nodes_[2]->logger.Count("partition copied"), 2U);
+  EXPECT_EQ(CountNames(ListPacks(data).at(0)), 10U);
+  EXPECT_TRUE(Write(*nodes_[2], "fork6", "k", "2"));
+}
+
+TEST_F(ClusterFamilyTest, AllLinksOfADamagedPackAreDivertedAlsoAfterARestartOrAFork) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  Stop(1);  // No replica is replaced while a voter is down.
+  ASSERT_NO_FATAL_FAILURE(RotAndNotice(2));
+  ASSERT_TRUE(CountsDamaged(2, 3));
+  EXPECT_FALSE(nodes_[2]->Find("b"));
+
+  Stop(2);
+  Start(2);
+  EXPECT_FALSE(nodes_[2]->Find("c"));
+  ASSERT_TRUE(Eventually([&] { return Fork("a", "late").has_value(); }));
+  EXPECT_TRUE(CountsDamaged(2, 4));
+  EXPECT_FALSE(nodes_[2]->Find("late"));
+
+  Start(1);
+  EXPECT_TRUE(CountsDamaged(2, 0));
+  EXPECT_TRUE(Eventually([&] { return !HasRottenPack(nodes_[2]->options.data_directory); }));
+}
+
+TEST_F(ClusterFamilyTest, ForksAreCopiedIfTheOtherNodesHaveOtherPacks) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  ASSERT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
+  for (const std::size_t node : {0U, 1U}) {
+    const std::shared_ptr<Repository> origin = Open(*nodes_[node], "a");
+    ASSERT_TRUE(txn::AwaitSnapshot(origin->transactions()));
+    ASSERT_TRUE(Eventually([&] {
+      origin->transactions().ForgetLog();
+      return origin->transactions().SyncObjects() && origin->Repack({.everything = true}) &&
+             origin->objects().Measure().value().packs == 1;
+    }));
+  }
+  ASSERT_NO_FATAL_FAILURE(ForkMany(5));
+  const std::string data = nodes_[2]->options.data_directory;
+  Rot(std::ranges::max(ListPacks(data), {}, [](const auto& pack) { return file_size(pack); }));
+
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.back().replaced);
+
+  ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
+  EXPECT_TRUE(CountsDamaged(2, 0));
+  EXPECT_EQ(nodes_[2]->logger.Count("partition copied"), 6U);
+}
+
+TEST_F(ClusterFamilyTest, AFamilyThatIsDamagedEverywhereServesWhatItCanUntilOneFileIsPutBack) {
+  ASSERT_NO_FATAL_FAILURE(MakeFamily());
+  const std::filesystem::path pack = ListPacks(nodes_[0]->options.data_directory).at(0);
+  const std::string intact = folder_.path() + "/intact";
+  std::filesystem::copy_file(pack, intact);
+  for (const std::size_t node : {1U, 2U}) {
+    Rot(ListPacks(nodes_[node]->options.data_directory).at(0));
+  }
+  ASSERT_NO_FATAL_FAILURE(RotAndNotice(0));
+  for (const std::size_t node : {0U, 1U, 2U}) {
+    ASSERT_TRUE(CountsDamaged(node, 3));
+    EXPECT_EQ(nodes_[node]->logger.Count("replica fenced"), 0U);
+  }
+  EXPECT_TRUE(Write(*nodes_[1], "c", "k", "2"));
+
+  std::filesystem::rename(intact, pack);
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+
+  for (const std::size_t node : {0U, 1U, 2U}) {
+    EXPECT_TRUE(CountsDamaged(node, 0));
+  }
+}
+
+TEST_F(ClusterFamilyTest, ASingleNodeGivesAFileThatWasPutBackToAllForks) {
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  ASSERT_TRUE(Start(0).Create("a"));
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_NO_FATAL_FAILURE(ForkMany(3));
+  const std::string data = nodes_[0]->options.data_directory;
+  const std::filesystem::path pack = ListPacks(data).at(0);
+  const std::string intact = folder_.path() + "/intact";
+  std::filesystem::copy_file(pack, intact);
+  ASSERT_NO_FATAL_FAILURE(RotAndNotice(0));
+  ASSERT_TRUE(CountsDamaged(0, 4));
+  Stop(0);
+  Start(0);
+  ASSERT_TRUE(CountsDamaged(0, 4));
+  std::this_thread::sleep_for(std::chrono::seconds(5));
+
+  std::filesystem::rename(intact, pack);
+  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+
+  EXPECT_TRUE(CountsDamaged(0, 0));
+  EXPECT_FALSE(HasRottenPack(data));
+  EXPECT_EQ(CountNames(pack), 4U);
 }
 
 TEST_F(ClusterFamilyTest, RelativesThatAreGivenUpTogetherShareTheirNewPack) {

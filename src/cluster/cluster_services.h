@@ -142,6 +142,9 @@ class ClusterServices {
   Status CheckWithinShare(const std::string& name);  // As in Node.
   // OwnIdentity has changed.
   void AnnounceSoon() { announcing_.RunNow(); }
+  void RepairSoon() {
+    repairing_.Post([this] { static_cast<void>(repair_.Poll()); });
+  }
 
  private:
   void RegisterCalls();

@@ -447,6 +447,12 @@ Status Node::Impl::OpenRepositories() {
                          [this] {
                            object_tasks_->ForgetCopies();
                            housekeeping_->ReconsiderAll();
+                         },
+                     .repair_soon =
+                         [this] {
+                           if (others_ != nullptr) {
+                             others_->services().RepairSoon();
+                           }
                          }});
   return Ok();
 }

@@ -13,6 +13,7 @@
 #include "env/posix/hard_link.h"
 #include "objects/derived_indexes.h"
 #include "objects/lfs_store.h"
+#include "objects/object_store.h"
 #include "objects/store_folders.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
@@ -29,6 +30,17 @@ constexpr std::chrono::minutes kSaveEvery(1);
 
 bool IsPartOfPack(std::string_view name) {
   return name.ends_with(".pack") || name.ends_with(".idx");
+}
+
+Error DiffersFromChecksum(const std::string& path) {
+  return {Code::kCorruption, path + " does not match its checksum"};
+}
+
+// Only a pack that the log can restore has an LSN in its name. A crash may also leave a pack without an index.
+bool MayBeTorn(env::FileSystem& files, const std::string& path) {
+  const std::string name = "pack" + path.substr(path.rfind('/'));
+  return objects::NameOfCopy(name) != name ||
+         !files.Exists(path.substr(0, path.rfind('.')) + ".idx");
 }
 
 }  // namespace
@@ -120,25 +132,22 @@ Status PackScanner::ListNextReplica() {
     return Ok();
   }
   format_ = *format;
+  if (deps_.reads_only_packs) {
+    return ListPacks();
+  }
   const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
   if (Status listed = objects::CheckFolders(deps_.env.files, deps_.data.partition(number_));
       !listed) {
     if (!env::IsShortage(listed)) {
-      deps_.on_damage(number_, listed.error());
+      deps_.on_suspicion(number_, listed.error());
     }
     return listed;
   }
+  QUORATE_TRY(ListPacks());
   const std::string objects = deps_.data.partition(number_) + "/objects";
-  const std::string folder = objects + "/pack";
-  Result<std::vector<std::string>> names = deps_.env.files.List(folder);
-  if (!names && names.error().code() == Code::kNotFound) {
+  if (!deps_.env.files.Exists(objects + "/pack")) {
     return Ok();
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
-    if (name.starts_with("pack-") && IsPartOfPack(name)) {
-      files_.push_back(fmt::format("{}/{}", folder, name));
-    }
   }
   if (const auto indexes = objects::ListDerivedIndexes(deps_.env.files, objects)) {
     files_.insert(files_.end(), indexes->begin(), indexes->end());
@@ -148,8 +157,31 @@ Status PackScanner::ListNextReplica() {
   return Ok();
 }
 
+Status PackScanner::ListPacks() {
+  const std::string folder = deps_.data.partition(number_) + "/objects/pack";
+  Result<std::vector<std::string>> names = deps_.env.files.List(folder);
+  if (!names && names.error().code() == Code::kNotFound) {
+    return Ok();
+  }
+  for (const std::string& name : QUORATE_TRY(names)) {
+    if (name.starts_with("pack-") && IsPartOfPack(name)) {
+      files_.push_back(fmt::format("{}/{}", folder, name));
+    }
+  }
+  return Ok();
+}
+
+// What was read under a name says nothing about the file that has taken it.
+void PackScanner::ForgetReplacedFiles() {
+  if (const std::uint64_t now = deps_.generation(); std::exchange(generation_, now) != now) {
+    std::erase_if(shared_, [](const auto& one) { return !one.second.intact; });
+    check_.reset();
+  }
+}
+
 // Returns the bytes that it has read. After a shortage the next call reads the same piece.
 Result<std::uint64_t> PackScanner::ReadPiece() {
+  ForgetReplacedFiles();
   if (!check_) {
     if (const std::optional<bool> intact = RecallIntact(files_.front())) {
       EndFile(*intact);
@@ -179,13 +211,18 @@ Result<std::uint64_t> PackScanner::ReadPiece() {
 }
 
 void PackScanner::EndFile(const Result<bool>& intact) {
-  if (!(intact && *intact) && !IsPartOfPack(files_.front())) {
+  const std::string& path = files_.front();
+  const bool differs = intact && !*intact;
+  const bool is_lost = differs || (!intact && env::IsDeviceError(intact.error()));
+  if (!(intact && *intact) && !IsPartOfPack(path)) {
     deps_.on_damaged_index(number_);
-  } else if (intact && !*intact) {
-    deps_.on_damage(number_,
-                    Error(Code::kCorruption, files_.front() + " does not match its checksum"));
+  } else if ((is_lost && env::HasOtherNames(path)) ||
+             (differs && !MayBeTorn(deps_.env.files, path))) {
+    deps_.on_damaged_pack(number_, path, differs ? DiffersFromChecksum(path) : intact.error());
+  } else if (differs) {
+    deps_.on_suspicion(number_, DiffersFromChecksum(path));
   } else if (!intact && intact.error().code() != Code::kNotFound) {  // Else its inventory decides.
-    deps_.on_damage(number_, intact.error());
+    deps_.on_suspicion(number_, intact.error());
   }
   check_.reset();
   files_.pop_front();
@@ -259,9 +296,10 @@ void PackScanner::EndLfsFile(const std::string& path, const Result<bool>& intact
     // It may have been pruned since it was listed.
     const Result<txn::Snapshot> now = txn::Snapshot::Take(number_, deps_.store);
     const auto file = now ? txn::FindLfsFile(*now, lfs_files_.front()) : now.error();
-    if (!file || *file) {
-      deps_.on_damage(number_, intact ? Error(Code::kCorruption, path + " does not match its id")
-                                      : intact.error());
+    if (intact && (!file || *file)) {
+      deps_.on_damaged_lfs_file(number_, Error(Code::kCorruption, path + " does not match its id"));
+    } else if (!file || *file) {
+      deps_.on_suspicion(number_, intact.error());
     }
   }
   lfs_hasher_.reset();

@@ -38,11 +38,19 @@ class PackScanner {
     std::function<std::vector<PartitionId>()> list_replicas;
     // Nothing: the data under this number is not a replica in use.
     std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
-    std::function<void(PartitionId number, const Error& why)> on_damage;
-    // Instead, for a derived index (objects/derived_indexes.h).
+    // A file or folder cannot be read, or a power cut may have torn it.
+    std::function<void(PartitionId number, const Error& why)> on_suspicion;
+    // The pack or pack index at `path` is damaged.
+    std::function<void(PartitionId number, const std::string& path, const Error& why)>
+        on_damaged_pack;
+    std::function<void(PartitionId number, const Error& why)> on_damaged_lfs_file;
+    // For a derived index (objects/derived_indexes.h).
     std::function<void(PartitionId number)> on_damaged_index;
     // If set, a pass begins whenever this returns true, and DATA/scrub is not used.
     std::function<bool()> is_wanted{};
+    // Changes when a damaged file is replaced under its name.
+    std::function<std::uint64_t()> generation;
+    bool reads_only_packs = false;
   };
 
   explicit PackScanner(Deps deps);
@@ -73,6 +81,8 @@ class PackScanner {
   bool IsDue() const;
   void BeginPass();
   Status ListNextReplica();
+  Status ListPacks();
+  void ForgetReplacedFiles();
   Result<std::uint64_t> ReadPiece();
   Status ListNextLfsFiles();
   Result<std::uint64_t> ReadLfsPiece();
@@ -97,6 +107,7 @@ class PackScanner {
   std::deque<Sha256Digest> lfs_files_;
   std::optional<Sha256Hasher> lfs_hasher_;
   std::map<NameAndSize, SharedFile> shared_;  // That this pass has read.
+  std::uint64_t generation_ = 0;              // For which shared_ and check_ hold.
   std::chrono::nanoseconds saved_at_{0};
 };
 

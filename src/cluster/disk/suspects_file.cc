@@ -26,9 +26,10 @@ std::string EncodeSuspects(const DamageVerdicts& suspects) {
   for (const auto& [number, verdict] : suspects) {
     numbers += fmt::format("{}\n", number.value);
     if (verdict.damage != KnownDamage::kNone) {
-      verdicts += fmt::format("damaged {} {}{}{}\n", number.value,
+      verdicts += fmt::format("damaged {} {}{}{}{}\n", number.value,
                               kKnownDamageNames.at(static_cast<std::size_t>(verdict.damage)),
-                              verdict.fenced ? " fenced" : "", verdict.serves ? " serves" : "");
+                              verdict.fenced ? " fenced" : "", verdict.serves ? " serves" : "",
+                              verdict.unchecked ? " unchecked" : "");
     }
   }
   return numbers + verdicts;
@@ -50,6 +51,7 @@ void ReadVerdict(std::istringstream& words, DamageVerdicts& suspects) {
   while (words >> word) {
     verdict.fenced = verdict.fenced || word == "fenced";
     verdict.serves = verdict.serves || word == "serves";
+    verdict.unchecked = verdict.unchecked || word == "unchecked";
   }
 }
 

@@ -24,8 +24,9 @@ enum class KnownDamage : std::uint8_t {
 
 struct DamageVerdict {
   KnownDamage damage = KnownDamage::kNone;
-  bool fenced = false;  // A check has given the replica up for a copy.
-  bool serves = false;  // A check has found no better replica, so it keeps its clients.
+  bool fenced = false;     // A check has given the replica up for a copy.
+  bool serves = false;     // A check has found no better replica, so it keeps its clients.
+  bool unchecked = false;  // Only a damaged pack is known, so replacing that ends the verdict.
 
   bool needs_copy() const { return damage >= KnownDamage::kReferences; }
 

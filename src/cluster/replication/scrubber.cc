@@ -11,6 +11,7 @@
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/proto_calls.h"
 #include "env/device_error.h"
+#include "env/wait.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
@@ -25,6 +26,11 @@ constexpr std::chrono::minutes kPauseForOtherCheck(1);
 constexpr std::chrono::minutes kPauseAfterHandOver(1);
 // A copy that cannot end must not keep the relatives of its replica from their repair.
 constexpr std::chrono::minutes kRelativesWaitMax(10);
+// Clients of the relatives fail until their damaged file is known. Other tasks wait for so many bytes.
+constexpr std::uint64_t kTracedBytesAtOnce = 512 << 20;
+// Confirm() checks new suspects without a pause for so long.
+constexpr std::chrono::seconds kConfirmingMax(5);
+constexpr std::chrono::seconds kSmallCopyTakes(2);
 
 bool Diverts(const DamageVerdict& verdict) {
   return verdict.needs_copy() && !verdict.serves;
@@ -43,7 +49,15 @@ void LogSuspicion(env::Logger& logger, PartitionId number, std::string_view reas
 
 Scrubber::Scrubber(const Deps& deps)
     : deps_(deps),
+      damaged_packs_({.env = deps.env,
+                      .data = deps.data,
+                      .records = deps.records,
+                      .catalog = deps.catalog,
+                      .repositories = deps.repositories,
+                      .list_relatives = std::bind_front(&Scrubber::ListRelatives, this),
+                      .find_format = std::bind_front(&Scrubber::FindFormat, this)}),
       scanner_(DepsOfScanner(std::bind_front(&Scrubber::ListReplicas, this), nullptr)),
+      tracer_(DepsOfTracer()),
       family_scanner_(DepsOfScanner(std::bind_front(&Scrubber::TakeDoubtedRelatives, this),
                                     std::bind_front(&Scrubber::DoubtsRelatives, this))),
       audit_({.env = deps.env,
@@ -67,6 +81,9 @@ Scrubber::Scrubber(const Deps& deps)
     if (verdict.damage != KnownDamage::kNone) {
       newly_damaged_.insert(number);  // The former process may not have finished the family.
     }
+    if (verdict.damage == KnownDamage::kObjects) {
+      untraced_.insert(number);
+    }
   }
 }
 
@@ -78,9 +95,25 @@ PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<PartitionId>
           .interval = deps_.options.scrub_interval,
           .list_replicas = std::move(list_replicas),
           .find_format = [this](PartitionId number) { return FindFormat(number); },
-          .on_damage = std::bind_front(&Scrubber::AddSuspect, this),
+          .on_suspicion = std::bind_front(&Scrubber::AddSuspect, this),
+          .on_damaged_pack = std::bind_front(&Scrubber::NoteDamagedPack, this),
+          .on_damaged_lfs_file = std::bind_front(&Scrubber::NoteDamagedLfsFile, this),
           .on_damaged_index = [this](PartitionId number) { audit_.Enqueue(number); },
-          .is_wanted = std::move(is_wanted)};
+          .is_wanted = std::move(is_wanted),
+          .generation = [this] { return damaged_packs_.generation(); }};
+}
+
+// A copy may have replaced the damaged replica already, so the tracer also reads data that is set aside.
+PackScanner::Deps Scrubber::DepsOfTracer() {
+  PackScanner::Deps deps = DepsOfScanner(std::bind_front(&Scrubber::TakeUntraced, this),
+                                         std::bind_front(&Scrubber::HasUntraced, this));
+  deps.find_format = [this](PartitionId number) {
+    const auto record = deps_.catalog.Find(LocalRecords::PartitionOf(number));
+    return record ? std::optional(record->format) : std::nullopt;
+  };
+  deps.on_suspicion = [](PartitionId, const Error&) {};  // The replica awaits a check anyway.
+  deps.reads_only_packs = true;
+  return deps;
 }
 
 void Scrubber::DivertDamaged() {
@@ -160,11 +193,101 @@ std::vector<PartitionId> Scrubber::TakeDoubtedRelatives() {
   const std::set<PartitionId> damaged = std::exchange(newly_damaged_, {});
   lock.Unlock();
   std::set<PartitionId> doubted;
+  std::map<PartitionId, int> listed;
   for (const PartitionId number : damaged) {
-    const std::vector<PartitionId> relatives = ListRelatives(number);
-    doubted.insert(relatives.begin(), relatives.end());
+    // The relatives of two members are the whole family.
+    if (++listed[deps_.catalog.FindFirstOrigin(LocalRecords::PartitionOf(number))] <= 2) {
+      const std::vector<PartitionId> relatives = ListRelatives(number);
+      doubted.insert(relatives.begin(), relatives.end());
+    }
   }
   return KeepInUse({doubted.begin(), doubted.end()});
+}
+
+bool Scrubber::HasUntraced() const {
+  const MutexLock lock(mutex_);
+  return !untraced_.empty();
+}
+
+std::vector<PartitionId> Scrubber::TakeUntraced() {
+  MutexLock lock(mutex_);
+  std::set<PartitionId> numbers = std::exchange(untraced_, {});
+  lock.Unlock();
+  std::erase_if(numbers, [this](PartitionId number) {
+    return deps_.catalog.ListFamily(LocalRecords::PartitionOf(number), 1).empty();
+  });
+  return {numbers.begin(), numbers.end()};
+}
+
+Status Scrubber::ScanFamilies() {
+  Status traced = tracer_.Continue(kTracedBytesAtOnce);
+  NoteDamagedLinks(damaged_packs_.FindNewLinks(), "it has got a link to a damaged file");
+  QUORATE_TRY(family_scanner_.Continue(deps_.options.scrub_bytes_per_second));
+  return traced;
+}
+
+void Scrubber::NoteDamagedPack(PartitionId number, const std::string& path, const Error& why) {
+  NoteDamagedLinks(damaged_packs_.Add({.number = number, .path = path}), why.message());
+}
+
+// Unlike Change(), it writes the file once for thousands of forks.
+void Scrubber::NoteDamagedLinks(const std::vector<DamagedPacks::Link>& links,
+                                const std::string& reason) {
+  if (links.empty()) {
+    return;
+  }
+  std::vector<PartitionId> added;
+  MutexLock lock(mutex_);
+  for (const DamagedPacks::Link& link : links) {
+    const auto [suspect, is_new] = suspects_.try_emplace(link.number);
+    if (!suspect->second.verdict.needs_copy()) {
+      suspect->second = {.verdict = {.damage = KnownDamage::kObjects, .unchecked = is_new}};
+      Divert(LocalRecords::PartitionOf(link.number));
+    }
+    if (is_new) {
+      added.push_back(link.number);
+    }
+  }
+  if (!added.empty()) {
+    newly_damaged_.insert(added.front());
+  }
+  lock.Unlock();
+  Save();
+  for (const PartitionId number : added) {
+    LogSuspicion(deps_.env.logger, number, reason);
+  }
+}
+
+// The check repairs the file. Until then the status reports it.
+void Scrubber::NoteDamagedLfsFile(PartitionId number, const Error& why) {
+  const auto raise = [](Suspect& suspect, bool) {
+    suspect.verdict.damage = std::max(suspect.verdict.damage, KnownDamage::kLfsFiles);
+    suspect.verdict.unchecked = false;
+  };
+  if (Change(number, raise)) {
+    LogSuspicion(deps_.env.logger, number, why.message());
+  }
+}
+
+// A reader or a check may have met other damage too, so only a new check ends their verdicts.
+void Scrubber::Relink() {
+  const std::vector<PartitionId> relinked = damaged_packs_.Relink(cancel_.get_token());
+  if (relinked.empty()) {
+    return;
+  }
+  deps_.on_indexes_discarded();  // Cached answers may have the damaged bytes.
+  MutexLock lock(mutex_);
+  for (const PartitionId number : relinked) {
+    const auto suspect = suspects_.find(number);
+    if (suspect != suspects_.end() && suspect->second.verdict.unchecked) {
+      suspects_.erase(suspect);
+      Divert(LocalRecords::PartitionOf(number));
+    } else if (suspect != suspects_.end()) {
+      suspect->second.due = suspect->second.pause = {};
+    }
+  }
+  lock.Unlock();
+  Save();
 }
 
 Status Scrubber::Scan() {
@@ -219,6 +342,9 @@ bool Scrubber::Change(PartitionId number,
   change(suspect->second, is_new);
   if (suspect->second.verdict.damage > before.damage) {
     newly_damaged_.insert(number);
+    if (suspect->second.verdict.damage == KnownDamage::kObjects) {
+      untraced_.insert(number);
+    }
   }
   if (Diverts(suspect->second.verdict) != Diverts(before)) {
     Divert(LocalRecords::PartitionOf(number));
@@ -244,6 +370,7 @@ void Scrubber::NoteReported(PartitionId number, KnownDamage damage, std::string_
       suspect.due = deps_.env.clock.Monotonic() + kPauseForOtherCheck;
     }
     suspect.verdict.damage = std::max(suspect.verdict.damage, damage);
+    suspect.verdict.unchecked = false;
   };
   if (Change(number, raise)) {
     LogSuspicion(deps_.env.logger, number, reason);
@@ -260,7 +387,7 @@ void Scrubber::SetDisputed(PartitionId number, bool disputed) {
 }
 
 void Scrubber::AddSuspect(PartitionId number, const Error& why) {
-  if (Change(number, [](Suspect&, bool) {})) {
+  if (Change(number, [](Suspect& suspect, bool) { suspect.verdict.unchecked = false; })) {
     LogSuspicion(deps_.env.logger, number, why.message());
   }
 }
@@ -274,6 +401,9 @@ DamageVerdict Scrubber::VerdictOn(PartitionId partition) const {
 // An intact suspect stays one, and Confirm() compares it with the other replicas next.
 void Scrubber::NoteChecked(PartitionId partition, KnownDamage damage) {
   const PartitionId number = deps_.records.StoredAs(partition);
+  if (damage != KnownDamage::kObjects) {
+    damaged_packs_.Forget(number);
+  }
   if (const MutexLock lock(mutex_); damage == KnownDamage::kNone && !suspects_.contains(number)) {
     return;
   }
@@ -286,6 +416,7 @@ void Scrubber::NoteChecked(PartitionId partition, KnownDamage damage) {
       suspect.due = deps_.env.clock.Monotonic() + kPauseForOtherCheck;
     }
     suspect.verdict.damage = damage;
+    suspect.verdict.unchecked = false;
     if (!suspect.verdict.needs_copy()) {
       suspect.verdict = {.damage = damage};
     }
@@ -336,14 +467,22 @@ Status Scrubber::Confirm() {
   ForgetDeleted();
   Save();
   HandOver();
-  const std::optional<PartitionId> number = FindDue();
-  if (!number) {
-    return Ok();
+  const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kConfirmingMax;
+  Status failure = Ok();
+  for (bool goes_on = true; goes_on;) {
+    Relink();
+    const std::optional<PartitionId> number = FindDue();
+    if (!number) {
+      break;
+    }
+    const Result<bool> damaged = IsStillDamaged(*number);
+    goes_on = Conclude(*number, damaged);
+    Save();
+    AwaitCopy(*number);
+    goes_on = goes_on && deps_.env.clock.Monotonic() < end && !cancel_.stop_requested();
+    failure = damaged ? failure : Status(damaged.error());
   }
-  const Result<bool> damaged = IsStillDamaged(*number);
-  Conclude(*number, damaged);
-  Save();
-  return damaged ? Ok() : Status(damaged.error());
+  return failure;
 }
 
 void Scrubber::ForgetDeleted() {
@@ -365,47 +504,61 @@ void Scrubber::ForgetDeleted() {
 void Scrubber::HandOver() {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   std::map<PartitionId, std::vector<NodeId>> diverted;
+  std::map<PartitionId, std::vector<NodeId>> better_in_family;  // For those that await their check.
+  const auto family_of = [this](PartitionId number) {
+    return deps_.catalog.FindFirstOrigin(LocalRecords::PartitionOf(number));
+  };
   {
     const MutexLock lock(mutex_);
     for (const auto& [number, suspect] : suspects_) {
       if (Diverts(suspect.verdict) && suspect.hand_over_due <= now && FindFormat(number)) {
         diverted.emplace(number, suspect.better);
       }
+      if (!suspect.better.empty()) {
+        better_in_family.emplace(family_of(number), suspect.better);
+      }
     }
   }
   for (const auto& [number, better] : diverted) {
-    if (deps_.checks.HandOver(LocalRecords::PartitionOf(number), better)) {
+    if (deps_.checks.HandOver(LocalRecords::PartitionOf(number),
+                              better.empty() ? better_in_family[family_of(number)] : better)) {
       Change(number,
              [now](Suspect& suspect, bool) { suspect.hand_over_due = now + kPauseAfterHandOver; });
     }
   }
 }
 
-// A mere suspect waits while a relative is replaced, so that its own copy can link the new files.
+// An unchecked suspect waits while a relative is replaced, so that it can link the new files.
 std::optional<PartitionId> Scrubber::FindDue() const {
+  const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   const MutexLock lock(mutex_);
   std::set<PartitionId> waiting;
   for (const auto& [number, suspect] : suspects_) {
-    if (suspect.relatives_wait_until > deps_.env.clock.Monotonic() && FindFormat(number)) {
+    if (suspect.relatives_wait_until > now && !waiting.contains(number) && FindFormat(number)) {
       const std::vector<PartitionId> relatives = ListRelatives(number);
       waiting.insert(relatives.begin(), relatives.end());
     }
   }
-  const auto next = std::ranges::find_if(suspects_, [&](const auto& one) {
-    const bool waits =
-        one.second.verdict.damage == KnownDamage::kNone && waiting.contains(one.first);
-    return !waits && one.second.due <= deps_.env.clock.Monotonic() && FindFormat(one.first);
-  });
-  return next == suspects_.end() ? std::nullopt : std::optional(next->first);
+  std::optional<PartitionId> next;
+  std::chrono::nanoseconds earliest = now + std::chrono::nanoseconds(1);
+  for (const auto& [number, suspect] : suspects_) {
+    const bool may_wait = suspect.verdict.damage == KnownDamage::kNone || suspect.verdict.unchecked;
+    if (suspect.due < earliest && !(may_wait && waiting.contains(number)) && FindFormat(number)) {
+      next = number;
+      earliest = suspect.due;
+    }
+  }
+  return next;
 }
 
-// The check itself has recorded what it found. A reader may have met damage since.
-void Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
+// The check itself has recorded what it found. A reader may have met damage since. Returns false after a repeated check
+// that has changed nothing.
+bool Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
   const MutexLock lock(mutex_);
   Suspect& suspect = suspects_[number];
   if (damaged && !*damaged && suspect.verdict.damage == KnownDamage::kNone) {
     suspects_.erase(number);
-    return;
+    return true;
   }
   const bool unreadable = !damaged && !env::IsShortage(damaged) &&
                           (damaged.error().code() == Code::kInternal ||
@@ -420,8 +573,21 @@ void Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
          {"reason", unreadable ? damaged.error().message()
                                : "no other replica is intact, or one does not answer"}});
   }
+  const bool is_first = suspect.pause.count() == 0;
   suspect.pause = std::clamp(2 * suspect.pause, kPauseMin, kPauseMax);
   suspect.due = deps_.env.clock.Monotonic() + suspect.pause;
+  return is_first;
+}
+
+// If the other nodes have the objects in other packs, each relative needs a copy of its own. None waits for a period.
+void Scrubber::AwaitCopy(PartitionId number) {
+  if (VerdictOn(LocalRecords::PartitionOf(number)).fenced && damaged_packs_.HasOtherThan(number)) {
+    deps_.repair_soon();
+    env::RetryUntil({.pause = std::chrono::milliseconds(10),
+                     .timeout = kSmallCopyTakes,
+                     .cancelled = env::OnStop(cancel_.get_token())},
+                    [&] { return !FindFormat(number); });
+  }
 }
 
 // Opening comes first: it installs the packs again that a power cut has torn.

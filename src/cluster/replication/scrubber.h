@@ -8,8 +8,9 @@
 // compare its files. After such a report, or a check that finds damage, other nodes serve its clients and lead its group.
 // If no other replica is better, the damaged one continues serving what it can.
 //
-// The damaged file may have other names in origins and forks, which may sleep. So each new damage starts a second
-// PackScanner over the replicas of its family. Those that have a damaged file become suspects.
+// The damaged file may have other names in origins and forks, which may sleep. So a second PackScanner reads the packs of a
+// newly damaged replica at once, and each replica that links a damaged one is diverted too. After the first repair,
+// DamagedPacks replaces the other links. A third PackScanner reads the rest of the family at the usual rate.
 //
 // Suspects and verdicts are durable (disk/suspects_file.h). A verdict lasts until a check finds the replica whole, or
 // its data is deleted. After a start, Confirm() checks each suspect again.
@@ -24,6 +25,7 @@
 #include <optional>
 #include <set>
 #include <stop_token>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -36,6 +38,7 @@
 #include "cluster/disk/store_damage.h"
 #include "cluster/disk/suspects_file.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/replication/damaged_packs.h"
 #include "cluster/replication/inventory_audit.h"
 #include "cluster/replication/replica_checks.h"
 #include "cluster/repositories/repositories.h"
@@ -62,6 +65,8 @@ class Scrubber {
     std::function<void(PartitionId partition, bool diverts)> divert;
     // Drops cached answers, and has housekeeping rebuild the indexes.
     std::function<void()> on_indexes_discarded;
+    // Has ReplicaRepair look for fenced replicas now.
+    std::function<void()> repair_soon;
   };
 
   explicit Scrubber(const Deps& deps);
@@ -72,8 +77,8 @@ class Scrubber {
 
   // Once a second.
   Status Scan();
-  Status ScanFamilies() { return family_scanner_.Continue(deps_.options.scrub_bytes_per_second); }
-  // Now and then. Checks the next suspect on all nodes. May take hours.
+  Status ScanFamilies();
+  // Now and then. Checks the next suspects on all nodes. May take hours.
   Status Confirm();
   // Has Confirm() check the data under `number`.
   void AddSuspect(PartitionId number, const Error& why);
@@ -109,10 +114,17 @@ class Scrubber {
   std::vector<PartitionId> KeepInUse(std::vector<PartitionId> numbers) const;
   PackScanner::Deps DepsOfScanner(std::function<std::vector<PartitionId>()> list_replicas,
                                   std::function<bool()> is_wanted);
+  PackScanner::Deps DepsOfTracer();
   std::vector<PartitionId> ListRelatives(PartitionId number) const;
   void DoubtRelatives(PartitionId number);
   bool DoubtsRelatives() const;
   std::vector<PartitionId> TakeDoubtedRelatives();
+  bool HasUntraced() const;
+  std::vector<PartitionId> TakeUntraced();
+  void NoteDamagedPack(PartitionId number, const std::string& path, const Error& why);
+  void NoteDamagedLinks(const std::vector<DamagedPacks::Link>& links, const std::string& reason);
+  void NoteDamagedLfsFile(PartitionId number, const Error& why);
+  void Relink();
   bool HasData(PartitionId number) const;
   bool Change(PartitionId number, const std::function<void(Suspect&, bool is_new)>& change);
   void Divert(PartitionId partition) QUORATE_REQUIRES(mutex_);
@@ -122,11 +134,14 @@ class Scrubber {
   void HandOver();
   std::optional<PartitionId> FindDue() const;
   Result<bool> IsStillDamaged(PartitionId number);
-  void Conclude(PartitionId number, const Result<bool>& damaged);
+  bool Conclude(PartitionId number, const Result<bool>& damaged);
+  void AwaitCopy(PartitionId number);
   void Save();
 
   const Deps deps_;
+  DamagedPacks damaged_packs_;
   PackScanner scanner_;
+  PackScanner tracer_;
   PackScanner family_scanner_;
   InventoryAudit audit_;
   std::stop_source cancel_;
@@ -142,6 +157,7 @@ class Scrubber {
   std::set<PartitionId> disputed_ QUORATE_GUARDED_BY(mutex_);  // The same.
   // The same. Their relatives wait for family_scanner_.
   std::set<PartitionId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
+  std::set<PartitionId> untraced_ QUORATE_GUARDED_BY(mutex_);  // The same. They wait for tracer_.
 };
 
 }  // namespace quorate::cluster

@@ -1,0 +1,93 @@
+// DamagedPacks knows which replicas of this node link a damaged pack or pack index, and replaces those links.
+//
+// A pack is named after its bytes. As soon as one relative has an intact file of that name, for example from a copy, one
+// pass gives it to all others. It verifies the file once, and opens no sleeping replica (docs/decisions/0086).
+//
+// Replicas are named by the numbers of their data (LocalRecords). Nothing is stored: a start reads the files again.
+// Relink() is for one thread at a time. The rest is safe from any thread. Calls block on the disk.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/mutex.h"
+#include "base/result.h"
+#include "cluster/common/node_env.h"
+#include "cluster/disk/data_directory.h"
+#include "cluster/disk/local_records.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/repositories/repositories.h"
+
+namespace quorate::cluster {
+
+class DamagedPacks {
+ public:
+  // All references outlive it.
+  struct Deps {
+    const NodeEnv& env;
+    const DataDirectory& data;
+    const LocalRecords& records;
+    const Catalog& catalog;
+    Repositories& repositories;
+    std::function<std::vector<PartitionId>(PartitionId number)> list_relatives;
+    // Nothing: the data under this number is not a replica in use.
+    std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
+  };
+  struct Link {
+    PartitionId number;
+    std::string path;
+  };
+
+  explicit DamagedPacks(Deps deps) : deps_(std::move(deps)) {}
+
+  // Notes that the file is damaged. Returns its links in replicas that are in use, unless they were known.
+  std::vector<Link> Add(const Link& damaged);
+  // Returns the links that forks and copies have made since.
+  std::vector<Link> FindNewLinks();
+  // A check has found the replica whole.
+  void Forget(PartitionId number);
+  // Whether another replica than this one links a damaged file.
+  bool HasOtherThan(PartitionId number) const;
+
+  // Replaces the links for which a relative has an intact file. Returns the replicas that have no damaged link left.
+  std::vector<PartitionId> Relink(const std::stop_token& cancelled);
+  // Changes before and after each replacement.
+  std::uint64_t generation() const { return generation_; }
+
+ private:
+  // The first origin of the family, and objects::NameOfCopy() of the file.
+  using Key = std::pair<PartitionId, std::string>;
+  using Paths = std::map<PartitionId, std::string>;
+  struct File {
+    Paths links{};
+    std::set<PartitionId> reported{};  // Also those that a check has found whole since.
+  };
+
+  std::optional<std::string> FindFile(PartitionId number, const std::string& name) const;
+  void Trace(const Link& damaged, const std::string& name, File& file, std::vector<Link>& found)
+      QUORATE_REQUIRES(mutex_);
+  std::vector<Link> ListCandidates(const std::string& name, const Paths& links) const;
+  void RelinkFile(const Key& key, const Paths& links, const std::stop_token& cancelled,
+                  std::set<PartitionId>& relinked);
+  void RelinkAll(const Key& key, const Paths& links, const std::string& intact,
+                 const std::stop_token& cancelled, std::set<PartitionId>& relinked);
+  Status RelinkOne(const Key& key, const Link& link, const std::string& intact);
+
+  const Deps deps_;
+  std::atomic<std::uint64_t> generation_{0};
+  std::chrono::nanoseconds relink_due_{0};  // Used by Relink().
+  mutable Mutex mutex_;
+  std::map<Key, File> files_ QUORATE_GUARDED_BY(mutex_);
+};
+
+}  // namespace quorate::cluster

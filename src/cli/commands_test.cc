@@ -161,11 +161,27 @@ TEST_F(CommandsTest, ACheckSucceedsOnlyIfEveryReplicaWasCheckedAndIsWhole) {
   const std::string fenced = R"("not_checked":"the replica of a is fenced")";
   EXPECT_EQ(Call({"repo", "fsck", "a"}, answer(fenced)), 1);
   EXPECT_THAT(printed_, HasSubstr("a was not checked on node 2"));
+  EXPECT_THAT(printed_, Not(HasSubstr("is whole")));
   EXPECT_EQ(Call({"repo", "fsck", "a", "--json"}, answer(fenced)), 1);
 
   EXPECT_EQ(Call({"repo", "fsck", "a"}, answer(R"("damages":1)", "1")), 1);
   EXPECT_THAT(printed_, HasSubstr("No damage was found on node 1"));
   EXPECT_THAT(printed_, Not(HasSubstr("restore")));
+}
+
+TEST_F(CommandsTest, ATransferEndsWhenTheNodeLeads) {
+  const auto led_by = [](const std::string& node) {
+    return env::HttpReply{R"({"partitions":[{"id":2,"leader":)" + node + "}]}"};
+  };
+  EXPECT_EQ(Call({"cluster", "transfer-leader", "2", "3"}, {{"{}"}, led_by("1"), led_by("3")}), 0);
+  EXPECT_EQ(requests_.size(), 3U);
+}
+
+TEST_F(CommandsTest, ADrainFailsWhileAMajorityNeedsTheNode) {
+  const std::string status = R"({"nodes":[{"id":1,"alive":true},{"id":2,"alive":true}],
+                                 "partitions":[{"id":2,"voters":[1,2,3]}]})";
+  EXPECT_EQ(Call({"cluster", "drain", "2"}, {{"{}"}, {R"({"replicas":1})"}, {status}}), 1);
+  EXPECT_THAT(printed_, HasSubstr("do not stop node 2 yet"));
 }
 
 TEST_F(CommandsTest, TheListOfLocksHasAllPages) {

@@ -36,6 +36,13 @@ Result<Json> FetchClusterWith(ApiClient& client, std::uint64_t partition) {
   return status;
 }
 
+bool Leads(const Json& status, std::uint64_t partition, std::uint64_t node) {
+  const Json& partitions = MemberOf(status, "partitions");
+  return std::any_of(partitions.begin(), partitions.end(), [&](const Json& one) {
+    return MemberOf(one, "id") == partition && MemberOf(one, "leader") == node;
+  });
+}
+
 std::string NodePath(std::uint64_t node) {
   return "/api/v1/cluster/nodes/" + std::to_string(node);
 }
@@ -319,7 +326,7 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
         node);
     const std::string warning = WarnOfStop(QUORATE_TRY(FetchCluster(client)), node);
     if (!warning.empty()) {
-      Print("{}\n", warning);
+      return Error(Code::kUnavailable, warning);
     }
   } else {
     Print("node {} is drained\n", node);
@@ -420,7 +427,23 @@ Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64
 
 Status ClusterTransferLeader(ApiClient& client, std::uint64_t partition, std::uint64_t node) {
   const Json request = {{"partition", partition}, {"node", node}};
-  QUORATE_TRY(client.Request("POST", "/api/v1/cluster/leader", request.dump()));
+  constexpr int kPollsPerRequest = 20;
+  const auto ask = [&] { return client.Request("POST", "/api/v1/cluster/leader", request.dump()); };
+  QUORATE_TRY(ask());
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(15)});
+  for (int polls = 1; !Leads(QUORATE_TRY(FetchClusterWith(client, partition)), partition, node);
+       ++polls) {
+    if (!retry.Pause()) {
+      return Error(
+          Code::kUnavailable,
+          fmt::format("node {} does not lead partition {}. It may be down, behind, drained "
+                      "or unfit to lead: see `quorate cluster status`",
+                      node, partition));
+    }
+    if (polls % kPollsPerRequest == 0) {
+      static_cast<void>(ask());  // The leader gives a transfer up if its target is behind.
+    }
+  }
   Print("node {} takes over partition {}\n", node, partition);
   return Ok();
 }

@@ -148,14 +148,17 @@ Status CompareWithPlan(cli::ApiClient& client, const RecoveryPlan& plan) {
                  "the result of the recovery differs from its plan. Keep all data directories, and "
                  "see `quorate cluster status`");
   }
-  if (now.unchecked == 0 && now.silent.empty()) {
-    cli::Print("The result agrees with the plan.\n");
-  } else {
-    cli::Print(
-        "The result is not compared with all of the plan yet. Repositories that do not answer: {}. "
-        "Nodes that do not answer: {}. `quorate cluster status` will report any difference.\n",
-        now.unchecked, ListNodeIds(now.silent));
+  if (now.unchecked > 0 || !now.silent.empty()) {
+    return Error(
+        Code::kUnavailable,
+        fmt::format(
+            "the survivors run as a new cluster, but the result is not compared with all of "
+            "the plan yet. Repositories that do not answer: {}. Nodes that do not answer: "
+            "{}. Do not recover again. Keep all data directories until `quorate cluster "
+            "health --wait` succeeds",
+            now.unchecked, ListNodeIds(now.silent)));
   }
+  cli::Print("The result agrees with the plan.\n");
   return Ok();
 }
 

@@ -5,11 +5,14 @@
 #include <boost/asio/detached.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
 #include "base/digest.h"
+#include "env/device_error.h"
+#include "http/lfs/lfs_route.h"
 #include "http/testing/access_world.h"
 #include "http/testing/raw_client.h"
 #include "net/context_life.h"
@@ -58,6 +61,15 @@ class LfsFilesTest : public AccessTest {
            "\r\n";
   }
 };
+
+TEST(LfsErrorTest, AShortageIsTemporaryAndNamesNoPath) {
+  const Error failure(Code::kInternal, "/data/lfs/ab: Too many open files");
+  const Error shown =
+      ErrorForLfsClient(Error(failure).WithDetail(std::make_shared<env::Shortage>()));
+  EXPECT_EQ(shown.code(), Code::kUnavailable);
+  EXPECT_THAT(shown.message(), Not(HasSubstr("/data")));
+  EXPECT_EQ(ErrorForLfsClient(failure).code(), Code::kInternal);
+}
 
 TEST_F(LfsFilesTest, AFileGetsALinkForWhatIsLeftToDo) {
   const std::string bytes(3 << 20, 'x');

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/device_error.h"
 #include "http/common/browser_site.h"
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
@@ -35,7 +36,14 @@ Awaitable<void> SendLfsMessage(Exchange& exchange, unsigned status, std::string_
   co_await SendLfsJson(exchange, status, json);
 }
 
-Awaitable<void> SendLfsError(Exchange& exchange, const Error& error) {
+Error ErrorForLfsClient(const Error& error) {
+  return env::IsShortage(error)
+             ? Error(Code::kUnavailable, "a node is short of file descriptors or memory; try again")
+             : error;
+}
+
+Awaitable<void> SendLfsError(Exchange& exchange, const Error& failure) {
+  const Error error = ErrorForLfsClient(failure);
   HttpError mapped = HttpErrorOf(error);
   if (mapped.retry_after_seconds > 0) {
     mapped.status = 429;

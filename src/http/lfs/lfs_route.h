@@ -21,9 +21,11 @@ namespace quorate::http {
 Awaitable<void> SendLfsJson(Exchange& exchange, unsigned status, const Json& json);
 // Sends {"message":...}.
 Awaitable<void> SendLfsMessage(Exchange& exchange, unsigned status, std::string_view message);
-// The same with the status of error_map.h. What may work later gets 429 with Retry-After, because git-lfs gives up
+// A shortage of descriptors or memory on any node becomes kUnavailable, without the paths of that node.
+Error ErrorForLfsClient(const Error& error);
+// Sends that with the status of error_map.h. What may work later gets 429 with Retry-After, because git-lfs gives up
 // after a 503.
-Awaitable<void> SendLfsError(Exchange& exchange, const Error& error);
+Awaitable<void> SendLfsError(Exchange& exchange, const Error& failure);
 
 // Returns the JSON body. Returns nothing if it cannot be read; the function has then answered the client.
 Awaitable<std::optional<std::string>> ReadLfsJson(Exchange& exchange, std::size_t bytes_max,

@@ -20,6 +20,7 @@ quorate_module(git
     config/config_value.h
     config/config_variables.h
     config/import_marks.h
+    config/lfs_config.h
     config/repository_config.h
     config/repository_settings.h
     history/ancestry.h
@@ -87,6 +88,7 @@ quorate_module(git
     complaints.cc
     config/config_value.cc
     config/config_variables.cc
+    config/lfs_config.cc
     config/repository_config.cc
     config/repository_settings.cc
     history/ancestry.cc
@@ -150,6 +152,7 @@ quorate_module(git
   TESTS
     config/config_value_test.cc
     config/config_variables_test.cc
+    config/lfs_config_test.cc
     config/repository_config_test.cc
     config/repository_settings_test.cc
     object/fsck_levels_test.cc

@@ -324,6 +324,9 @@ Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
     co_return std::move(context).error();
   }
   request_.context = *std::move(context);
+  if (action == service::Action::kPush) {
+    request_.context.server_url = ServerUrlOf(request_, exchange_);
+  }
   exchange_.notes().user = request_.context.caller.user;
   co_return Ok();
 }
@@ -463,6 +466,9 @@ Awaitable<Status> Dispatcher::PassOn(Error elsewhere) {
   std::vector<Header> headers = is_lfs ? ForwardedLfsClient(request_) : std::vector<Header>();
   if (route_->runs == Runs::kAtReplicaOrNew && request_.services.options.create_on_push) {
     headers.emplace_back(kCreatesHeader, "1");
+  }
+  if (!request_.context.server_url.empty()) {
+    headers.emplace_back(kServerUrlHeader, request_.context.server_url);
   }
   const bool is_write = route_->action == service::Action::kPush && !is_lfs && !IsOfGit(*route_);
   co_return co_await Forward(std::move(headers), request_.frontend, exchange_, request_.context,

@@ -51,7 +51,7 @@ quorate_module(mirror COLD
     schedule.cc
     ssh_keys.cc
     status.cc
-  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc lfs_config_test.cc missing_files_test.cc push_plan_test.cc remedies_test.cc schedule_test.cc status_test.cc
+  TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc missing_files_test.cc push_plan_test.cc remedies_test.cc schedule_test.cc status_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client net git objects query txn access cluster changefeed hooks service
   PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

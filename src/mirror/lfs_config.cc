@@ -6,16 +6,10 @@
 
 #include "git/object/parsed_object.h"
 #include "query/common/repo.h"
+#include "service/lfs/other_store.h"
 
 namespace quorate::mirror {
 namespace {
-
-std::string_view BareNameIn(std::string_view path) {
-  for (const std::string_view end : {"/", "/info/lfs", ".git"}) {
-    path.remove_suffix(path.ends_with(end) ? end.size() : 0);
-  }
-  return path.substr(path.starts_with('/') ? 1 : 0);
-}
 
 // Each version costs a process, so it returns only the first few.
 Result<std::set<std::string>> FindVersionsOfLfsConfig(service::ScratchRepository& scratch,
@@ -46,16 +40,6 @@ Result<std::set<std::string>> FindVersionsOfLfsConfig(service::ScratchRepository
 
 }  // namespace
 
-bool IsOtherLfsServer(const service::RemoteAccess& source, const std::string& lfs_url) {
-  const Result<service::RemoteAccess> named = service::AccessOf({.url = lfs_url});
-  if (!named || BareNameIn(named->path) != BareNameIn(source.path)) {
-    return true;
-  }
-  // One server has SSH and HTTPS on different ports.
-  return named->scheme == source.scheme ? !IsSameServer(*named, source)
-                                        : named->endpoint.host != source.endpoint.host;
-}
-
 Result<bool> NamesOtherLfsServer(service::ScratchRepository& scratch, std::string_view repository,
                                  const RefValues& refs) {
   bool is_other = false;
@@ -66,9 +50,9 @@ Result<bool> NamesOtherLfsServer(service::ScratchRepository& scratch, std::strin
                                            "--get-regexp", R"(^(lfs\.url|remote\..*\.lfsurl)$)"}},
                             query::RecordSplitter('\0', [&](std::string_view entry) {
                               query::TakeLine(entry);
-                              is_other = is_other ||
-                                         (!entry.empty() &&
-                                          IsOtherLfsServer(scratch.access(), std::string(entry)));
+                              is_other = is_other || (!entry.empty() &&
+                                                      service::IsOtherLfsServer(
+                                                          scratch.access(), std::string(entry)));
                               return Ok();
                             })));
   }

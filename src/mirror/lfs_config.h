@@ -2,7 +2,6 @@
 // committer of the source would then choose where it connects.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "base/result.h"
@@ -10,9 +9,6 @@
 #include "service/remote/scratch_repository.h"
 
 namespace quorate::mirror {
-
-// Whether `lfs_url` is not the usual LFS API of the repository at `source`. Pure.
-bool IsOtherLfsServer(const service::RemoteAccess& source, const std::string& lfs_url);
 
 // Reads .lfsconfig at the tips of `refs` in a repository of `scratch`. Tags count only if there is no branch. Blocks.
 Result<bool> NamesOtherLfsServer(service::ScratchRepository& scratch, std::string_view repository,

@@ -14,7 +14,7 @@ namespace quorate::objects {
 
 // Finds the LFS files that no blob of a store points to, whether a reference reaches the blob or not.
 //
-// One thread at a time; calls block. The store outlives it, and its packs are not joined meanwhile.
+// One thread at a time; calls block. The store outlives it. Before a removal, its packs must not be joined meanwhile.
 class UnusedLfsFiles {
  public:
   virtual ~UnusedLfsFiles() = default;
@@ -27,5 +27,8 @@ class UnusedLfsFiles {
 // `path` is one of those at which the history has the blob.
 using OnLfsPointer = std::function<Status(const git::LfsPointer& pointer, const git::ObjectId& blob,
                                           std::string_view path)>;
+
+using OnLfsPointerBlob =
+    std::function<Status(const git::LfsPointer& pointer, const git::ObjectId& blob)>;
 
 }  // namespace quorate::objects

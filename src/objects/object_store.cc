@@ -192,6 +192,11 @@ Status ObjectStore::ForEachLfsPointer(const std::vector<git::ObjectId>& tips,
   return damage().Examined(internal::ForEachLfsPointer(*impl_, tips, visit, cancelled));
 }
 
+Status ObjectStore::ForEachLfsPointerAmong(std::string_view names, const OnLfsPointerBlob& visit,
+                                           const std::stop_token& cancelled) {
+  return internal::ForEachLfsPointerAmong(*impl_, names, visit, cancelled);
+}
+
 bool ObjectStore::has_dropped() const {
   return impl_->dropped.any();
 }

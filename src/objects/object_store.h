@@ -35,6 +35,7 @@
 #include "objects/connectivity.h"
 #include "objects/drop_plan.h"
 #include "objects/fsck.h"
+#include "objects/internal/read/object_head.h"
 #include "objects/internal/unsafe_options.h"
 #include "objects/inventory.h"
 #include "objects/lfs_pointers.h"
@@ -100,12 +101,16 @@ class PackReceiver {
 
   // After Finish(): a commit, a tag or a tree of the pack or the store; nothing: there is none.
   virtual Result<std::optional<git::Object>> Find(const git::ObjectId& id) = 0;
+  // After Finish(): the type and size of an object of the pack or the store.
+  virtual Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) = 0;
   // After Finish(): the size of an object that only the pack has; nothing: the store has it.
   virtual Result<std::optional<std::uint64_t>> SizeIfNew(const git::ObjectId& id) = 0;
   // After Finish() and before the pack is persisted: calls `visit` for each object of the pack, until it fails.
   using OnObject =
       std::function<Status(const git::ObjectId& id, git::ObjectType type, std::uint64_t size)>;
   virtual Status ForEachObject(const OnObject& visit) = 0;
+  // The same for its LFS pointers. It reads only blobs of their size, and starts no process.
+  virtual Status ForEachLfsPointer(const OnLfsPointerBlob& visit) = 0;
 
   // After Finish() and before the pack is persisted: a Git object directory with the objects of the
   // pack, and perhaps only these. `record` is that of the pack. It lives as long as the receiver.
@@ -224,6 +229,9 @@ class ObjectStore final : public PackInstaller {
   // Calls `visit` once for each pointer that `tips` reach, until it fails. Blocks, for minutes with a long history.
   Status ForEachLfsPointer(const std::vector<git::ObjectId>& tips, const OnLfsPointer& visit,
                            const std::stop_token& cancelled);
+  // The same for the pointers among these raw names. It skips damaged objects, so that they can be pruned.
+  Status ForEachLfsPointerAmong(std::string_view names, const OnLfsPointerBlob& visit,
+                                const std::stop_token& cancelled);
 
   // Packs and LFS files beside the log, which other nodes copy. Each is in the store as long as an entry names it.
   // Whether this one is here. If so, neither a refused push nor housekeeping removes it before its entry is applied.

@@ -64,6 +64,7 @@ quorate_module(service
     lfs/credential.h
     lfs/list_files.h
     lfs/locks.h
+    lfs/other_store.h
     lfs/transfers.h
     lfs/upload_space.h
     lfs/version.h
@@ -79,6 +80,7 @@ quorate_module(service
     push/held_commit.h
     push/import_push.h
     push/lfs_rules.h
+    push/pushed_attributes.h
     push/pack_intake.h
     push/protections.h
     push/push.h
@@ -178,6 +180,7 @@ quorate_module(service
     lfs/credential.cc
     lfs/list_files.cc
     lfs/locks.cc
+    lfs/other_store.cc
     lfs/transfers.cc
     lfs/upload_space.cc
     lfs/version.cc
@@ -192,6 +195,7 @@ quorate_module(service
     push/first_push.cc
     push/import_push.cc
     push/lfs_rules.cc
+    push/pushed_attributes.cc
     push/pack_intake.cc
     push/protections.cc
     push/push.cc
@@ -247,6 +251,7 @@ quorate_module(service
     import/tar_test.cc
     layer_test.cc
     lfs/locks_test.cc
+    lfs/other_store_test.cc
     lfs/upload_space_test.cc
     admission/concurrency_limiter_test.cc
     admission/deadlock_breaker_test.cc

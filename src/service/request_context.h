@@ -24,6 +24,8 @@ struct RequestContext {
   bool may_be_stale = false;
   // The request is a push for which CreateUnasked() has created the repository.
   bool has_created = false;
+  // For a write: the URL of this server in the client's LFS links, without a final slash. Empty: unknown.
+  std::string server_url{};
 };
 
 }  // namespace quorate::service

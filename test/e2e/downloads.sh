@@ -73,7 +73,8 @@ test_expect_success 'pictures have their type, and nothing runs' '
 
 test_expect_success 'a missing LFS file fails the downloads that need it, before their first byte' '
   lfs_commit lost gone.bin 10 && mkdir lost/old && git -C lost mv gone.bin old && echo "old export-ignore" >>lost/.gitattributes &&
-  git -C lost commit --quiet --all --message ignored && lfs_push lost "$url/lost.git" --no-verify &&
+  git -C lost commit --quiet --all --message ignored && "$QUORATE" repo create lost --server "$url" &&
+  "$QUORATE" repo config set lost pushRule.lfs false --server "$url" && lfs_push lost "$url/lost.git" --no-verify &&
   for path in raw/main~/gone.bin archive/main~.zip; do same "$(status_of lost/$path)" 404 && grep "gone.bin.*lfs=false" body || return 1; done &&
   get lost/archive/main.tar >/dev/null && get "lost/archive/main~.tar?path=.gitattributes" >/dev/null'
 

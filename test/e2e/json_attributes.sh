@@ -73,7 +73,9 @@ test_expect_success 'a commit that loses a race obeys the attributes of the winn
 test_expect_success 'a repository that uses another LFS server gets no file' '
   with_lfs led && printf "[lfs]\nurl = %s/art.git/info/lfs\n" "$url" | request .lfsconfig | gives 200 led &&
   request a.bin <late | gives 400 led && grep "commit its pointer" said && request a.bin <pointer | gives 200 led &&
-  printf "[lfs]\nlocksverify = true\n" | request .lfsconfig | gives 200 led && request a.bin <late | gives 200 led'
+  printf "[lfs]\nlocksverify = true\n" | request .lfsconfig | gives 200 led && request a.bin <late | gives 200 led &&
+  printf "[lfs]\nurl = %s/art.git/info/lfs\n" "$url" | request .lfsconfig | gives 200 led && request b.bin <late | gives 400 led &&
+  printf "[lfs]\nurl = %s/led.git/info/lfs\n" "$url" | request .lfsconfig | gives 200 led && request b.bin <late | gives 200 led'
 
 test_expect_success 'a quota refuses the file and the commit' '
   with_lfs small && quorate quota set small --each 1m && before=$(remote_ref small main) &&

@@ -102,6 +102,7 @@ struct PurgeReport {
 struct CheckOptions {
   std::stop_token cancelled{};
   std::function<void(std::string_view)> on_step = [](std::string_view) {};
+  bool lists_lost_lfs_files = false;  // That takes another walk through the history.
 };
 
 struct CheckedReplica {

@@ -86,10 +86,10 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
 }
 
 Status FindLostLfsFiles(Repository& repository, const CheckOptions& options, CheckReport& report) {
-  txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
-  if (!QUORATE_TRY(snapshot.HasHadLfsFiles())) {
+  if (!options.lists_lost_lfs_files) {
     return Ok();
   }
+  txn::Snapshot snapshot = QUORATE_TRY(repository.transactions().LocalSnapshot());
   report.lfs_files = QUORATE_TRY(ListLfsIdsOf(repository)).size();
   options.on_step("looking for LFS pointers without a file");
   const auto visit = [&](const git::LfsPointer& pointer, const git::ObjectId&,

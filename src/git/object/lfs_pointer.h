@@ -14,6 +14,11 @@ namespace quorate::git {
 // Every pointer has fewer bytes.
 inline constexpr std::size_t kLfsPointerBytesEnd = 1024;
 
+// Whether a blob of this size can be a pointer. The id and the keys alone take 100 bytes.
+constexpr bool HasSizeOfLfsPointer(std::uint64_t size) {
+  return size >= 100 && size < kLfsPointerBytesEnd;
+}
+
 struct LfsPointer {
   Sha256Digest id;
   std::uint64_t size = 0;

@@ -132,10 +132,6 @@ Result<bool> PushRuleValidator::AllowsObject(const ObjectId& id, ObjectType type
   if (type == ObjectType::kCommit) {
     return Allows(id);
   }
-  if (const std::string fault = QUORATE_TRY(FaultOfContent(id)); !fault.empty()) {
-    Say(ShortId(id), "the file " + fault);
-    return false;
-  }
   const bool large =
       type == ObjectType::kBlob && rules_.file_bytes_max > 0 && size > rules_.file_bytes_max;
   if (!large || !QUORATE_TRY(objects_.new_size(id))) {
@@ -221,9 +217,9 @@ Status PushRuleValidator::ValidateFiles(const ParsedCommit& commit, const std::s
   const std::vector<ObjectId> before = QUORATE_TRY(TreesOfParents(commit));
   DiffEnd end = DiffEnd::kComplete;
   if (rules_.validate_files() || checks_.fault_of_content) {
-    end = QUORATE_TRY(
-        FindNewFiles(before, commit.tree, objects_.find, budget_,
-                     [this, &name](const FileChange& file) { return ValidateFile(file, name); }));
+    end = QUORATE_TRY(FindNewFiles(
+        before, commit.tree, objects_.find, budget_,
+        [&](const FileChange& file) { return ValidateFile(commit.tree, file, name); }));
   }
   if (end == DiffEnd::kComplete && checks_.fault_of_change) {
     end = QUORATE_TRY(ValidateChanges(before, commit.tree, name));
@@ -260,11 +256,8 @@ Result<DiffEnd> PushRuleValidator::ValidateChanges(const std::vector<ObjectId>& 
   return end;
 }
 
-Result<std::string> PushRuleValidator::FaultOfContent(const ObjectId& blob) const {
-  return checks_.fault_of_content ? checks_.fault_of_content(blob) : std::string();
-}
-
-Status PushRuleValidator::ValidateFile(const FileChange& file, const std::string& commit) {
+Status PushRuleValidator::ValidateFile(const ObjectId& top, const FileChange& file,
+                                       const std::string& commit) {
   if (gave_up_ || count_ > kLinesMax) {
     return Ok();  // This commit is refused already.
   }
@@ -272,7 +265,10 @@ Status PushRuleValidator::ValidateFile(const FileChange& file, const std::string
     Say(commit,
         fmt::format("{} is forbidden by {}", VisibleText(file.path), forbidden_file_.Describe()));
   }
-  if (const std::string fault = QUORATE_TRY(FaultOfContent(*file.after)); !fault.empty()) {
+  const std::string fault = checks_.fault_of_content
+                                ? QUORATE_TRY(checks_.fault_of_content(top, file.path, *file.after))
+                                : std::string();
+  if (!fault.empty()) {
     Say(commit, fmt::format("{} {}", VisibleText(file.path), fault));
   }
   const std::optional<std::uint64_t> size =

@@ -63,7 +63,10 @@ class PushRuleValidator {
   // Rules that depend on more than the configuration. Each may be null, and returns "" or what is wrong, worded to
   // follow a path.
   struct FileChecks {
-    std::function<Result<std::string>(const ObjectId& blob)> fault_of_content{};
+    // For a file that a commit with the tree `top` brings.
+    std::function<Result<std::string>(const ObjectId& top, std::string_view path,
+                                      const ObjectId& blob)>
+        fault_of_content{};
     // For a path that a commit adds, changes or removes. A merge changes only what differs from all its parents.
     std::function<Result<std::string>(std::string_view path)> fault_of_change{};
   };
@@ -101,13 +104,12 @@ class PushRuleValidator {
   void ValidateHeaders(const ParsedCommit& commit, const std::string& name);
   std::optional<bool> Finds(PatternSet& patterns, std::string_view text, const std::string& commit);
   Status ValidateFiles(const ParsedCommit& commit, const std::string& name);
-  Status ValidateFile(const FileChange& file, const std::string& commit);
+  Status ValidateFile(const ObjectId& top, const FileChange& file, const std::string& commit);
   Result<DiffEnd> ValidateChanges(const std::vector<ObjectId>& before, const ObjectId& tree,
                                   const std::string& commit);
   bool ValidatesFiles() const {
     return rules_.validate_files() || checks_.fault_of_content || checks_.fault_of_change;
   }
-  Result<std::string> FaultOfContent(const ObjectId& blob) const;
   Result<std::vector<ObjectId>> TreesOfParents(const ParsedCommit& commit);
   std::string DescribeBound(DiffEnd end) const;
   void GiveUp(const std::string& commit, std::string_view why);

@@ -256,8 +256,9 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
 
 Result<cluster::CheckReport> CheckAndLog(const service::Services& services,
                                          cluster::Repository& repository, const JobHandle& job) {
-  cluster::CheckReport report = QUORATE_TRY(
-      services.deps.node.Check(repository, {.cancelled = job.cancelled, .on_step = job.on_step}));
+  cluster::CheckReport report = QUORATE_TRY(services.deps.node.Check(
+      repository,
+      {.cancelled = job.cancelled, .on_step = job.on_step, .lists_lost_lfs_files = true}));
   for (const cluster::CheckedReplica& replica : report.replicas) {
     if (replica.found.found > 0 && !job.cancelled.stop_requested()) {
       services.deps.logger.Fail("damage found",

@@ -108,6 +108,13 @@ std::vector<Header> ForwardedLfsClient(const Request& request) {
           {std::string(kLfsOperationHeader), request.lfs.operation}};
 }
 
+std::string ServerUrlOf(const Request& request, const Exchange& exchange) {
+  const RequestHead& head = exchange.head();
+  return head.Find(kForwardedHeader).empty() || head.Find(kServerUrlHeader).empty()
+             ? LfsServerUrl(request.frontend, exchange)
+             : std::string(head.Find(kServerUrlHeader));
+}
+
 Status AuthorizeLfs(const Request& request, std::string_view operation) {
   if (!request.lfs.operation.empty() && request.lfs.operation != operation) {
     return Error(Code::kPermissionDenied,

@@ -22,6 +22,11 @@ Awaitable<Status> IdentifyLfsCaller(Request& request, Exchange& exchange);
 // Passes `request.lfs` on to another node.
 std::vector<Header> ForwardedLfsClient(const Request& request);
 
+// For service::RequestContext::server_url. REQUIRES: Identify() has accepted the request.
+std::string ServerUrlOf(const Request& request, const Exchange& exchange);
+// Passes that on to another node.
+inline constexpr std::string_view kServerUrlHeader = "Quorate-Forwarded-Server-Url";
+
 // Checks the grants, and the operation of a signed credential. `operation` is "download" or "upload".
 Status AuthorizeLfs(const Request& request, std::string_view operation);
 

@@ -83,7 +83,7 @@ class LfsRulesTest : public ServiceTest {
   int branches_ = 0;
 };
 
-TEST_F(LfsRulesTest, PointersNeedFilesOnceTheRepositoryHasHadOne) {
+TEST_F(LfsRulesTest, PointersWithoutTheAttributeNeedFilesOnceTheRepositoryHasHadOne) {
   EXPECT_EQ(Verdict(Push(ann_, NewBranch(), Pointing("elsewhere"))), "ok");
   Upload("here");
   EXPECT_EQ(Verdict(Push(ann_, NewBranch(), Pointing("here"))), "ok");

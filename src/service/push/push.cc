@@ -436,7 +436,7 @@ Status Push::StageRefs(txn::Transaction& transaction) {
 Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   const bool inherits = pusher.table != nullptr && !request_.skips_rules;
   PushValidator validator(
-      *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.is_lock_owner,
+      *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.lfs,
       pusher.find_source,
       inherits ? pusher.table->RulesOf(repository_->name()) : access::InheritedRules());
   QUORATE_TRY(

@@ -66,8 +66,8 @@ class Push {
 
   struct Pusher {
     std::string actor;
-    PushValidator::IsAmong is_among;            // Who that is, for the repository's rules.
-    LfsRules::IsOwner is_lock_owner = nullptr;  // Null: another server has the LFS files and locks.
+    PushValidator::IsAmong is_among;  // Who that is, for the repository's rules.
+    LfsRules::Caller lfs{};
     // Asks the scripts of the server; null if there are none.
     std::function<Result<hooks::Scripts::Verdict>(const hooks::Scripts::Push&)> scripts = nullptr;
     bool is_tentative = false;  // Others may know of newer commits than this node.

@@ -158,14 +158,16 @@ Status PushValidator::ValidateCommits() {
     return Ok();
   }
   const git::PushRules& own = settings_->push_rules;
-  rules_->AddOwn(own, QUORATE_TRY(lfs_.Begin(LfsRulesOf(own, inherited_), request_, *receiver_)));
+  const git::PushRules lfs_rules = LfsRulesOf(own, inherited_);
+  rules_->AddOwn(own, lfs_.LockChecks(lfs_rules));
   std::vector<git::ObjectId> tips;
   for (const git::PushCommand& command : request_.commands) {
     if (!command.deletes()) {
       tips.push_back(command.new_id);
     }
   }
-  const std::string faults = QUORATE_TRY(rules_->FindFaults(tips));
+  std::string faults = QUORATE_TRY(rules_->FindFaults(tips));
+  faults += QUORATE_TRY(lfs_.FindMissingFiles(lfs_rules, request_, *receiver_));
   commits_allowed_ = faults.empty();
   messages_ += faults;
   return Ok();

@@ -47,9 +47,9 @@ class PushValidator {
   using FindSource = std::function<std::string(std::string_view repository, std::string_view ref)>;
 
   // All arguments outlive the validator. `receiver` holds the pack; null if the push has none.
-  PushValidator(const cluster::Repository& repository, const txn::Snapshot& snapshot,
+  PushValidator(cluster::Repository& repository, const txn::Snapshot& snapshot,
                 objects::PackReceiver* receiver, const git::PushRequest& request,
-                const IsAmong& is_among, const LfsRules::IsOwner& is_lock_owner,
+                const IsAmong& is_among, const LfsRules::Caller& lfs_caller,
                 const FindSource& find_source, access::InheritedRules inherited)
       : repository_(repository),
         snapshot_(snapshot),
@@ -58,7 +58,7 @@ class PushValidator {
         is_among_(is_among),
         find_source_(find_source),
         inherited_(std::move(inherited)),
-        lfs_(snapshot, is_lock_owner) {}
+        lfs_(repository, snapshot, lfs_caller) {}
 
   // Validates all commands. Call it once, before the functions below. Fails if the repository is gone
   // or damaged.

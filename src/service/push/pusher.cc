@@ -4,6 +4,7 @@
 #include "hooks/hook_files.h"
 #include "hooks/scripts.h"
 #include "service/lfs/locks.h"
+#include "service/lfs/other_store.h"
 
 namespace quorate::service {
 namespace {
@@ -41,8 +42,12 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
   pusher.table = &table;
   pusher.now = services.deps.node.wall_clock().Now();
   if (!context.is_gitlab) {
-    pusher.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
+    pusher.lfs.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {
       return IsLockOwner(table, context.caller, owner);
+    };
+    pusher.lfs.is_other_store = [&services, &context](const std::string& repository,
+                                                      const std::string& url) {
+      return IsOtherLfsStore(services, context, repository, url);
     };
   }
   if (table.has_mirrors()) {

@@ -11,39 +11,33 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "git/config/lfs_config.h"
 #include "query/files/tree.h"
+#include "service/lfs/other_store.h"
 #include "service/lfs/transfers.h"
 #include "txn/lfs_records.h"
 
 namespace quorate::service {
 namespace {
 
-Result<bool> NamesLfsServer(query::Repo& repo, const git::ObjectId& tree) {
-  const std::optional<query::Entry> file = QUORATE_TRY(query::FindEntry(repo, tree, ".lfsconfig"));
+// Clones would ask the other store, and not find the file.
+Status CheckLfsStore(const Services& services, const RequestContext& context,
+                     const cluster::Repository& repository, query::Repo& repo,
+                     const query::AddedFiles& added) {
+  const std::optional<query::Entry> file =
+      QUORATE_TRY(query::FindEntry(repo, added.tree, ".lfsconfig"));
   if (!file || !file->is_blob()) {
-    return false;
-  }
-  const query::GitCommand command{
-      .arguments = {"config", "--no-includes", "--blob=" + file->id.ToHex(), "--name-only",
-                    "--get-regexp", R"(^(lfs\.url|remote\..*\.lfsurl)$)"},
-      .memory_bytes = QUORATE_TRY(repo.ReadInfo(file->id)).size};
-  return QUORATE_TRY(repo.host().RunGit(command, [](std::string_view) { return Ok(); })).status ==
-         0;
-}
-
-// After a first file here, pushRule.lfs would refuse the pushes of all clients that use the other server.
-Status CheckLfsServer(const BranchBase& base, query::AddedFiles& added) {
-  if (!QUORATE_TRY(NamesLfsServer(base.repo, added.tree))) {
     return Ok();
   }
-  if (!QUORATE_TRY(base.snapshot.HasHadLfsFiles())) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("'{}' belongs on the LFS server that .lfsconfig names; upload it "
-                             "there, and commit its pointer",
-                             Printable(added.lfs_files.front().path)));
+  const objects::SharedObject blob = QUORATE_TRY(repo.Read(file->id, git::ObjectType::kBlob));
+  for (const std::string& url : git::ParseLfsUrls(blob.content)) {
+    if (IsOtherLfsStore(services, context, repository.name(), url)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("'{}' belongs on the LFS server that .lfsconfig names; upload it "
+                               "there, and commit its pointer",
+                               Printable(added.lfs_files.front().path)));
+    }
   }
-  added.warnings.emplace_back(
-      "the LFS files are stored here, but clones ask the server that .lfsconfig names");
   return Ok();
 }
 
@@ -97,9 +91,11 @@ Status UploadFromMemory(Worker& worker, const RequestContext& context,
 
 Status StoreAddedLfsFiles(Worker& worker, const RequestContext& context,
                           cluster::Repository& repository, const BranchBase& base,
-                          query::AddedFiles& added) {
+                          const query::AddedFiles& added) {
   const Services& services = worker.services();
-  QUORATE_TRY(added.lfs_files.empty() ? Ok() : CheckLfsServer(base, added));
+  QUORATE_TRY(added.lfs_files.empty()
+                  ? Ok()
+                  : CheckLfsStore(services, context, repository, base.repo, added));
   const NeededLfsUploads needed =
       QUORATE_TRY(FindNeededUploads(services, repository, base.snapshot, added.lfs_files));
   if (needed.files.empty()) {

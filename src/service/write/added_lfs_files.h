@@ -1,5 +1,5 @@
 // Stores the LFS files of a commit that the server builds. Each is an ordinary upload before the commit, as with
-// `git push`. If the commit then fails, pruning removes them.
+// `git push`. If the commit then fails, they stay as files without pointers.
 #pragma once
 
 #include "base/result.h"
@@ -11,10 +11,10 @@
 
 namespace quorate::service {
 
-// Skips the files that the repository has, and may add a warning. Fails like an upload, but never with kOutcomeUnknown.
+// Skips the files that the repository has. Fails like an upload, but never with kOutcomeUnknown.
 // kInvalidArgument: the repository keeps its LFS files on another server.
 Status StoreAddedLfsFiles(Worker& worker, const RequestContext& context,
                           cluster::Repository& repository, const BranchBase& base,
-                          query::AddedFiles& added);
+                          const query::AddedFiles& added);
 
 }  // namespace quorate::service

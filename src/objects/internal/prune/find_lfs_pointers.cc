@@ -26,6 +26,10 @@ namespace quorate::objects {
 namespace internal {
 namespace {
 
+Error PointerSearchStopped() {
+  return {Code::kCancelled, "the search for LFS pointers was stopped"};
+}
+
 // Empty if the object is not a blob, or too large for a pointer.
 Result<std::string> ReadPossiblePointer(StoreContext& context, const git::ObjectId& id) {
   const std::optional<ObjectHead> head = QUORATE_TRY(context.reader.FindHead(id));
@@ -89,14 +93,17 @@ class LfsPointerScan final : public UnusedLfsFiles {
     const std::size_t size = git::RawSize(context_.format);
     for (; !names.empty() && !ids.empty(); names.remove_prefix(size)) {
       if (cancelled_.stop_requested()) {
-        return Error(Code::kCancelled, "the search for LFS pointers was stopped");
+        return PointerSearchStopped();
       }
       const git::ObjectId id =
           git::ObjectId::FromRaw(context_.format, names.substr(0, size)).value();
-      if (context_.dropped.Contains(id)) {
+      const bool was_dropped = context_.dropped.Contains(id);
+      Result<std::string> blob = was_dropped ? std::string() : ReadPossiblePointer(context_, id);
+      if (was_dropped ||
+          (!blob && context_.dropped.Contains(id))) {  // A pruning may run beside a count.
         dropped_.append(id.raw());
       } else {
-        EraseMentionedFiles(QUORATE_TRY(ReadPossiblePointer(context_, id)), ids);
+        EraseMentionedFiles(QUORATE_TRY(std::move(blob)), ids);
       }
     }
     return Ok();
@@ -159,6 +166,23 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<git::ObjectId>
     rest.erase(0, begin);
     return Ok();
   });
+}
+
+Status ForEachLfsPointerAmong(StoreContext& context, std::string_view names,
+                              const OnLfsPointerBlob& visit, const std::stop_token& cancelled) {
+  const std::size_t size = git::RawSize(context.format);
+  for (; !names.empty(); names.remove_prefix(size)) {
+    if (cancelled.stop_requested()) {
+      return PointerSearchStopped();
+    }
+    const git::ObjectId id = git::ObjectId::FromRaw(context.format, names.substr(0, size)).value();
+    const Result<std::optional<git::LfsPointer>> pointer = ReadLfsPointer(context, id);
+    if (!pointer && pointer.error().code() != Code::kCorruption) {
+      return pointer.error();
+    }
+    QUORATE_TRY(pointer && *pointer ? visit(**pointer, id) : Ok());
+  }
+  return Ok();
 }
 
 }  // namespace internal

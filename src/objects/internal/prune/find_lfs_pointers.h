@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <stop_token>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -23,6 +24,8 @@ Result<std::optional<git::LfsPointer>> ReadLfsPointer(StoreContext& context,
 std::unique_ptr<UnusedLfsFiles> NewUnusedLfsFiles(StoreContext& context, std::stop_token cancelled);
 Status ForEachLfsPointer(StoreContext& context, const std::vector<git::ObjectId>& tips,
                          const OnLfsPointer& visit, const std::stop_token& cancelled);
+Status ForEachLfsPointerAmong(StoreContext& context, std::string_view names,
+                              const OnLfsPointerBlob& visit, const std::stop_token& cancelled);
 
 }  // namespace internal
 

@@ -1,13 +1,16 @@
 #include "objects/internal/receive/index_pack.h"
 
 #include <algorithm>
+#include <limits>
 #include <sstream>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "env/posix/mapped_file.h"
 #include "git/complaints.h"
+#include "git/object/lfs_pointer.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
 #include "objects/internal/git_step.h"
@@ -247,6 +250,50 @@ Status IndexPack::ForEachObject(const PackReceiver::OnObject& visit) const {
   return Ok();
 }
 
+// In the order of the pack, in which a delta is near its base.
+Result<std::vector<git::ObjectId>> IndexPack::FindPossiblePointers() const {
+  std::vector<git::ObjectId> ids(possible_pointers_.size());
+  if (heads_) {
+    for (const auto& [id, head] : *heads_) {
+      if (head.type == git::ObjectType::kBlob && git::HasSizeOfLfsPointer(head.size)) {
+        ids.push_back(id);
+      }
+    }
+    return ids;
+  }
+  const auto file = QUORATE_TRY(env::MappedFile::Open(index_path()));
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(context_.format, file->bytes());
+  for (std::uint32_t position = 0; index && position < index->names().count(); ++position) {
+    const std::uint64_t offset = index->OffsetAt(position);
+    const auto found = std::ranges::lower_bound(possible_pointers_, offset);
+    if (found != possible_pointers_.end() && *found == offset) {
+      ids[static_cast<std::size_t>(found - possible_pointers_.begin())] =
+          index->names().At(position);
+    }
+  }
+  if (!index || file->failed()) {
+    return Error(Code::kInternal, "the index of the pack cannot be read");
+  }
+  return ids;
+}
+
+Status IndexPack::ForEachLfsPointer(const OnLfsPointerBlob& visit) const {
+  QUORATE_CHECK(heads_ || allocation_max_ > 0);
+  for (const git::ObjectId& id : QUORATE_TRY(FindPossiblePointers())) {
+    if (cancelled_.stop_requested()) {
+      return Error(Code::kCancelled, "the push was cancelled");
+    }
+    // A small blob may be a delta of a large one, so there is no limit.
+    const std::optional<SharedObject> object =
+        QUORATE_TRY(reader_->FindQuickly(id, std::numeric_limits<std::uint64_t>::max()));
+    const std::optional<git::LfsPointer> pointer = object && object->type == git::ObjectType::kBlob
+                                                       ? git::ParseLfsPointer(object->content)
+                                                       : std::nullopt;
+    QUORATE_TRY(pointer ? visit(*pointer, id) : Ok());
+  }
+  return Ok();
+}
+
 // Finds the refused pack, which git leaves under its temporary name.
 Status IndexPack::KeepRepeats() {
   const std::string packs = objects() + "/pack/";
@@ -275,14 +322,21 @@ Status IndexPack::CheckEnd(std::string_view beyond) const {
 
 // Git accepts entries that the server cannot read. It also enforces only a coarser limit of sizes (AllocationMax()), and
 // none for large blobs, which it does not hold in memory. A pack that a server has accepted before stays accepted.
-Status IndexPack::CheckEntries() const {
+Status IndexPack::CheckEntries() {
   if (allocation_max_ == 0) {
     return Ok();
   }
   // After this position come the bases that git added from the store.
   const IndexedPackFiles files{
       .pack = pack_path(), .index = index_path(), .end = written_ - git::RawSize(context_.format)};
-  const std::uint64_t largest = QUORATE_TRY(ReadEntryHeads(context_.format, files, cancelled_));
+  const auto note = [this](std::uint64_t offset, std::uint64_t size) {
+    if (git::HasSizeOfLfsPointer(size)) {
+      possible_pointers_.push_back(offset);
+    }
+  };
+  const std::uint64_t largest =
+      QUORATE_TRY(ReadEntryHeads(context_.format, files, cancelled_, note));
+  std::ranges::sort(possible_pointers_);
   const std::uint64_t object_max = context_.options.object_bytes_max;
   return largest <= object_max ? Ok() : Status(TooLarge(object_max));
 }

@@ -62,6 +62,8 @@ class IndexPack {
   std::string index_path() const { return base_ + ".idx"; }
   ObjectReader& reader() { return *reader_; }
   Status ForEachObject(const PackReceiver::OnObject& visit) const;
+  // REQUIRES: the pack is one of Of(), or has passed Checks::kStrict.
+  Status ForEachLfsPointer(const OnLfsPointerBlob& visit) const;
   // The directories in which git finds this pack, without those of the store.
   GitPlace Place() const;
   // Finish() failed only because the pack has an object twice. The complete pack is at pack_path().
@@ -80,7 +82,8 @@ class IndexPack {
   void EndChild();
   std::string objects() const { return directory_ + "/objects"; }
   Status CheckEnd(std::string_view beyond) const;
-  Status CheckEntries() const;
+  Status CheckEntries();
+  Result<std::vector<git::ObjectId>> FindPossiblePointers() const;
   void TakeIn(std::string_view said);
   Status KeepRepeats();
   Error Failure(int status) const;
@@ -101,6 +104,7 @@ class IndexPack {
   std::string line_;                  // An incomplete line of stderr.
   std::string errors_;                // Lines that are neither progress nor warnings; bounded.
   std::optional<Heads> heads_;        // Set by Of().
+  std::vector<std::uint64_t> possible_pointers_;  // Their sorted offsets. Set by CheckEntries().
   WarningLines warnings_;
   bool holds_repeats_ = false;
 };

@@ -262,6 +262,18 @@ Status Receiver::ForEachObject(const OnObject& visit) {
   return Ok();
 }
 
+Status Receiver::ForEachLfsPointer(const OnLfsPointerBlob& visit) {
+  if (indexing_ != nullptr) {
+    return indexing_->ForEachLfsPointer(visit);
+  }
+  for (const git::UnpackedObject& object : small_->objects) {
+    const std::optional<git::LfsPointer> pointer =
+        object.type == git::ObjectType::kBlob ? git::ParseLfsPointer(object.content) : std::nullopt;
+    QUORATE_TRY(pointer ? visit(*pointer, object.id) : Ok());
+  }
+  return Ok();
+}
+
 // Everything was there when the pack was checked first, so it lacks only what was dropped.
 Status Receiver::CheckAgain() {
   if (indexing_ != nullptr && !context_.files.Exists(indexing_->pack_path())) {

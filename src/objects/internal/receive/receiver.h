@@ -37,8 +37,12 @@ class Receiver final : public PackReceiver {
   Result<std::optional<git::Object>> Find(const git::ObjectId& id) override {
     return Source().find(id);
   }
+  Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id) override {
+    return Source().find_head(id);
+  }
   Result<std::optional<std::uint64_t>> SizeIfNew(const git::ObjectId& id) override;
   Status ForEachObject(const OnObject& visit) override;
+  Status ForEachLfsPointer(const OnLfsPointerBlob& visit) override;
   Status CheckAgain() override;
   Result<std::string> DirectoryForGit(const PackRecord& record) override;
   void OnProgress(std::function<void(std::string_view)> sink) override;

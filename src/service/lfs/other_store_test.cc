@@ -1,13 +1,13 @@
-#include "mirror/lfs_config.h"
+#include "service/lfs/other_store.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::mirror {
+namespace quorate::service {
 namespace {
 
-TEST(LfsConfigTest, TheOwnApiOfTheSourceIsNoOtherServer) {
+TEST(OtherLfsStoreTest, TheOwnApiOfTheSourceIsNoOtherServer) {
   for (const char* const url : {"https://old.test/a/b", "git@old.test:a/b.git"}) {
-    const service::RemoteAccess source = service::AccessOf({.url = url}).value();
+    const RemoteAccess source = AccessOf({.url = url}).value();
     EXPECT_FALSE(IsOtherLfsServer(source, "https://ann@old.test/a/b.git/info/lfs/"));
     EXPECT_FALSE(IsOtherLfsServer(source, "ssh://git@old.test/a/b"));
     EXPECT_TRUE(IsOtherLfsServer(source, "https://old.test/a/c.git/info/lfs"));
@@ -17,4 +17,4 @@ TEST(LfsConfigTest, TheOwnApiOfTheSourceIsNoOtherServer) {
 }
 
 }  // namespace
-}  // namespace quorate::mirror
+}  // namespace quorate::service

@@ -393,6 +393,19 @@ paths:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/LfsFilePage'}}}]}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/lfs/without-pointers:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showLfsFilesWithoutPointers
+      tags: [repositories]
+      summary: Count the LFS files that have no pointer in the repository
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {files: {type: integer}, bytes: {type: integer}}}}}]}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/lfs/locks:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
@@ -810,7 +823,7 @@ paths:
       summary: Prune and repack
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}, unshare: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}, unshare: {type: boolean}, lfs_without_pointers: {type: boolean}}}}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.

@@ -6,7 +6,7 @@ set(one_for_each_feature
   admin config follow rename forks import quotas prefix_rules fairness
   access oidc sign_in
   browse downloads json_writes page
-  lfs lfs_locks hooks webhooks mirrors gitlab_traffic
+  lfs lfs_locks lfs_pointers hooks webhooks mirrors gitlab_traffic
   four_nodes five_replicas certificates balance read_replicas stale_reads
   backup damaged_replica recover upgrade earlier_releases export)
 
@@ -86,6 +86,7 @@ quorate_e2e(forks SCRIPT forks.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(busy_forks SCRIPT busy_forks.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_locks SCRIPT lfs_locks.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(downloads SCRIPT downloads.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(lfs_pointers SCRIPT lfs_pointers.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_upkeep SCRIPT lfs_upkeep.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(upgrade SCRIPT upgrade.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(backup SCRIPT backup.sh LABEL e2e TIMEOUT 600)

@@ -92,6 +92,7 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/files", kRead, kAtCurrentReplica, &ShowLfsFiles, kNoBody, 200, "missing limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/locks", kRead, kAtCurrentReplica, &ShowLfsLocks, kNoBody, 200, "limit cursor"},
     {"DELETE", "/api/v1/repositories/{repository}.git/lfs/locks", kPush, kAtReplica, &RemoveLfsLock, kNoBody, 200, "path"},
+    {"GET",    "/api/v1/repositories/{repository}.git/lfs/without-pointers", kRead, kAtCurrentReplica, &ShowLfsFilesWithoutPointers},
     {"GET",    "/api/v1/repositories/{repository}.git/import", kPush, kAtCurrentReplica, &ShowImport, kNoBody, 200, "first"},
     {"PUT",    "/api/v1/repositories/{repository}.git/import", kPush, kAtReplica, &ChangeImport, kJson},
     {"POST",   "/api/v1/imports", kCreate, kAnywhere, &PostImport, kJson, 201},

@@ -74,7 +74,8 @@ std::map<std::string, Expectation> Expectations() {
        "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
        "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
   add(Need::kRead, one, {"GET .git/text", "GET .git/markdown", "GET .git/search"});
-  add(Need::kRead, one, {"GET .git/lfs/files", "GET .git/lfs/locks"});
+  add(Need::kRead, one,
+      {"GET .git/lfs/files", "GET .git/lfs/locks", "GET .git/lfs/without-pointers"});
   add(Need::kWrite, one, {"DELETE .git/lfs/locks"});
   add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});
   add(Need::kWrite, "/{repository}/info/lfs/",

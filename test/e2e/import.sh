@@ -199,7 +199,7 @@ test_expect_success 'LFS files of all history come from the folder, and a lost o
   lfs_clones "$url/art.git" art'
 
 test_expect_success 'LFS files that are pruned before their pointers arrive are sent again' '
-  make_lfs_source raced.git && before_first_pack "\"$QUORATE\" repo gc raced --prune now" raced.git --json >said &&
+  make_lfs_source raced.git && before_first_pack "\"$QUORATE\" repo gc raced --prune now --lfs-without-pointers" raced.git --json >said &&
   grep "^removed 3 LFS files" shim/said && same "$(reported "r[\"lfs_files_sent\"]")" 3 && lfs_clones "$url/raced.git" art'
 
 test_expect_success '--update brings back no purged file, but one that a changed branch lacks' '

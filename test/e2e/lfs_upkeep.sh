@@ -50,7 +50,7 @@ test_expect_success 'a pointer with a further key or with conflict markers keeps
   git init -q odd && git lfs pointer --file keyed >odd/keyed && echo "type image" >>odd/keyed &&
   printf "<<<<<<<\n%s\n=======\n%s\n>>>>>>>\n" "$(git lfs pointer --file ours)" "$(git lfs pointer --file theirs)" >odd/merged &&
   git -C odd add -A && git -C odd commit -qm odd && git -C odd push -q --no-verify "$url/odd.git" main &&
-  repo gc odd --prune now >said && grep "^removed 1 LFS file that" said &&
+  repo gc odd --prune now --lfs-without-pointers >said && grep "^removed 1 LFS file that" said &&
   serves odd keyed && serves odd ours && serves odd theirs && repo delete odd'
 
 test_expect_success 'a pruned file can be pushed again' '
@@ -61,7 +61,7 @@ test_expect_success 'a pruned file can be pushed again' '
 test_expect_success 'pruning beside pushes loses no file' '
   echo unneeded >unneeded && curl --silent --fail --upload-file unneeded "$url/art.git/info/lfs/objects/$(id_of unneeded)" &&
   : >pruned && pushes=0 accepted=0 &&
-  { while [[ ! -e enough ]]; do { repo gc art --prune now >gc.out 2>&1 && cat gc.out >>pruned; } || true; done & } && pruner=$! &&
+  { while [[ ! -e enough ]]; do { repo gc art --prune now --lfs-without-pointers >gc.out 2>&1 && cat gc.out >>pruned; } || true; done & } && pruner=$! &&
   push_and_check() {
     add "more$((++pushes)).bin" 200000 && { ! git -C w push -q origin main || ((++accepted)); } &&
       ((pushes >= 4 && accepted > 0)) && grep "^removed [1-9][0-9]* LFS file" pruned

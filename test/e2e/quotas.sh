@@ -51,7 +51,7 @@ test_expect_success 'LFS files count until they are pruned' '
   same "$(lfs_put "$tool" one) $(lfs_put "$tool" two) $(lfs_put "$tool" one)" "200 507 200" && uses 2 800 &&
   refused lfs_batch "$tool" upload two --show-error --fail-with-body && grep "error: 507" said &&
   lfs_commit art a.bin 900000 && refused lfs_push art "${url_of[3]}/team/art.git" &&
-  at 1 repo gc --prune now team/tool && uses 1 700'
+  at 1 repo gc --prune now --lfs-without-pointers team/tool && uses 1 700'
 
 test_expect_success 'fork, rename, import and restore obey the quota of the new name' '
   at 1 quota set tiny/ --each 100k && refused at 2 repo fork team/tool tiny/fork && test_must_fail at 2 repo info tiny/fork &&

@@ -203,6 +203,7 @@ CONTENTS = [
     write(f"POST {REPOSITORY}.git/merges", MOVES_MAIN, {"branch": "main", "source": "side"}, **ON_THE_TIP),
     write(f"POST {REPOSITORY}.git/refs", ["+write refs/tags/v2"], send=ADD_TAG),
     read(f"GET {REPOSITORY}.git/lfs/files", "$lfs_id", prepare=[UPLOAD]),
+    read(f"GET {REPOSITORY}.git/lfs/without-pointers", "bytes", prepare=[UPLOAD]),
     read(f"GET {REPOSITORY}.git/lfs/locks", "large", prepare=[LOCK]),
     write(f"DELETE {REPOSITORY}.git/lfs/locks", ["-lock"], query="path=large", prepare=[LOCK], observe=[facts.lfs], **AGREES),
     read(f"GET {REPOSITORY}.git/import", "$main"),

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <cstdio>
+#include <utility>
 
 #include "base/api_path.h"
 #include "base/byte_size.h"
@@ -53,12 +54,37 @@ void PrintStorage(const Json& storage) {
     Print("{:<16} {} in {} files\n", "lfs",
           ReadableSize(storage.value("lfs_bytes", std::uint64_t{0})), Text(storage, "lfs_files"));
   }
+  if (storage.value("lfs_files_without_pointers", std::uint64_t{0}) > 0) {
+    Print(
+        "{:<16} {} in {} files without pointers here, which other repositories may use; `repo gc "
+        "--lfs-without-pointers` removes them\n",
+        "lfs_kept", ReadableSize(storage.value("lfs_bytes_without_pointers", std::uint64_t{0})),
+        Text(storage, "lfs_files_without_pointers"));
+  }
   if (const auto shared = storage.value("shared_bytes", std::uint64_t{0}); shared > 0) {
     Print("{:<16} {}\n", "shared", ReadableSize(shared));
   }
   Print("{:<16} {}\n", "packs_joined",
         joined ? EventTime(storage, "last_joined_unix_micros") : "-");
   Print("{:<16} {}\n", "upkeep", DescribeRepack(storage));
+}
+
+// The count is a job of its own, because it reads every object.
+Status AddLfsFilesWithoutPointers(ApiClient& client, const std::string& name, Json& storage) {
+  Result<Json> count = Json::object();
+  if (storage.value("lfs_files", std::uint64_t{0}) > 0) {
+    count = FollowJob(client, "GET", RepositoryApiPath(name, "lfs/without-pointers"),
+                      /*quiet=*/true, "");
+  }
+  if (!count && count.error().code() == Code::kNotFound) {
+    return Ok();  // A node of an earlier release lacks the route.
+  }
+  if (!count) {
+    return std::move(count).error().Wrap("cannot count the LFS files without pointers");
+  }
+  storage["lfs_files_without_pointers"] = count->value("files", std::uint64_t{0});
+  storage["lfs_bytes_without_pointers"] = count->value("bytes", std::uint64_t{0});
+  return Ok();
 }
 
 std::string_view ImportNote(const Json& event) {
@@ -125,10 +151,13 @@ Status RepoList(ApiClient& client, bool json) {
 }
 
 Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
-  const Json document = QUORATE_TRY(Ask(client, "GET", RepositoryApiPath(name)));
+  Json document = QUORATE_TRY(Ask(client, "GET", RepositoryApiPath(name)));
+  Status counted = document.contains("storage")
+                       ? AddLfsFilesWithoutPointers(client, name, document["storage"])
+                       : Ok();
   if (json) {
     PrintJson(document);
-    return Ok();
+    return counted;
   }
   for (const auto& [field, value] : document.items()) {
     if (!value.is_object()) {
@@ -139,7 +168,7 @@ Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
   if (const auto storage = document.find("storage"); storage != document.end()) {
     PrintStorage(*storage);
   }
-  return Ok();
+  return counted;
 }
 
 namespace {

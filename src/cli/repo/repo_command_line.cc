@@ -32,6 +32,7 @@ struct RepoArguments {
   bool force = false;
   bool without_archive = false;
   bool unshare = false;
+  bool lfs_without_pointers = false;
   bool json = false;
 };
 
@@ -193,7 +194,7 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       repo, "gc", "Prune unreachable objects and repack now. The server also does this by itself.",
       [&arguments](ApiClient& c) {
         return RepoGc(c, arguments.name, arguments.prune, arguments.without_archive,
-                      arguments.unshare, arguments.json);
+                      arguments.unshare, arguments.lfs_without_pointers, arguments.json);
       });
   gc->add_option("--prune", arguments.prune,
                  "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
@@ -203,6 +204,9 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
   gc->add_flag("--unshare", arguments.unshare,
                "Also repack what it shares with its forks or its origin, on each node. That takes "
                "disk space.");
+  gc->add_flag("--lfs-without-pointers", arguments.lfs_without_pointers,
+               "Also remove the LFS files that have no pointer here, if they are older than "
+               "--prune. Other repositories that use this one as their LFS store lose them.");
   CLI::App* renew = line.AddClientCommand(
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });

@@ -52,8 +52,10 @@ void PrintLfsCheck(const Json& result, const std::string& name) {
           Printable(missing.value("path", "")));
   }
   if (lfs.value("missing", std::uint64_t{0}) > 0) {
-    Print("{} lacks {}. `git lfs push --all` sends them from a clone that has them\n", name,
-          Count(lfs, "missing", "LFS file"));
+    Print(
+        "{} lacks {}. Unless another store keeps them, send them with `git lfs push --all` from a "
+        "clone that has them\n",
+        name, Count(lfs, "missing", "LFS file"));
   }
   if (lfs.value("files", std::uint64_t{0}) > 0) {
     Print("hashed {}\n", Count(lfs, "files", "LFS file"));
@@ -195,8 +197,11 @@ Status RepoPurge(ApiClient& client, const std::string& name,
 }
 
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
-              bool without_archive, bool unshare, bool json) {
+              bool without_archive, bool unshare, bool lfs_without_pointers, bool json) {
   Json request = Json::object();
+  if (lfs_without_pointers) {
+    request["lfs_without_pointers"] = true;
+  }
   if (unshare) {
     request["unshare"] = true;
   }

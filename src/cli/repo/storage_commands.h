@@ -13,7 +13,7 @@ namespace quorate::cli {
 
 // `prune`: a time span as ParseTimeSpan() has it, or empty for the server's own.
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
-              bool without_archive, bool unshare, bool json);
+              bool without_archive, bool unshare, bool lfs_without_pointers, bool json);
 Status RepoArchive(ApiClient& client, const std::string& name, bool json);
 Status RepoPurge(ApiClient& client, const std::string& name,
                  const std::vector<std::string>& objects, bool json);

@@ -57,6 +57,8 @@ struct PruneOptions {
   std::vector<Sha256Digest> named_lfs_files{};
   // ForkOptions::is_complete. Otherwise a fork without references keeps all objects.
   bool fork_is_complete = false;
+  // Also the LFS files whose pointers this pruning does not remove, because the repository has none.
+  bool lfs_without_pointers = false;
 };
 
 struct PruneReport {

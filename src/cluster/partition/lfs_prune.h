@@ -18,14 +18,24 @@ namespace quorate::cluster {
 using ConfirmLfsRemoval = std::function<Result<bool>(
     const std::set<Sha256Digest>& ids, const std::function<Result<bool>()>& still_holds)>;
 
+// Returns the stored files that the objects of `plan` point to. Only these may be pruned without a request, because the
+// pointers of any other file may be in another repository. The same holds for all files if the default branch has a
+// .lfsconfig with a URL, which its copies share. A purge ignores that. Blocks.
+Result<std::set<Sha256Digest>> FindReleasedLfsFiles(const txn::Snapshot& snapshot,
+                                                    objects::ObjectStore& objects,
+                                                    const objects::DropPlan& plan,
+                                                    const Retention& retention,
+                                                    const std::stop_token& cancelled);
+
 // These block, add their results to `report`, and work on every replica.
 
-// Removes the files that no blob of `objects` points to, unless `retention` keeps them for their age or for the
-// archive. REQUIRES: the packs of `objects` are not joined meanwhile.
+// Removes those of `candidates` that no blob of `objects` points to, unless `retention` keeps them for their age or for
+// the archive. Null stands for all files. REQUIRES: the packs of `objects` are not joined meanwhile.
 //   kUnavailable   try again later
 Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
-                     const Retention& retention, const ConfirmLfsRemoval& confirm,
-                     const std::stop_token& cancelled, PruneReport& report);
+                     const std::set<Sha256Digest>* candidates, const Retention& retention,
+                     const ConfirmLfsRemoval& confirm, const std::stop_token& cancelled,
+                     PruneReport& report);
 
 // Notes in `report` the pointers to these files that a reference reaches.
 Status FindReachedLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,

@@ -314,7 +314,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
                                 objects::PackPart part, std::uint64_t offset);
   Result<PruneReport> PlanLfsPurge(const PruneOptions& options, const std::stop_token& cancelled);
   Result<PruneReport> DropObjects(const PruneOptions& options, const Retention& retention,
-                                  const std::stop_token& cancelled);
+                                  const std::stop_token& cancelled,
+                                  std::set<Sha256Digest>& released_lfs_files);
   void Opened(Status status);
   void RecordJoined();
   void RecordTime(const char* file);

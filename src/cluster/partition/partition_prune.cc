@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/held_objects.h"
@@ -155,19 +156,25 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   if (!options.named_lfs_files.empty()) {
     report = QUORATE_TRY(PlanLfsPurge(options, cancelled.get_token()));
   }
+  std::set<Sha256Digest> released;
   if (report.still_reached.empty() && (!purges || !options.named.empty())) {
-    report = QUORATE_TRY(DropObjects(options, retention, cancelled.get_token()));
+    report = QUORATE_TRY(DropObjects(options, retention, cancelled.get_token(), released));
   }
-  Status files = Ok();
-  if (!purges) {
+  Status files = report.still_reached.empty()
+                     ? PurgeLfsFiles(*transactions_, options.named_lfs_files, report)
+                     : Ok();
+  // The pointers go first, so a crash or a failure here only keeps files.
+  if (files && (options.lfs_without_pointers || !released.empty())) {
+    QUORATE_FAULT("cluster.prune_before_lfs");
     const auto confirm = [&](const std::set<Sha256Digest>& ids,
                              const std::function<Result<bool>()>& still_holds) {
       return AskWitness(retention, {.lfs_files = ids}, still_holds, cancelled.get_token());
     };
+    // A purge does not wait for the archive.
     files =
-        PruneLfsFiles(*transactions_, *objects_, retention, confirm, cancelled.get_token(), report);
-  } else if (report.still_reached.empty()) {
-    files = PurgeLfsFiles(*transactions_, options.named_lfs_files, report);
+        PruneLfsFiles(*transactions_, *objects_, options.lfs_without_pointers ? nullptr : &released,
+                      purges ? Retention{.since = Retention::kPurge} : retention, confirm,
+                      cancelled.get_token(), report);
   }
   QUORATE_TRY(report.entry != Lsn{} && !files && files.error().code() == Code::kUnavailable
                   ? txn::AfterCommit(files)
@@ -246,7 +253,8 @@ Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
 }
 
 Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Retention& retention,
-                                           const std::stop_token& cancelled) {
+                                           const std::stop_token& cancelled,
+                                           std::set<Sha256Digest>& released_lfs_files) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     const txn::Snapshot snapshot = QUORATE_TRY(BeginPrune(*transactions_, retention));
     KeptTips tips = QUORATE_TRY(FindKeptTips(snapshot, retention));
@@ -277,6 +285,8 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
     }
     QUORATE_CHECK(std::ranges::none_of(tips.references,
                                        std::bind_front(&objects::DropPlan::Contains, plan.get())));
+    std::set<Sha256Digest> released =
+        QUORATE_TRY(FindReleasedLfsFiles(snapshot, *objects_, *plan, retention, cancelled));
     const auto still_holds = [&]() -> Result<bool> {
       return IsUnused(*plan, snapshot.lsn(), QUORATE_TRY(transactions_->LocalSnapshot()));
     };
@@ -286,6 +296,7 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
     }
     if (const std::optional<Lsn> entry = QUORATE_TRY(CommitDrop(*plan, snapshot.lsn()))) {
       report.entry = *entry;
+      released_lfs_files = std::move(released);
       env_.logger.Info(
           "objects removed",
           {{"partition", id().value}, {"objects", report.objects}, {"entry", entry->value}});

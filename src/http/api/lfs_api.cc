@@ -34,13 +34,16 @@ Result<service::LfsFileQuery> ParseLfsFileQuery(const Request& request) {
   return query;
 }
 
+Result<txn::Snapshot> SnapshotForLfsJob(cluster::Repository& repository, const JobHandle& job) {
+  return service::ReadsStale(repository)
+             ? repository.transactions().LocalSnapshot()
+             : txn::AwaitSnapshot(repository.transactions(), job.cancelled);
+}
+
 Result<Json> ReadLfsFilePage(const Request& request, service::LfsFileQuery query,
                              const JobHandle& job) {
   cluster::Repository& repository = *request.repository;
-  txn::Snapshot snapshot =
-      QUORATE_TRY(service::ReadsStale(repository)
-                      ? repository.transactions().LocalSnapshot()
-                      : txn::AwaitSnapshot(repository.transactions(), job.cancelled));
+  txn::Snapshot snapshot = QUORATE_TRY(SnapshotForLfsJob(repository, job));
   const service::RepositoryView view =
       QUORATE_TRY(service::ViewOf(repository, std::move(snapshot)));
   query.hidden = QUORATE_TRY(request.HiddenRefsIn(view));
@@ -79,6 +82,19 @@ Result<Job> ShowLfsFiles(Request& request) {
   return Job{.repository = request.repository,
              .work = [&request,
                       query](const JobHandle& job) { return ReadLfsFilePage(request, query, job); },
+             .work_class = service::WorkClass::kListingJob,
+             .only_reads = true};
+}
+
+Result<Job> ShowLfsFilesWithoutPointers(Request& request) {
+  const auto work = [&request](const JobHandle& job) -> Result<Json> {
+    const txn::Snapshot snapshot = QUORATE_TRY(SnapshotForLfsJob(*request.repository, job));
+    const service::LfsFileCount count = QUORATE_TRY(service::CountLfsFilesWithoutPointers(
+        request.services, request.repository->objects(), snapshot, job.cancelled));
+    return Json{{"files", count.files}, {"bytes", count.bytes}};
+  };
+  return Job{.repository = request.repository,
+             .work = work,
              .work_class = service::WorkClass::kListingJob,
              .only_reads = true};
 }

@@ -10,6 +10,7 @@
 namespace quorate::http {
 
 Result<Job> ShowLfsFiles(Request& request);
+Result<Job> ShowLfsFilesWithoutPointers(Request& request);
 Result<Json> ShowLfsLocks(Request& request);
 Result<Json> RemoveLfsLock(Request& request);
 

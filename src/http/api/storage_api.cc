@@ -202,6 +202,7 @@ struct GcOptions {
   std::chrono::microseconds grace{};
   bool without_archive = false;
   bool unshares = false;
+  bool lfs_without_pointers = false;
 };
 
 Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const GcOptions& options,
@@ -210,7 +211,8 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
       node.Prune(repository, {.grace = options.grace,
                               .cancelled = job.cancelled,
                               .on_step = job.on_step,
-                              .without_archive = options.without_archive});
+                              .without_archive = options.without_archive,
+                              .lfs_without_pointers = options.lfs_without_pointers});
   if (!removed && removed.error().code() == Code::kOutcomeUnknown) {
     return removed.error();
   }
@@ -336,11 +338,12 @@ Result<Job> PurgeObjects(Request& request) {
 
 Result<Job> JoinPacks(Request& request) {
   constexpr std::uint64_t kSecondsMax = std::numeric_limits<std::uint32_t>::max();
-  const auto json = QUORATE_TRY(
-      JsonRequest::Parse(request.body, {"prune_seconds", "without_archive", "unshare"}));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(
+      request.body, {"prune_seconds", "without_archive", "unshare", "lfs_without_pointers"}));
   GcOptions options{.grace = request.node().prune_grace()};
   options.without_archive = QUORATE_TRY(json.Flag("without_archive")).value_or(false);
   options.unshares = QUORATE_TRY(json.Flag("unshare")).value_or(false);
+  options.lfs_without_pointers = QUORATE_TRY(json.Flag("lfs_without_pointers")).value_or(false);
   if (options.without_archive) {
     QUORATE_TRY(service::Authorize(request.node().access(), request.context,
                                    service::Action::kManageCluster));

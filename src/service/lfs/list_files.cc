@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -129,6 +130,29 @@ Result<query::ListingCache::Window> CollectLfsFiles(objects::ObjectStore& object
   return files.Finish();
 }
 
+// The only item has the number of files and their bytes.
+Result<query::ListingCache::Window> CollectCountWithoutPointers(objects::ObjectStore& objects,
+                                                                const txn::Snapshot& snapshot,
+                                                                const std::stop_token& cancelled) {
+  std::set<Sha256Digest> ids;
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&ids](const txn::LfsFile& file) {
+    ids.insert(file.id);
+    return Ok();
+  }));
+  QUORATE_TRY(ids.empty() ? Ok() : objects.NewUnusedLfsFiles(cancelled)->Narrow(ids));
+  std::uint64_t bytes = 0;
+  for (const Sha256Digest& id : ids) {
+    bytes += QUORATE_TRY(txn::FindLfsFile(snapshot, id)).value_or(txn::LfsFile()).size;
+  }
+  std::string value;
+  AppendBigEndian64(value, ids.size());
+  AppendBigEndian64(value, bytes);
+  auto window = std::make_shared<query::ListWindow>();
+  window->Add({.value = value});
+  window->Seal(0, /*ends_list=*/true);
+  return query::ListingCache::Window(std::move(window));
+}
+
 }  // namespace
 
 Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore& objects,
@@ -151,6 +175,24 @@ Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore&
   const auto window = QUORATE_TRY(CollectLfsFiles(objects, view, query, cancelled));
   cache.Insert(key, window);
   return LfsFilePageIn(*window, query);
+}
+
+Result<LfsFileCount> CountLfsFilesWithoutPointers(const Services& services,
+                                                  objects::ObjectStore& objects,
+                                                  const txn::Snapshot& snapshot,
+                                                  const std::stop_token& cancelled) {
+  const Position position = snapshot.position();
+  const Sha256Digest key =
+      query::ListKey({fmt::format("LFS files without pointers {} {} {}", snapshot.partition().value,
+                                  position.lsn.value, position.term.value)});
+  query::ListingCache& cache = services.query_caches.listings;
+  query::ListingCache::Window window = cache.Find(key, {});
+  if (window == nullptr) {
+    window = QUORATE_TRY(CollectCountWithoutPointers(objects, snapshot, cancelled));
+    cache.Insert(key, window);
+  }
+  const std::string_view value = (*window)[0].value;
+  return LfsFileCount{.files = ReadBigEndian64(value), .bytes = ReadBigEndian64(value.substr(8))};
 }
 
 }  // namespace quorate::service

@@ -1,4 +1,4 @@
-// Lists the LFS files of a repository with their paths, and the pointers whose file is missing.
+// Lists the LFS files of a repository with their paths, and the pointers whose file is missing. Counts the files without pointers.
 #pragma once
 
 #include <cstddef>
@@ -42,5 +42,17 @@ struct LfsFilePage {
 Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore& objects,
                                  const RepositoryView& view, const LfsFileQuery& query,
                                  const std::stop_token& cancelled);
+
+struct LfsFileCount {
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
+};
+
+// Counts the files that no blob of the repository points to, whether a reference reaches the blob or not. Reads the header
+// of every object, unless the count for the same snapshot is cached.
+Result<LfsFileCount> CountLfsFilesWithoutPointers(const Services& services,
+                                                  objects::ObjectStore& objects,
+                                                  const txn::Snapshot& snapshot,
+                                                  const std::stop_token& cancelled);
 
 }  // namespace quorate::service

@@ -303,7 +303,8 @@ void SimulationRun::Prune() {
     Status pruned = open ? Ok() : Status(open.error());
     for (int i = 0; pruned && i < kPrunings; ++i) {
       place_.Rouse(kPrunings);
-      const Result<cluster::PruneReport> report = life->node().Prune(**open, {});
+      const Result<cluster::PruneReport> report =
+          life->node().Prune(**open, {.lfs_without_pointers = true});
       objects += report ? report->objects : 0;
       pruned = report ? Ok() : Status(report.error());
       Pause(kPruningPause);

@@ -15,11 +15,24 @@ function cloneFields({http, ssh}) {
   return [copyable('URL for HTTP', http), ssh && copyable('URL for SSH', ssh)];
 }
 
-function aboutSection({head}, {storage, forked_from: origin, former_names: formerNames}) {
+// The server reads every object to count them, so only the administrators of a repository ask.
+async function lfsWithoutPointers(name) {
+  const {result, error} = await read(`${repositoryPath(name)}/lfs/without-pointers`, visit.signal, lastLineOfJob);
+  if (!result) {
+    throw new Error(error?.message ?? 'The connection ended.');
+  }
+  return result.files > 0 && `${size(result.bytes)} in ${counted(result.files, 'file')} without pointers`;
+}
+
+function aboutSection({name, head}, {storage, forked_from: origin, former_names: formerNames, may_configure: isAdmin}) {
   const about = facts({
     'Default branch': shortReference(head),
     'Size': packedSize(storage),
-    'Git LFS': storage.lfs_files > 0 && `${size(storage.lfs_bytes)}, ${counted(storage.lfs_files, 'file')}`,
+    'Git LFS': storage.lfs_files > 0 &&
+        [
+          `${size(storage.lfs_bytes)}, ${counted(storage.lfs_files, 'file')}`,
+          isAdmin && later(element('div'), lfsWithoutPointers(name)),
+        ],
     'Fork of': origin && link(repositoryLink(origin), origin),
     'Former names': formerNames?.join(', '),
   });

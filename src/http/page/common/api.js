@@ -61,6 +61,11 @@ async function read(path, signal, parse) {
   return keepRecent(answers, path, answer, kAnswersCached);
 }
 
+// The last line of a job has its result or its error, unless the connection has ended before.
+async function lastLineOfJob(answer) {
+  return JSON.parse((await answer.text()).trimEnd().split('\n').at(-1));
+}
+
 function showStale() {
   const line = document.getElementById('stale');
   const since = visit.cache.staleSince?.toLocaleString();

@@ -17,11 +17,6 @@ function mirrorPath({repository, name}, deed = '') {
   return `mirrors/${encodeURIComponent(name)}${deed}?repository=${encodeURIComponent(repository)}`;
 }
 
-// The last line of a job has its result or its error, unless the connection has ended before.
-async function lastLineOfJob(answer) {
-  return JSON.parse((await answer.text()).trimEnd().split('\n').at(-1));
-}
-
 async function syncMirror(mirror, force) {
   const {result, error} = await ask(mirrorPath(mirror, '/sync'), {method: 'POST', body: {force}, parse: lastLineOfJob});
   if (!result) {

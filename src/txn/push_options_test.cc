@@ -26,6 +26,7 @@ class PushOptionsTest : public ::testing::Test {
     TransactionManagerOptions options = WithoutTail();
     options.entry_bytes_max = 100'000;
     options.stores_options_once = [this] { return once_; };
+    options.epoch = [this] { return epoch_; };
     return options;
   }
 
@@ -83,6 +84,7 @@ class PushOptionsTest : public ::testing::Test {
   }
 
   bool once_ = false;
+  std::uint64_t epoch_ = 0;
   int refs_ = 0;
   World world_{NewLocalMode(), std::nullopt, Options()};
 };
@@ -101,6 +103,23 @@ TEST_F(PushOptionsTest, BothFormsAreReadAlike) {
   EXPECT_EQ(Now().PushOptionsOf(kOther, former).value(), Texts());
   EXPECT_EQ(Now().PushOptionsOf(kOther, once).value(), Texts());
   // It applies the log to an empty state, with no knowledge of the cluster version.
+  EXPECT_EQ(Audit(world_), Texts());
+}
+
+TEST_F(PushOptionsTest, AnEntryWithAnEpochKeepsThem) {
+  once_ = true;
+  ASSERT_TRUE(Push({kOne}, {}));
+  epoch_ = 7;
+  const Lsn first = Push({kOne, kOne}, {"once"}).value();
+  ASSERT_TRUE(Push({kOne}, {}));
+  epoch_ = 9;
+  const Lsn later = Push({kOne}, {}).value();
+
+  EXPECT_EQ(Copies("once"), 1);
+  EXPECT_EQ(Now().FindEpochStart(1).value(), first);
+  EXPECT_EQ(Now().FindEpochStart(7).value(), first);
+  EXPECT_EQ(Now().FindEpochStart(8).value(), later);
+  EXPECT_EQ(Now().FindEpochStart(10).value(), std::nullopt);
   EXPECT_EQ(Audit(world_), Texts());
 }
 

@@ -353,6 +353,19 @@ Result<std::optional<Lsn>> Snapshot::FindChangeAfter(RepositoryId repository, Ls
   return found;
 }
 
+// A node that lags has an earlier epoch, so the entries need not be in the order of their epochs.
+Result<std::optional<Lsn>> Snapshot::FindEpochStart(std::uint64_t epoch) const {
+  std::optional<Lsn> first;
+  const auto visit = [&first](std::string_view, std::string_view bytes) -> Result<bool> {
+    const Lsn lsn = QUORATE_TRY(internal::DecodeLsn(bytes));
+    first = std::min(first.value_or(lsn), lsn);
+    return true;
+  };
+  QUORATE_TRY(Walk(*view_, internal::EpochPrefix(partition_), visit,
+                   internal::EpochKey(partition_, epoch)));
+  return first;
+}
+
 Result<std::optional<RefValue>> Snapshot::FindRefAt(RepositoryId repository, std::string_view name,
                                                     Lsn lsn) const {
   std::optional<RefValue> value;

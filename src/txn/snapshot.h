@@ -168,6 +168,9 @@ class Snapshot {
   // Returns the first entry after `lsn` with any of these changes, or nullopt if there is none.
   Result<std::optional<Lsn>> FindChangeAfter(RepositoryId repository, Lsn lsn,
                                              ChangeKinds kinds = ChangeKinds::kAll) const;
+  // Returns the first entry that was made in this epoch or a later one (TransactionManagerOptions::epoch), or nullopt if
+  // there is none.
+  Result<std::optional<Lsn>> FindEpochStart(std::uint64_t epoch) const;
   // Returns the value of a reference, or HEAD, right after the entry at `lsn`, or nullopt if it did
   // not exist. Walks the events before `lsn`.
   Result<std::optional<RefValue>> FindRefAt(RepositoryId repository, std::string_view name,

@@ -137,6 +137,7 @@ Result<Transaction> TransactionManager::Begin(TransactionOptions options) {
   auto state = std::make_unique<Transaction::State>(std::move(options), std::move(id),
                                                     std::move(snapshot), std::move(pin));
   state->usage_source = deps_.usage;
+  state->epoch = options_.epoch ? options_.epoch() : 0;
   return Transaction(std::move(state));
 }
 

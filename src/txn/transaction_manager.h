@@ -79,6 +79,10 @@ struct TransactionManagerOptions {
   std::function<bool()> stores_options_once{};
   // The same for entries that are linked by a running hash. After the first one, all are.
   std::function<bool()> links_entries{};
+  // A number that orders the entries against events outside the partition (Snapshot::FindEpochStart()). An entry has the
+  // greater one of its leader and of the node that began the transaction. It must be 0 until every replica knows entries of
+  // format 3. Runs on any thread; must be quick. Empty: 0.
+  std::function<std::uint64_t()> epoch{};
   std::shared_ptr<const Pace> pace = std::make_shared<Pace>();  // Of the node. Never null.
   internal::UnsafeOptions testing{};
 };

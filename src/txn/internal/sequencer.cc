@@ -381,6 +381,9 @@ LogRecord Sequencer::BeginRecord(const Transaction::State& transaction) const {
   record.options_once = !transaction.options.push_options.empty() && options_.stores_options_once &&
                         options_.stores_options_once();
   record.link = LinkOf(record);
+  // An entry has an epoch only if that has risen, so an ordinary push neither stores nor looks up one.
+  const std::uint64_t epoch = std::max(transaction.epoch, options_.epoch ? options_.epoch() : 0);
+  record.epoch = epoch > appended_epoch_ ? epoch : 0;
   return record;
 }
 
@@ -421,6 +424,7 @@ void Sequencer::Append(Waiting commit, PreparedEntry entry) {
   // From here on the next transaction is verified against this one, although it may still be lost.
   entry.info.lsn = appended->lsn;
   appended_hash_ = entry.history_hash;
+  appended_epoch_ = std::max(appended_epoch_, entry.epoch);
   window_.Run(bytes, [info = std::move(entry.info), writes = std::move(entry.writes)](
                          ConflictWindow& window) { window.Add(info, writes); });
   LocalPacks packs;  // As the entry has them.
@@ -537,6 +541,7 @@ void Sequencer::OnApplied() {
 void Sequencer::Leading(Lsn no_op) {
   strand_.AssertCurrent();
   no_op_ = no_op;
+  appended_epoch_ = 0;  // The entries of an earlier term may be lost.
   leader_ = ReplicaId{0};
   PassFence();
   Publish();

@@ -148,7 +148,9 @@ class Sequencer {
   Lsn committed_ QUORATE_GUARDED_BY(strand_);
   std::uint64_t committed_hash_ QUORATE_GUARDED_BY(strand_);  // Of the history up to there,
   std::uint64_t appended_hash_ QUORATE_GUARDED_BY(strand_) =
-      0;                                                  // and up to the last pending proposal.
+      0;  // and up to the last pending proposal.
+  // The greatest epoch in an entry of this leader's term.
+  std::uint64_t appended_epoch_ QUORATE_GUARDED_BY(strand_) = 0;
   std::optional<Lsn> no_op_ QUORATE_GUARDED_BY(strand_);  // Set while leading.
   ReplicaId leader_ QUORATE_GUARDED_BY(strand_);          // While following; 0 if unknown.
   std::optional<Error> closed_ QUORATE_GUARDED_BY(strand_);

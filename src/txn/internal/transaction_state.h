@@ -143,6 +143,7 @@ struct Transaction::State {
   const Snapshot snapshot;
   const internal::SharedStatus::Pin pin;
   Term only_in{};  // Of a forwarded attempt: no leader of another term may take it. 0: any may.
+  std::uint64_t epoch = 0;  // TransactionManagerOptions::epoch on the node that began it.
 
   std::vector<internal::StagedRef> refs;  // In the order of the StageRef() calls.
   // Changed or asserted: where in `refs`. HEAD is among them.

@@ -44,6 +44,18 @@ Status FollowLink(const HistoryLink& link, Lsn lsn, StateBatch& state) {
   return Ok();
 }
 
+// Each new leader repeats the epoch, and only its first entry counts.
+Status NoteEpoch(std::uint64_t epoch, Lsn lsn, StateBatch& state) {
+  if (epoch == 0) {
+    return Ok();
+  }
+  std::string key = EpochKey(state.partition(), epoch);
+  if (!QUORATE_TRY(state.Get(key))) {
+    state.Set(std::move(key), EncodeLsn(lsn));
+  }
+  return Ok();
+}
+
 // Puts one entry's changes into a batch, after checking that they fit.
 class ChangeApplier {
  public:
@@ -245,6 +257,7 @@ class ChangeApplier {
 Status StageChanges(const LogRecord& record, Lsn lsn, StateBatch& state,
                     const UnsafeOptions& testing, const OnStaged& on_staged) {
   QUORATE_TRY(FollowLink(record.link, lsn, state));
+  QUORATE_TRY(NoteEpoch(record.epoch, lsn, state));
   ChangeApplier apply(record, lsn, state, testing);
   for (const Change& change : record.changes) {
     QUORATE_TRY(std::visit(apply, change));

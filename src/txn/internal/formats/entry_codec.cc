@@ -19,6 +19,14 @@ namespace {
 
 constexpr std::uint32_t kFormat = 1;
 constexpr std::uint32_t kFormatWithOptionsOnce = 2;
+constexpr std::uint32_t kFormatWithEpoch = 3;
+
+std::uint32_t FormatOfEntry(const LogRecord& record) {
+  if (record.epoch != 0) {
+    return kFormatWithEpoch;
+  }
+  return record.options_once ? kFormatWithOptionsOnce : kFormat;
+}
 
 Error Damaged(std::string_view what) {
   return Error(Code::kCorruption, fmt::format("log entry: {}", what));
@@ -343,7 +351,8 @@ Consumer AtEntry(Consumer after, Lsn lsn) {
 
 std::string EncodeRecord(LogRecord record) {
   proto::LogEntry entry;
-  entry.set_format(record.options_once ? kFormatWithOptionsOnce : kFormat);
+  entry.set_format(FormatOfEntry(record));
+  entry.set_epoch(record.epoch);
   entry.set_transaction_id(std::move(record.transaction_id));
   entry.set_actor(std::move(record.actor));
   entry.set_time_unix_micros(record.time_unix_micros);
@@ -368,7 +377,7 @@ Result<LogRecord> DecodeRecord(std::string_view data) {
       !entry.ParseFromArray(data.data(), static_cast<int>(data.size()))) {
     return Damaged("not readable");
   }
-  if (entry.format() != kFormat && entry.format() != kFormatWithOptionsOnce) {
+  if (entry.format() < kFormat || entry.format() > kFormatWithEpoch) {
     return Damaged(fmt::format("format {} is not known to this version", entry.format()));
   }
   if (entry.transaction_id().size() != kTransactionIdBytes) {
@@ -380,7 +389,9 @@ Result<LogRecord> DecodeRecord(std::string_view data) {
   } else if (!link.empty()) {
     return Damaged("a link is not 16 bytes long");
   }
-  record.options_once = entry.format() == kFormatWithOptionsOnce;
+  record.options_once = entry.format() == kFormatWithOptionsOnce ||
+                        (entry.format() == kFormatWithEpoch && entry.push_options_size() > 0);
+  record.epoch = entry.format() == kFormatWithEpoch ? entry.epoch() : 0;
   record.transaction_id = std::move(*entry.mutable_transaction_id());
   record.actor = std::move(*entry.mutable_actor());
   record.time_unix_micros = entry.time_unix_micros();

@@ -138,7 +138,7 @@ void ExpectRefused(const std::string& data, std::string_view why) {
 TEST(EntryCodecTest, WhatIsNotKnownOrNotSoundIsRefused) {
   const std::string id = "\x12\x10" + std::string(16, 'i');
   ExpectRefused("\xff\xff", "not readable");
-  ExpectRefused("\x08\x03" + id, "format 3");
+  ExpectRefused("\x08\x04" + id, "format 4");
   ExpectRefused(id, "format 0");
   ExpectRefused("\x08\x01\x12\x02id", "16 bytes");
   ExpectRefused("\x08\x01" + id + std::string("\x2a\x03\xba\x01\x00", 5), "kind of change");

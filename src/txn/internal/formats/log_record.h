@@ -102,6 +102,7 @@ struct LogRecord {
   // replicas store the same.
   bool options_once = false;
   HistoryLink link{};
+  std::uint64_t epoch = 0;  // Format 3: Snapshot::FindEpochStart(). 0: none.
 };
 
 }  // namespace quorate::txn::internal

@@ -40,6 +40,16 @@ std::string HistoryHashKey(PartitionId partition) {
   return KeyOf(partition, 'Z');
 }
 
+std::string EpochKey(PartitionId partition, std::uint64_t epoch) {
+  std::string key = EpochPrefix(partition);
+  AppendBigEndian64(key, epoch);
+  return key;
+}
+
+std::string EpochPrefix(PartitionId partition) {
+  return KeyOf(partition, 'B');
+}
+
 std::string LfsVersionKey(PartitionId partition) {
   return KeyOf(partition, 'V');
 }

@@ -19,6 +19,10 @@ std::string HistoryHashKey(PartitionId partition);
 std::string LfsVersionKey(PartitionId partition);
 std::string LfsUseKey(PartitionId partition);
 
+// The first entry with this epoch. The keys are in the order of epochs.
+std::string EpochKey(PartitionId partition, std::uint64_t epoch);
+std::string EpochPrefix(PartitionId partition);
+
 std::string RepositoryKey(PartitionId partition, RepositoryId repository);
 
 // A prefix of a name gives the prefix of its keys.

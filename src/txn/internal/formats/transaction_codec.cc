@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/digest.h"
 #include "base/fields.h"
 #include "txn/internal/transaction_state.h"
@@ -220,6 +221,8 @@ class RemotePack final : public objects::QuarantinedPack {
 
 // Precedes the term of an attempt. It is too long for a number, so no transaction begins with it.
 constexpr std::string_view kTermMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
+// Precedes the epoch of a transaction that has one, after the term.
+constexpr std::string_view kEpochMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xfe";
 
 struct Answer {
   bool committed = false;
@@ -280,7 +283,12 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
   if (transaction.usage) {
     writer(*transaction.usage);
   }
-  return std::move(writer).Take();
+  if (transaction.epoch == 0) {
+    return std::move(writer).Take();
+  }
+  std::string bytes(kEpochMark);
+  AppendBigEndian64(bytes, transaction.epoch);
+  return bytes + std::move(writer).Take();
 }
 
 std::string BindToTerm(std::string_view transaction, Term term) {
@@ -291,18 +299,24 @@ std::string BindToTerm(std::string_view transaction, Term term) {
 
 Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partition,
                                                               std::string_view bytes) {
-  const bool has_term = bytes.starts_with(kTermMark);
-  FieldReader reader(bytes.substr(has_term ? kTermMark.size() : 0));
   Term term;
-  if (has_term) {
-    reader(term);
+  if (bytes.starts_with(kTermMark)) {
+    FieldReader(bytes.substr(kTermMark.size()))(term);
+    bytes.remove_prefix(std::min(bytes.size(), kTermMark.size() + EncodeFields(term).size()));
   }
+  std::uint64_t epoch = 0;
+  if (bytes.starts_with(kEpochMark) && bytes.size() >= kEpochMark.size() + 8) {
+    epoch = ReadBigEndian64(bytes.substr(kEpochMark.size(), 8));
+    bytes.remove_prefix(kEpochMark.size() + 8);
+  }
+  FieldReader reader(bytes);
   Head head;
   reader(head);
   auto state = std::make_unique<Transaction::State>(std::move(head.options), std::move(head.id),
                                                     Snapshot::WithoutView(partition, head.snapshot),
                                                     SharedStatus::Pin());
   state->only_in = term;
+  state->epoch = epoch;
   VisitStaged(reader, *state);
   std::vector<std::string> reads;
   std::vector<PackOfTransaction> packs;

@@ -91,6 +91,16 @@ TEST(TransactionCodecTest, ATransactionComesBackAsItWas) {
   EXPECT_EQ(state.packs.at(0).pack.record().inline_bytes, "PACK");
 }
 
+TEST(TransactionCodecTest, AForwardedTransactionKeepsItsEpoch) {
+  const auto state = Staged();
+  state->epoch = 300;
+  const auto read =
+      DecodeTransaction(PartitionId{2}, BindToTerm(EncodeTransaction(*state), Term{200}));
+  ASSERT_TRUE(read) << read.error().ToString();
+  EXPECT_EQ((*read)->epoch, 300U);
+  EXPECT_EQ((*read)->only_in, Term{200});
+}
+
 TEST(TransactionCodecTest, DamagedBytesAreRefused) {
   const std::string bytes = EncodeTransaction(*Staged());
   for (std::size_t size = 0; size < bytes.size(); ++size) {

@@ -64,6 +64,7 @@ Result<PreparedEntry> PrepareEntry(const Transaction::State& transaction,
   PreparedEntry entry{.refs = std::move(verdict.refs),
                       .packs = std::move(verdict.packs),
                       .history_hash = record.link.after,
+                      .epoch = record.epoch,
                       .info = InfoOf(record, Lsn{0}, 0),
                       .writes = WindowWrites(record)};
   entry.data = EncodeRecord(std::move(record));

@@ -21,6 +21,7 @@ struct PreparedEntry {
   std::vector<bool> packs{};
   std::string data{};  // Empty: the transaction changes nothing.
   std::uint64_t history_hash = 0;
+  std::uint64_t epoch = 0;
   ConflictWindow::EntryInfo info{};  // Without the LSN.
   std::vector<ConflictWindow::Write> writes{};
 };

@@ -45,7 +45,8 @@ Result<HostPort> EndpointOf(const std::string& url) {
       return endpoint;
     }
   }
-  return Error(Code::kInvalidArgument, fmt::format("'{}' is not an http:// or https:// URL", url));
+  return Error(Code::kInvalidArgument,
+               fmt::format("'{}' is not an http:// or https:// URL", HideCredential(url)));
 }
 
 bool HaveOneOrigin(const std::string& url, const std::string& other) {
@@ -60,6 +61,19 @@ bool HasCredential(const std::string& url) {
   const ParsedUrl parsed = ParseUrl(url);
   return parsed && !(PartOf(parsed.get(), CURLUPART_USER).empty() &&
                      PartOf(parsed.get(), CURLUPART_PASSWORD).empty());
+}
+
+std::string HideCredential(const std::string& url) {
+  const std::size_t slashes = url.find("://");
+  const std::size_t begin =
+      slashes == std::string::npos ? 0 : url.find_first_not_of('/', slashes + 1);
+  // The password of a malformed URL may have any character.
+  const std::size_t end = ParseUrl(url) ? url.find_first_of("/?#", begin) : std::string::npos;
+  const std::size_t at = url.rfind('@', end);
+  if (at == std::string::npos || at < begin) {
+    return url;
+  }
+  return fmt::format("{}{}{}", url.substr(0, begin), kHiddenCredential, url.substr(at + 1));
 }
 
 std::optional<std::string> PublicUrl(const std::string& url) {

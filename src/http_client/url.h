@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/host_port.h"
 #include "base/result.h"
@@ -18,6 +19,11 @@ bool HaveOneOrigin(const std::string& url, const std::string& other);
 
 // Whether it has a user or a password.
 bool HasCredential(const std::string& url);
+
+// What HideCredential() puts in place of a user and password.
+inline constexpr std::string_view kHiddenCredential = "…@";
+// For listings: changes nothing else. A user name may be a token, so it is hidden too. Also takes a malformed URL.
+std::string HideCredential(const std::string& url);
 
 // For messages: without user, password, query and fragment, and with quotes percent-encoded. Nothing: it is
 // no http:// or https:// URL, or has more than 1,000 bytes.

@@ -2224,7 +2224,7 @@ components:
       type: object
       properties:
         name: {type: string}
-        url: {type: string}
+        url: {type: string, description: Without its user and password}
         scope: {$ref: '#/components/schemas/Scope'}
         signed: {type: boolean}
         has_authorization: {type: boolean}
@@ -2232,6 +2232,7 @@ components:
         on_refusal: {$ref: '#/components/schemas/OnRefusal'}
         created_unix: {type: integer}
         owner: {type: string, nullable: true}
+        deleted_owner: {type: string, nullable: true, description: 'If it is set, the webhook is paused until a change adopts it'}
         delivered: {type: integer}
         waiting: {type: integer}
         attempts: {type: integer}
@@ -2282,6 +2283,7 @@ components:
             repository: {type: string}
             public_key: {type: string, nullable: true}
             added_by: {type: string, nullable: true}
+            deleted_owner: {type: string, nullable: true, description: A push mirror of a deleted user is paused until a change adopts it}
             state: {type: string, enum: [ok, unchecked, late, partial, failing, stopped, paused]}
             running: {type: boolean}
             reason: {type: string, nullable: true}

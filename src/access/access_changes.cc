@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "access/expiry.h"
+#include "access/ownership.h"
 #include "access/ssh_keys.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
@@ -151,23 +152,6 @@ Status CheckWebhookSize(const Webhook& webhook) {
                  fmt::format("the URL, the secret and the Authorization header of a webhook have "
                              "at most {} bytes each",
                              kWebhookTextBytesMax));
-  }
-  return Ok();
-}
-
-// A later user of the same name must not look like the owner.
-Status DisownWebhooks(txn::Transaction& transaction, const std::string& user) {
-  std::vector<std::pair<std::string, Webhook>> owned;
-  QUORATE_TRY(transaction.ForEachKey(KeyPrefix(Key::Kind::kWebhook), [&](std::string_view key,
-                                                                         std::string_view value) {
-    if (const Result<Webhook> webhook = DecodeWebhook(value); webhook && webhook->owner == user) {
-      owned.emplace_back(key, *webhook);
-    }
-    return true;
-  }));
-  for (auto& [key, webhook] : owned) {
-    webhook.owner = kNoOwner;
-    QUORATE_TRY(transaction.StageKey(key, std::nullopt, Encode(webhook)));
   }
   return Ok();
 }
@@ -344,7 +328,7 @@ Status AccessChanges::DeleteUser(std::string_view user) {
       QUORATE_TRY(Remove(transaction, key));
     }
     QUORATE_TRY(RemoveSubject(transaction, name));
-    QUORATE_TRY(DisownWebhooks(transaction, name));
+    QUORATE_TRY(StageDisowning(transaction, name));
     return Remove(transaction, UserKey(name).Encode());
   });
 }
@@ -510,16 +494,28 @@ Status AccessChanges::RemoveKey(std::string_view user, std::string_view name) {
   });
 }
 
+// The epoch exceeds that of every hook in the snapshot, so no entry that precedes this transaction has it.
+template <class Hook>
+void AccessChanges::SetStart(const txn::Transaction& transaction, Hook& hook) const {
+  // A leader whose clock is further behind uses the time of the other nodes.
+  constexpr std::chrono::seconds kClockDifferenceMax(60);
+  const HookStart start = choose_hook_start_();
+  const std::chrono::seconds margin =
+      start == HookStart::kEarlierTime ? kClockDifferenceMax : std::chrono::seconds(0);
+  hook.created_unix_micros = (clock_.Now() - margin).count();
+  hook.epoch = start == HookStart::kEpoch ? transaction.snapshot().lsn().Next().value : 0;
+}
+
 Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) {
   const Key key{.kind = Key::Kind::kWebhook, .first = QUORATE_TRY(ParseName(name))};
   QUORATE_TRY(CheckWebhookSize(webhook));
   Webhook record = webhook;
   record.scope = QUORATE_TRY(ParseScope(webhook.scope));
-  record.created_unix_micros = clock_.Now().count();
   return Run([&](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(Has(transaction, key))) {
       return Error(Code::kAlreadyExists, fmt::format("there is a webhook {} already", key.first));
     }
+    SetStart(transaction, record);
     return Put(transaction, key, Encode(record));
   });
 }
@@ -559,8 +555,14 @@ Status AccessChanges::SetScript(std::string_view event, std::string_view scope, 
     // A corrected `post-receive` continues with the pushes for which the former text failed.
     const auto stored = QUORATE_TRY(transaction.FindKey(key.Encode()));
     const Result<Script> former = DecodeScript(stored.value_or(""));
-    record.created_unix_micros =
-        stored && former ? former->created_unix_micros : clock_.Now().count();
+    if (stored && former) {
+      record.created_unix_micros = former->created_unix_micros;
+      record.epoch = former->epoch;
+    } else if (event == "post-receive") {
+      SetStart(transaction, record);
+    } else {
+      record.created_unix_micros = clock_.Now().count();
+    }
     return Put(transaction, key, Encode(record));
   });
 }

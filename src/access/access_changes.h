@@ -47,6 +47,13 @@ struct NewToken {
 // kAlreadyExists: a user or a group has this name, or it is reserved.
 Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name);
 
+// How a new webhook or script for `post-receive` records where it starts (hooks/start.h).
+enum class HookStart : std::uint8_t {
+  kEpoch,        // The cluster version allows that.
+  kTime,         // One clock dates the hook and all pushes.
+  kEarlierTime,  // The clock of a repository's leader may be behind.
+};
+
 class AccessChanges {
  public:
   // `by` is the actor of the transactions. All references outlive it.
@@ -60,6 +67,9 @@ class AccessChanges {
   void OnBehalfOf(const AccessTable& table, const Caller& caller,
                   std::function<Status()> is_allowed);
 
+  // `choose` is called for each new webhook or script. Without it they start by time.
+  void StartHooksBy(std::function<HookStart()> choose) { choose_hook_start_ = std::move(choose); }
+
   struct NewUser {
     std::string name{};
     bool robot = false;
@@ -71,7 +81,7 @@ class AccessChanges {
   // Creates an administrator with a token that the operator has chosen, unless there is a user. Returns whether it has.
   Result<bool> CreateFirstAdministrator(std::string_view user, std::string_view token);
   Status SetAdministrator(std::string_view user, bool administrator);
-  // With its tokens, keys, grants and memberships. Its webhooks continue without an owner.
+  // With its tokens, keys, grants and memberships. Its webhooks and push mirrors pause (ownership.h).
   Status DeleteUser(std::string_view user);
 
   Status CreateGroup(std::string_view group);
@@ -126,6 +136,8 @@ class AccessChanges {
  private:
   Status StageToken(txn::Transaction& transaction, const Token& record,
                     std::string_view token) const;
+  template <class Hook>
+  void SetStart(const txn::Transaction& transaction, Hook& hook) const;
   std::int64_t Now() const { return clock_.NowSeconds(); }
 
   txn::TransactionManager& meta_;
@@ -134,6 +146,7 @@ class AccessChanges {
   const std::string by_;
   std::int64_t caller_expires_ = 0;  // 0: never.
   Stage check_caller_;               // Null: the server itself makes the changes.
+  std::function<HookStart()> choose_hook_start_ = [] { return HookStart::kTime; };
 };
 
 }  // namespace quorate::access

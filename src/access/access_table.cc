@@ -119,6 +119,7 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
       const Result<Webhook> webhook = DecodeWebhook(value.value_or(""));
       webhooks_.erase(parsed.first);
       if (value && webhook) {
+        NoteHook(webhook->epoch);
         webhooks_.emplace(parsed.first, *webhook);
       }
       break;
@@ -127,6 +128,7 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
       Result<Script> script = DecodeScript(value.value_or(""));
       scripts_.erase({parsed.first, parsed.second});
       if (value && script) {
+        NoteHook(script->epoch);
         scripts_.emplace(std::pair(parsed.first, parsed.second),
                          std::make_shared<const Script>(*std::move(script)));
       }
@@ -387,6 +389,15 @@ std::int64_t AccessTable::NewestHookTime() const {
     newest = std::max(newest, script->created_unix_micros);
   }
   return newest;
+}
+
+void AccessTable::NoteHook(std::uint64_t epoch) {
+  hook_epoch_ = std::max(hook_epoch_.load(), epoch);
+  had_hooks_ = true;
+}
+
+std::optional<std::uint64_t> AccessTable::NewestHookEpoch() const {
+  return had_hooks_ ? std::optional(hook_epoch_.load()) : std::nullopt;
 }
 
 std::vector<SshKey> AccessTable::KeysOf(std::string_view user) const {

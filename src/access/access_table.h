@@ -177,6 +177,8 @@ class AccessTable {
   std::map<std::string, Webhook> Webhooks() const;
   // The latest `created_unix_micros` of any webhook or script, or 0.
   std::int64_t NewestHookTime() const;
+  // The greatest epoch of any webhook or script that this table has had. Returns nullopt if it never had one. Takes no lock.
+  std::optional<std::uint64_t> NewestHookEpoch() const;
   struct ScriptEntry {
     std::string event;  // "pre-receive"
     std::string scope;
@@ -231,6 +233,7 @@ class AccessTable {
       QUORATE_REQUIRES(mutex_);
   void SetMirrors(const std::string& repository, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
+  void NoteHook(std::uint64_t epoch) QUORATE_REQUIRES(mutex_);
   std::string_view Resolve(std::string_view name) const QUORATE_REQUIRES(mutex_);
   Level Granted(std::string_view subject, std::string_view repository, bool prefixes_only) const
       QUORATE_REQUIRES(mutex_);
@@ -256,6 +259,8 @@ class AccessTable {
   std::atomic<bool> has_quotas_{false};
   std::atomic<std::chrono::nanoseconds> expires_at_{std::chrono::nanoseconds::max()};
   std::atomic<bool> has_mirrors_{false};
+  std::atomic<bool> had_hooks_{false};
+  std::atomic<std::uint64_t> hook_epoch_{0};
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<std::string, User, std::less<>> users_ QUORATE_GUARDED_BY(mutex_);

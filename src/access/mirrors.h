@@ -24,7 +24,7 @@ struct Mirror {
   std::string added_by{};
   bool calls_any_host = false;  // An administrator of the server has added it.
   std::int64_t created_unix = 0;
-  bool paused = false;            // By a restore.
+  bool paused = false;            // By a restore, or by Disown().
   std::string stopped{};          // Why it waits for `mirror sync --force`.
   std::int64_t success_unix = 0;  // The last success before the latest failure.
   bool skips_lfs = false;

@@ -207,6 +207,7 @@ std::string Encode(const Webhook& webhook) {
   record.set_owner(webhook.owner);
   record.set_skips_refused(webhook.skips_refused);
   record.set_authorization(webhook.authorization);
+  record.set_epoch(webhook.epoch);
   return record.SerializeAsString();
 }
 
@@ -218,7 +219,8 @@ Result<Webhook> DecodeWebhook(std::string_view bytes) {
                  .created_unix_micros = record.created_unix_micros(),
                  .owner = record.owner(),
                  .skips_refused = record.skips_refused(),
-                 .authorization = record.authorization()};
+                 .authorization = record.authorization(),
+                 .epoch = record.epoch()};
 }
 
 std::string Encode(const Script& script) {
@@ -226,6 +228,7 @@ std::string Encode(const Script& script) {
   record.set_text(script.text);
   record.set_created_unix_micros(script.created_unix_micros);
   record.set_skips_refused(script.skips_refused);
+  record.set_epoch(script.epoch);
   return record.SerializeAsString();
 }
 
@@ -233,7 +236,8 @@ Result<Script> DecodeScript(std::string_view bytes) {
   const auto record = QUORATE_TRY(Parse<proto::Script>(bytes, "hook"));
   return Script{.text = record.text(),
                 .created_unix_micros = record.created_unix_micros(),
-                .skips_refused = record.skips_refused()};
+                .skips_refused = record.skips_refused(),
+                .epoch = record.epoch()};
 }
 
 std::string Encode(Level grant) {

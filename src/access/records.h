@@ -59,13 +59,17 @@ struct Webhook {
   std::string url{};
   std::string secret{};
   std::string scope{kEverything};
-  std::int64_t created_unix_micros = 0;
-  // The user who added it, or kNoOwner. Empty: the cluster version did not allow to record that.
+  std::int64_t created_unix_micros = 0;  // Distinguishes it from a later webhook of its name.
+  // The user who added it, kNoOwner, or a deleted user (ownership.h). Empty: the cluster version did not allow to record that.
   std::string owner{};
   bool skips_refused = false;   // An event that the receiver refuses is not sent again.
   std::string authorization{};  // The value of that header, a secret. Empty: none is sent.
+  // It gets the entries of this epoch and later ones (hooks/start.h). 0: it was added before cluster version 7.
+  std::uint64_t epoch = 0;
 };
-// The webhook was added through the socket or before the first user, or its owner was deleted.
+// The epoch of restored webhooks and scripts. Every later one has a greater epoch.
+inline constexpr std::uint64_t kFirstEpoch = 1;
+// The webhook was added through the socket or before the first user, or an earlier release has deleted its owner.
 inline constexpr std::string_view kNoOwner = "-";
 
 // A program that runs on the server with each push to some repositories (hooks/scripts.h).
@@ -73,6 +77,7 @@ struct Script {
   std::string text{};
   std::int64_t created_unix_micros = 0;
   bool skips_refused = false;  // As for a webhook. Only for `post-receive`.
+  std::uint64_t epoch = 0;     // The same.
 };
 
 // The limits of a scope. An absent one does not apply.

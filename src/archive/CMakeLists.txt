@@ -25,6 +25,7 @@ quorate_module(archive COLD
     format/trial_records.h
     format/words.h
     restore/check_files.h
+    restore/hook_positions.h
     restore/lfs_restore.h
     restore/rehearser.h
     restore/replay.h
@@ -77,6 +78,7 @@ quorate_module(archive COLD
     format/trial_records.cc
     format/words.cc
     restore/check_files.cc
+    restore/hook_positions.cc
     restore/lfs_restore.cc
     restore/rehearser.cc
     restore/replay.cc
@@ -134,7 +136,7 @@ quorate_module(archive COLD
     write/server_writer_test.cc
     write/tenure_test.cc
   TEST_DEPS env_testing git_testing peer_testing
-  DEPS base env http_client git objects txn access cluster
+  DEPS base env http_client git objects txn access cluster hooks
   PRIVATE_EXTERNAL fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
 quorate_fuzzer(archive format/archive_files_fuzz.cc CORPUS archive_files

@@ -81,7 +81,9 @@ Status FollowLoop::BeginRound() {
   NoteClosed();
   if (follows_) {
     if (!followed) {
-      FindAll();  // Nobody looked for a while.
+      FindAll([](const std::string&) { return true; });  // Nobody looked for a while.
+    } else if (const std::set<std::string> resumed = follower_.ListResumed(); !resumed.empty()) {
+      FindAll([&resumed](const std::string& name) { return resumed.contains(name); });
     }
     OpenSome();
     BeginOthers(BeginLed());
@@ -152,10 +154,10 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
 }
 
 // A node that ended had perhaps not dealt with everything, and nobody may use the repository for a while.
-void FollowLoop::FindAll() {
+void FollowLoop::FindAll(const std::function<bool(const std::string& name)>& wanted) {
   const auto known = deps_.node.ListRepositories();
   for (const auto& repository : known ? *known : std::vector<cluster::RepositoryDescription>()) {
-    if (!follower_.NamesFor(repository.name).empty()) {
+    if (std::ranges::any_of(follower_.NamesFor(repository.name), wanted)) {
       to_open_.insert(repository.partition);
     }
   }

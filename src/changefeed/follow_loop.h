@@ -14,6 +14,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -49,6 +50,9 @@ class Follower {
   virtual bool Prepare() = 0;
   // Under which names it follows a repository, each on its own. Directly after Prepare().
   virtual std::vector<std::string> NamesFor(const std::string& repository) const = 0;
+  // The names that NamesFor() returns again after a pause. The loop looks for their changes in closed repositories too.
+  // Directly after Prepare().
+  virtual std::set<std::string> ListResumed() const { return {}; }
   // Tasks for one receiver share its limit (receiver_queues.h). `name` is from NamesFor(), and it is called like that.
   virtual std::string ReceiverOf(const std::string& name) const { return name; }
   // Blocks. Any thread, also during the calls above, but one at a time for a repository and a name.
@@ -98,7 +102,7 @@ class FollowLoop {
   void Poll();
   Status BeginRound();
   std::vector<std::string> NamesFor(PartitionId partition) const;
-  void FindAll();
+  void FindAll(const std::function<bool(const std::string& name)>& wanted);
   void OpenSome();
   void NoteClosed();
   std::set<Work> BeginLed();

@@ -232,10 +232,10 @@ TEST_F(CommandsTest, ProtectUndoesARefusedRuleOnAnEarlierServer) {
   EXPECT_THAT(printed_, HasSubstr("Part of the rule has changed"));
 }
 
-TEST_F(CommandsTest, UserDeleteNamesTheWebhooksThatGoOn) {
+TEST_F(CommandsTest, UserDeleteNamesTheWebhooksThatPause) {
   ASSERT_EQ(Call({"user", "delete", "bob"}, {{R"({"webhooks":[{"name":"ci","scope":"team/"}]})"}}),
             0);
-  EXPECT_THAT(printed_, HasSubstr("pushes to team/. To end that: quorate webhook remove ci\n"));
+  EXPECT_THAT(printed_, HasSubstr("is paused. To resume it: quorate webhook set ci --adopt"));
 }
 
 TEST_F(CommandsTest, WebhookListShowsOwnersAndKeepsItsColumns) {

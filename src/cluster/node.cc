@@ -520,7 +520,14 @@ std::map<PartitionId, Lsn> Node::ListOpen() const {
 }
 
 access::AccessChanges Node::ChangeAccess(std::string by) {
-  return impl_->ChangeAccess(std::move(by));
+  access::AccessChanges changes = impl_->ChangeAccess(std::move(by));
+  changes.StartHooksBy([this] {
+    if (version_in_use() >= kVersionOfEventStarts) {
+      return access::HookStart::kEpoch;
+    }
+    return DescribeNodes().size() > 1 ? access::HookStart::kEarlierTime : access::HookStart::kTime;
+  });
+  return changes;
 }
 
 std::vector<NodeId> Node::ShareAccess() {

@@ -281,6 +281,14 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
   txn::TransactionManagerOptions options = options_.transactions;
   options.stores_options_once = [this] { return version_.in_use() >= kVersionOfServiceLayer; };
   options.links_entries = [this] { return LinksEntries(); };
+  // Hooks from before that cluster version have no epoch, and get at least the entries of the first one.
+  options.epoch = [this]() -> std::uint64_t {
+    const std::optional<std::uint64_t> newest = access_.NewestHookEpoch();
+    if (newest != 0U) {
+      return newest.value_or(0);
+    }
+    return version_.in_use() >= kVersionOfEventStarts ? access::kFirstEpoch : 0;
+  };
   if (others_ != nullptr) {
     options.pace = others_->pace();
   }

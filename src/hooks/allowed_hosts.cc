@@ -37,6 +37,10 @@ Status CheckWebhookUrl(const std::string& url) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the URL of a webhook may have at most {} bytes", kUrlBytesMax));
   }
+  if (url.find("//" + std::string(http_client::kHiddenCredential)) != std::string::npos) {
+    return Error(Code::kInvalidArgument,
+                 "listings hide the user and password of a URL; write the URL with them");
+  }
   const HostPort endpoint = QUORATE_TRY(http_client::EndpointOf(url));
   if (endpoint.port == 0) {
     return Error(Code::kInvalidArgument, "a webhook cannot call port 0");

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "hooks/delivery.h"
+#include "hooks/start.h"
 #include "hooks/target.h"
 #include "proto/webhook.pb.h"
 #include "txn/run_transaction.h"
@@ -20,36 +21,8 @@ std::string KeyOf(const std::string& name) {
   return "webhook/" + name;
 }
 
-// A creation in the future had a clock that was ahead, unless the change is in the future too. No change would follow it,
-// so those of the last hour count as later ones.
-bool Precedes(const txn::RefEvent& event, std::int64_t created_unix_micros,
-              std::chrono::microseconds now) {
-  const std::chrono::microseconds time(event.time_unix_micros);
-  const std::chrono::microseconds created(created_unix_micros);
-  const bool is_misdated =
-      env::WallClock::IsFarAhead(created, now) && !env::WallClock::IsFarAhead(time, now);
-  return time < (is_misdated ? now - std::chrono::hours(1) : created);
-}
-
-// The last change before the webhook was created. What came since is not much.
-Result<Lsn> LastChangeBefore(const txn::Snapshot& snapshot, RepositoryId repository,
-                             std::int64_t created_unix_micros, std::chrono::microseconds now) {
-  const auto after_hooks = QUORATE_TRY(snapshot.FindKey(cluster::kAfterHooksKey));
-  if (after_hooks && after_hooks->size() == 8 &&
-      static_cast<std::int64_t>(ReadBigEndian64(*after_hooks)) >= created_unix_micros) {
-    return Lsn{};  // The repository is the younger one, whatever the clock of its leader shows.
-  }
-  for (std::size_t count = 100;; count *= 10) {
-    const auto events = QUORATE_TRY(snapshot.History(repository, "", count));
-    for (const txn::RefEvent& event : events) {
-      if (Precedes(event, created_unix_micros, now)) {
-        return event.lsn;
-      }
-    }
-    if (events.size() < count) {
-      return Lsn{};
-    }
-  }
+std::string KeyOfRestored(const std::string& id) {
+  return "restore/" + id;
 }
 
 bool WasClockAhead(const proto::WebhookState& record, std::chrono::microseconds now) {
@@ -109,8 +82,11 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
                         .failed_unix = record.failed_unix(),
                         .redirect = record.redirect()};
   }
-  return WebhookState{.delivered = QUORATE_TRY(LastChangeBefore(snapshot, repository,
-                                                                webhook.created_unix_micros, now))};
+  if (const auto restored =
+          QUORATE_TRY(FindRestoredPosition(snapshot, IdOfTarget(name, webhook)))) {
+    return WebhookState{.delivered = *restored};
+  }
+  return WebhookState{.delivered = QUORATE_TRY(FindStart(snapshot, repository, webhook, now))};
 }
 
 Status WriteState(cluster::Repository& repository, const std::string& name,
@@ -143,10 +119,59 @@ Status WriteState(cluster::Repository& repository, const std::string& name,
                                            {.is_tentative = true, .awaits_apply = false}, stage));
 }
 
+Result<Positions> FindWaiting(const access::AccessTable& table,
+                              const cluster::StoredRepository& repository, Lsn upto,
+                              const env::WallClock& clock) {
+  Positions waiting;
+  for (const auto& [name, target] : TargetsOf(table)) {
+    if (!Reaches(table, target, repository.name)) {
+      continue;
+    }
+    const WebhookState state =
+        QUORATE_TRY(ReadState(repository.snapshot, repository.id, name, target.webhook, clock));
+    const std::optional<Lsn> next = QUORATE_TRY(repository.snapshot.FindChangeAfter(
+        repository.id, state.delivered, txn::ChangeKinds::kWithoutLfs));
+    if (next && *next <= upto) {
+      // Two scripts that release 0.4.0 has restored may have one id.
+      Lsn& position = waiting.try_emplace(IdOfTarget(name, target.webhook), upto).first->second;
+      position = std::min(position, state.delivered);
+    }
+  }
+  return waiting;
+}
+
+Status StageRestoredPosition(txn::Transaction& transaction, const std::string& id, Lsn position) {
+  std::string value;
+  AppendBigEndian64(value, position.value);
+  return transaction.StageKey(KeyOfRestored(id), std::nullopt, std::move(value));
+}
+
+Result<std::optional<Lsn>> FindRestoredPosition(const txn::Snapshot& snapshot,
+                                                const std::string& id) {
+  const std::optional<std::string> value = QUORATE_TRY(snapshot.FindKey(KeyOfRestored(id)));
+  if (value && value->size() != 8) {
+    return Error(Code::kCorruption, "the restored position of a webhook is not readable");
+  }
+  return value ? std::optional(Lsn{ReadBigEndian64(*value)}) : std::nullopt;
+}
+
 Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto) {
   for (const auto& [name, target] : TargetsOf(table)) {
     if (Reaches(table, target, repository.name())) {
       QUORATE_TRY(WriteState(repository, name, target.webhook, {.delivered = upto}));
+    }
+  }
+  return Ok();
+}
+
+Status ResumeAfterRestore(const access::AccessTable& table, cluster::Repository& repository,
+                          const txn::Snapshot& restored) {
+  for (const auto& [name, target] : TargetsOf(table)) {
+    if (Reaches(table, target, repository.name())) {
+      const std::optional<Lsn> position =
+          QUORATE_TRY(FindRestoredPosition(restored, IdOfTarget(name, target.webhook)));
+      QUORATE_TRY(WriteState(repository, name, target.webhook,
+                             {.delivered = position.value_or(restored.lsn())}));
     }
   }
   return Ok();

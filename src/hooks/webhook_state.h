@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "cluster/node.h"
 #include "env/wall_clock.h"
 #include "txn/snapshot.h"
+#include "txn/transaction.h"
 
 namespace quorate::hooks {
 
@@ -42,6 +44,8 @@ struct WebhookState {
   void MoveTo(Lsn change, std::uint64_t moves = 0) {
     *this = {.delivered = change, .moves_delivered = moves, .skipped = skipped};
   }
+  // Orders the positions of one target.
+  std::pair<Lsn, std::uint64_t> position() const { return {delivered, moves_delivered}; }
   void NoteSkipped(Lsn change, std::string why) {
     skipped = {.count = skipped.count + 1, .last = change, .reason = std::move(why)};
   }
@@ -49,8 +53,7 @@ struct WebhookState {
   friend bool operator==(const WebhookState&, const WebhookState&) = default;
 };
 
-// The stored state, or that of a webhook that has just been created: it starts with the first change after its
-// creation. A pause that began under a clock that was ahead is over. Blocks.
+// The stored state. A target without one is where a restore has put it, or else at its start (start.h). A pause that began under a clock that was ahead is over. Blocks.
 Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repository,
                                const std::string& name, const access::Webhook& webhook,
                                const env::WallClock& clock);
@@ -58,7 +61,21 @@ Result<WebhookState> ReadState(const txn::Snapshot& snapshot, RepositoryId repos
 Status WriteState(cluster::Repository& repository, const std::string& name,
                   const access::Webhook& webhook, const WebhookState& state,
                   const txn::Snapshot* unchanged_since = nullptr);
-// No webhook or script hears of the changes of `repository` up to `upto`. For a restore. Blocks.
+
+// The positions of targets in one repository, by IdOfTarget(). A restore numbers the entries anew, so it translates them.
+using Positions = std::map<std::string, Lsn>;
+// Returns those of the targets for which a change up to `upto` waits. Blocks.
+Result<Positions> FindWaiting(const access::AccessTable& table,
+                              const cluster::StoredRepository& repository, Lsn upto,
+                              const env::WallClock& clock);
+// For a restore: the target gets the changes after `position`.
+Status StageRestoredPosition(txn::Transaction& transaction, const std::string& id, Lsn position);
+Result<std::optional<Lsn>> FindRestoredPosition(const txn::Snapshot& snapshot,
+                                                const std::string& id);
+// For a restore on a running server: no target hears of the changes of `repository` up to `upto`. Blocks.
 Status SkipChanges(const access::AccessTable& table, cluster::Repository& repository, Lsn upto);
+// When that restore has ended: the same, but a target with a restored position continues there. Blocks.
+Status ResumeAfterRestore(const access::AccessTable& table, cluster::Repository& repository,
+                          const txn::Snapshot& restored);
 
 }  // namespace quorate::hooks

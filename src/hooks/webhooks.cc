@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "access/ownership.h"
 #include "base/catch_exceptions.h"
 #include "base/shell_word.h"
 #include "cluster/common/unsafe_options.h"
@@ -15,6 +16,7 @@
 #include "hooks/push_event.h"
 #include "hooks/redirect.h"
 #include "hooks/refusal.h"
+#include "txn/blocking.h"
 
 namespace quorate::hooks {
 namespace {
@@ -52,6 +54,7 @@ struct Webhooks::Task {
   const Target& target;
   const bool stores_moves;  // The cluster version permits WebhookState::moves_delivered.
   const std::chrono::nanoseconds deadline;
+  const std::pair<Lsn, std::uint64_t> begun_at;  // The position in `snapshot`.
   WebhookState state;
   std::optional<DefaultBranch> branch{};  // After the change that was begun last.
   std::int64_t retry_after = 0;
@@ -59,6 +62,14 @@ struct Webhooks::Task {
 
 bool Webhooks::Prepare() {
   targets_ = TargetsOf(deps_.node.access());
+  resumed_ = std::exchange(paused_, {});
+  for (const auto& [name, target] : targets_) {
+    if (access::AwaitsAdoption(target.webhook)) {
+      paused_.insert(name);
+    }
+  }
+  std::erase_if(targets_, [this](const auto& target) { return paused_.contains(target.first); });
+  std::erase_if(resumed_, [this](const std::string& name) { return !targets_.contains(name); });
   const MutexLock lock(mutex_);
   std::erase_if(memos_, [now = Now()](const auto& memo) { return memo.second.expires_unix < now; });
   return !targets_.empty();
@@ -87,8 +98,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.FindOpenRepository(repository_name);
   if (repository == nullptr || target == targets.end() ||
+      access::AwaitsAdoption(target->second.webhook) ||
       !Reaches(deps_.node.access(), target->second, repository->name())) {
-    // The next round knows that the repository was closed, or the webhook removed.
+    // The next round knows that the repository was closed, or the webhook removed or paused.
     return FollowProgress{};
   }
   if (!repository->transactions().status().leading) {
@@ -107,6 +119,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
             .target = target->second,
             .stores_moves = deps_.node.version_in_use() >= cluster::kVersionOfServiceLayer,
             .deadline = deps_.clock.Monotonic() + kTaskTime,
+            .begun_at = stored.position(),
             .state = stored};
   Recall(task);
   const auto changes = QUORATE_TRY(txn::ReadChanges(
@@ -188,7 +201,10 @@ Status Webhooks::Store(const Task& task) {
   if (!task.stores_moves) {
     written.moves_delivered = 0;
   }
-  QUORATE_TRY(WriteState(task.repository, task.name, task.target.webhook, written, &task.snapshot));
+  const Status stored =
+      WriteState(task.repository, task.name, task.target.webhook, written, &task.snapshot);
+  const bool is_raced = !stored && stored.error().code() == Code::kConflict;
+  QUORATE_TRY(is_raced ? StoreAfterCommand(task, written) : stored);
   const MutexLock lock(mutex_);
   memos_[{task.repository.name(), task.name}] = {
       .partition = task.repository.partition(),
@@ -198,6 +214,21 @@ Status Webhooks::Store(const Task& task) {
       .branch = task.branch,
       .expires_unix = std::max(Now(), written.next_unix) + kMemoSeconds};
   return Ok();
+}
+
+// `webhook redeliver` or `webhook skip` has changed the state during the task. The events that the task has delivered must not
+// be sent again, unless the command has gone back before them.
+Status Webhooks::StoreAfterCommand(const Task& task, WebhookState& written) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(task.repository.transactions()));
+  const WebhookState stored = QUORATE_TRY(ReadState(snapshot, task.repository.id(), task.name,
+                                                    task.target.webhook, deps_.node.wall_clock()));
+  if (stored.position() < task.begun_at || stored.position() >= written.position()) {
+    return Error(Code::kConflict, "a command has moved the webhook");
+  }
+  if (stored.skipped.count > written.skipped.count) {
+    written.skipped = stored.skipped;
+  }
+  return WriteState(task.repository, task.name, task.target.webhook, written, &snapshot);
 }
 
 // Another leader, `webhook redeliver`, or a new repository or webhook of the same name makes the memo void.

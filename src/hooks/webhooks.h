@@ -4,6 +4,8 @@
 // script. Each change arrives at least once. A target that fails delays only itself: the history of the repository
 // keeps the changes, and the next attempt comes later and later.
 //
+// The webhook of a deleted user is paused (access/ownership.h). It keeps its positions, and catches up after an adoption.
+//
 // The stored state has the position within a push, so the next attempt or leader continues at the reference that failed.
 // Before kVersionOfServiceLayer only this node remembers that position.
 #pragma once
@@ -12,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -83,6 +86,7 @@ class Webhooks final : public changefeed::Follower {
   bool Prepare() override;
   bool StoresProgressInRepository() const override { return true; }
   std::vector<std::string> NamesFor(const std::string& repository) const override;
+  std::set<std::string> ListResumed() const override { return resumed_; }
   std::string ReceiverOf(const std::string& name) const override;
   Result<changefeed::FollowProgress> Follow(const std::string& repository,
                                             const std::string& name) override;
@@ -95,13 +99,17 @@ class Webhooks final : public changefeed::Follower {
   Status SkipIfRefused(Task& task, Lsn change, Status sent);
   void NoteFailure(Task& task, const Error& error);
   Status Store(const Task& task);
+  Status StoreAfterCommand(const Task& task, WebhookState& written);
   void Recall(Task& task);
   std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
 
   const WebhooksOptions options_;
   const Deps deps_;
   EventSender sender_;
-  std::map<std::string, Target> targets_;  // Of this round.
+  // Of this round.
+  std::map<std::string, Target> targets_;  // Without the paused ones.
+  std::set<std::string> paused_;
+  std::set<std::string> resumed_;
   Mutex mutex_;
   // By repository and target.
   std::map<std::pair<std::string, std::string>, Memo> memos_ QUORATE_GUARDED_BY(mutex_);

@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "cluster/meta/cluster_version.h"
 #include "hooks/testing/repository_fixture.h"
@@ -88,8 +90,12 @@ class WebhooksTest : public RepositoryTest {
   std::size_t accepted_max_ QUORATE_GUARDED_BY(mutex_) = 0;
   int failure_ QUORATE_GUARDED_BY(mutex_) = 429;
   std::vector<nlohmann::json> events_ QUORATE_GUARDED_BY(mutex_);
+  std::function<void()> on_request_ QUORATE_GUARDED_BY(mutex_);  // Runs once.
   http_client::LoopbackServer server_{[this](const std::string& request) {
     const MutexLock lock(mutex_);
+    if (on_request_) {
+      std::exchange(on_request_, nullptr)();
+    }
     const bool accepts =
         events_.size() < accepted_max_ && request.find("refs/tags/unwanted") == std::string::npos;
     if (accepts) {
@@ -108,7 +114,72 @@ class WebhooksBeforeUpgradeTest : public WebhooksTest {
   WebhooksBeforeUpgradeTest() { world_.options.version = cluster::kVersionOfServiceLayer - 1; }
 };
 
-TEST_F(WebhooksTest, ALaterRepositoryIsFollowedFromItsStartWhateverTheClocksShow) {
+class WebhooksWithoutEpochsTest : public WebhooksTest {
+ protected:
+  WebhooksWithoutEpochsTest() { world_.options.version = cluster::kVersionOfEventStarts - 1; }
+};
+
+TEST_F(WebhooksTest, AWebhookGetsExactlyTheLaterPushesWhateverTheClockShows) {
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  Push({"refs/tags/early"}, "text");
+  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  world_.clock.ahead = -std::chrono::days(1);
+  Push({"refs/tags/a"}, "other text");
+  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("later", {.url = server_.url()}));
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("later"));
+  Push({"refs/tags/b"}, "third text");
+  Accept(2);
+  StartWebhooks();
+  EXPECT_THAT(Await(2, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b"));
+}
+
+TEST_F(WebhooksTest, AWebhookWithoutAnEpochLosesNoLaterPushToAClock) {
+  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(access::AccessChanges(world_.node->meta(), world_.random, world_.wall, "test")
+                  .AddWebhook("ci", {.url = server_.url()}));
+  world_.clock.ahead = -std::chrono::days(1);
+  Push({"refs/tags/a"}, "text");
+  world_.clock.ahead = std::chrono::days(0);
+  Accept(1);
+  StartWebhooks();
+  EXPECT_THAT(Await(1, "/ref"), ElementsAre("refs/tags/a"));
+}
+
+TEST_F(WebhooksWithoutEpochsTest, NoEntryHasAnEpoch) {
+  Push({"refs/tags/a"}, "text");
+  EXPECT_EQ(Webhook().epoch, 0U);
+  EXPECT_EQ(Snapshot().FindEpochStart(0).value(), std::nullopt);
+}
+
+TEST_F(WebhooksWithoutEpochsTest, AWebhookOfAClusterAllowsForALeaderThatIsBehind) {
+  access::AccessChanges changes = world_.node->ChangeAccess("test");
+  changes.StartHooksBy([] { return access::HookStart::kEarlierTime; });
+  ASSERT_TRUE(changes.RemoveWebhook("ci"));
+  world_.clock.ahead = std::chrono::seconds(30);
+  ASSERT_TRUE(changes.AddWebhook("ci", {.url = server_.url()}));
+  world_.clock.ahead = std::chrono::seconds(0);
+  Push({"refs/tags/a"}, "text");
+  EXPECT_EQ(State().delivered, Lsn{});
+}
+
+TEST_F(WebhooksTest, ACommandDuringADeliveryRepeatsNoAcceptedEvent) {
+  Push({"refs/tags/a", "refs/tags/b"}, "text");
+  Accept(3);
+  {
+    const MutexLock lock(mutex_);
+    on_request_ = [this] {
+      WebhookState state = State();
+      state.reason = "changed";
+      EXPECT_TRUE(WriteState(*repository_, "ci", Webhook(), state));
+    };
+  }
+  StartWebhooks();
+  Await(2, "/ref");
+  Push({"refs/tags/c"}, "other text");
+  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
+}
+
+TEST_F(WebhooksWithoutEpochsTest, ALaterRepositoryIsFollowedFromItsStartWhateverTheClocksShow) {
   cluster::SetClock elsewhere;
   elsewhere.ahead = std::chrono::hours(1);
   ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
@@ -126,7 +197,7 @@ TEST_F(WebhooksTest, APauseFromTheFutureIsNotWaitedFor) {
   EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
 }
 
-TEST_F(WebhooksTest, AWebhookFromTheFutureGetsThePresentPushes) {
+TEST_F(WebhooksWithoutEpochsTest, AWebhookFromTheFutureGetsThePresentPushes) {
   world_.clock.ahead = std::chrono::days(365);
   ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
   ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
@@ -136,7 +207,7 @@ TEST_F(WebhooksTest, AWebhookFromTheFutureGetsThePresentPushes) {
   EXPECT_THAT(Await(1, "/ref"), ElementsAre("refs/tags/a"));
 }
 
-TEST_F(WebhooksTest, AClockThatIsBehindRepeatsNoEarlierPush) {
+TEST_F(WebhooksWithoutEpochsTest, AClockThatIsBehindRepeatsNoEarlierPush) {
   Push({"refs/tags/a"}, "text");
   ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
   ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));

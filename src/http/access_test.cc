@@ -225,7 +225,8 @@ TEST_F(AccessTest, TheUrlOfAWiderWebhookStaysWithItsAdministrators) {
   Grant("bob", "admin", "a");
   As(ann_, "POST", "/api/v1/webhooks",
      R"({"name":"x","url":"https://ci:sesame@ci.example/","scope":"*"})");
-  EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks?repository=a"), ::testing::HasSubstr("sesame"));
+  EXPECT_THAT(As(ann_, "GET", "/api/v1/webhooks?repository=a"),
+              ::testing::HasSubstr("https://…@ci.example/"));
   EXPECT_THAT(As(bob_, "GET", "/api/v1/webhooks?repository=a"),
               ::testing::HasSubstr(R"("name":"x","url":"",)"));
 }

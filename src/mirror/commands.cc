@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "access/ownership.h"
+#include "base/shell_word.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/wait.h"
 #include "mirror/calls.h"
@@ -114,6 +116,16 @@ Description DescribeStored(const Subject& subject, const access::Mirror& mirror)
   return stored;
 }
 
+Status CheckIsAdopted(const Subject& subject, const access::Mirror& mirror) {
+  if (!access::AwaitsAdoption(mirror)) {
+    return Ok();
+  }
+  return Error(Code::kConflict,
+               fmt::format("the mirror is paused, because its owner was deleted; `quorate mirror "
+                           "set {} {} --adopt` resumes it",
+                           ShellWord(subject.repository.name()), mirror.name));
+}
+
 // Repeats the order until it has run. It stays with one node while the mirror runs there.
 Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
                            const std::stop_token& cancelled) {
@@ -124,6 +136,7 @@ Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
   do {
     if (runs == NodeId{}) {
       const access::Mirror mirror = QUORATE_TRY(FindMirror(node, order.repository, order.mirror));
+      QUORATE_TRY(CheckIsAdopted(subject, mirror));
       if (!mirror.stopped.empty() && !order.force) {
         return Error(
             Code::kConflict,
@@ -189,6 +202,10 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
     // A pull writes with the rights of the mirror's user, so no other user may choose its references.
     const bool chooses_refs = !mirror.pushes && mirror.refs != stored->refs;
     const bool is_orphan = !stored->calls_any_host && !node.access().FindUser(stored->added_by);
+    if (access::AwaitsAdoption(*stored)) {
+      QUORATE_TRY(ClaimUrl(subject, mirror));
+      mirror.paused = false;
+    }
     if (mirror.url != stored->url || chooses_refs || is_orphan || (change.url && is_privileged)) {
       QUORATE_TRY(ClaimUrl(subject, mirror));
     }
@@ -239,6 +256,7 @@ Result<Description> SyncMirror(const Subject& subject, const std::string& name, 
                                const std::stop_token& cancelled) {
   cluster::Node& node = subject.services.deps.node;
   const access::Mirror mirror = QUORATE_TRY(FindNamed(subject, name));
+  QUORATE_TRY(CheckIsAdopted(subject, mirror));
   const Order order{.repository = subject.repository.partition(),
                     .mirror = mirror.id,
                     .ticket = NewRandomId(),
@@ -247,8 +265,9 @@ Result<Description> SyncMirror(const Subject& subject, const std::string& name, 
     QUORATE_TRY(ChangeMirrors(
         subject, Action::kManageMirrors, (force ? "force mirror " : "resume mirror ") + mirror.name,
         [&](access::AccessChanges& changes) {
-          return EditMirror(node, changes, order.repository, mirror.id,
-                            [](access::Mirror& stored) { stored.paused = false; });
+          return EditMirror(node, changes, order.repository, mirror.id, [](access::Mirror& stored) {
+            stored.paused = access::AwaitsAdoption(stored);
+          });
         }));
   }
   RunStatus status = QUORATE_TRY(AwaitRun(subject, order, cancelled));

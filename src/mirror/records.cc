@@ -55,7 +55,7 @@ Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, s
 
 bool IsInForce(cluster::Node& node, PartitionId repository, const access::Mirror& mirror) {
   const Result<access::Mirror> stored = FindMirror(node, repository, mirror.id);
-  return stored && HasSameSettings(*stored, mirror);
+  return stored && !stored->paused && HasSameSettings(*stored, mirror);
 }
 
 }  // namespace quorate::mirror

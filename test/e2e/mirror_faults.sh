@@ -124,4 +124,10 @@ test_expect_success 'the administrator of a repository cannot borrow a credentia
   as_bob mirror set tool out --url "$old/home.git" --no-credential && q user delete bob >said &&
   same "$(grep --count ^mirror said)" 1 && grep "pushes to $old/home.git.*mirror remove tool out" said'
 
+test_expect_success 'the push mirror of a deleted user waits for its adoption, not for a namesake, and catches up' '
+  grep "is paused.*mirror set tool out --adopt" said && q user create bob --admin && git init --quiet --bare old/home.git &&
+  test_commit w later && to "${url/\/\//\/\/ann:$ann@}/tool.git" main && fails_with "mirror set tool out --adopt" q mirror sync tool out &&
+  is tool paused && q mirror list tool | grep "owner bob was deleted" && prints_nothing git -C old/home.git for-each-ref &&
+  q mirror set tool out --adopt && eventually git -C old/home.git cat-file -e "$(git -C w rev-parse main)" && same "$(shown tool added_by)" ann'
+
 test_done

@@ -254,7 +254,7 @@ def webhook_is_changed_without_showing_a_secret(page: Page) -> None:
     check(
         page,
         Form(form, "Save webhook", with_password, [("URL", MARKUP, "URL")], "The webhook ci is saved.", shows=["http://…@127.0.0.1"]),
-        Form(form, "Save webhook", skips, [("URL", "http://…@127.0.0.1/other", "with its user and password")], "is saved."),
+        Form(form, "Save webhook", skips, [("URL", "http://…@127.0.0.1/other", "write the URL with them")], "is saved."),
     )
     assert page.texts(".card-facts dd")[2:4] == ["signed", "skip"]
     push("four")
@@ -376,7 +376,8 @@ def repository_is_forked_renamed_and_deleted(page: Page) -> None:
 def team_is_taken_apart(page: Page) -> None:
     check(
         page,
-        Button("-/user?name=cat", "Delete user: cat", "Delete the user cat", "The webhook ci for team/ continues"),
+        Button("-/user?name=cat", "Delete user: cat", "Delete the user cat", "The webhook ci for team/ is paused"),
+        Button(TOOL + "webhooks", "Adopt: ci", "Resume the webhook ci as yours?", "The webhook ci is yours."),
         Button(TOOL + "webhooks", "Remove: ci", "It applies to team/.", "The webhook ci is removed."),
         Button("-/group?name=devs", "Remove: bob", "Remove bob from devs?", "bob is no longer in devs."),
         Button("-/group?name=devs", "Delete group: devs", "with its grants", "The group devs is deleted."),

@@ -15,7 +15,7 @@ export QUORATE_SERVER=unix:$data/admin.sock
 
 api() { curl --silent --show-error --fail-with-body --unix-socket "$data/admin.sock" --request "$1" "http://localhost/api/v1/$2" --json "$3" >&2; }
 as() { QUORATE_TOKEN=$1 quorate "${@:2}" --server "$url"; }
-is_archived() { grep --recursive --quiet "^quorate server 4" "$work/archive/server" && quorate cluster status | grep "archive is up to date"; }
+is_archived() { grep --recursive --quiet "^quorate server [45]" "$work/archive/server" && quorate cluster status | grep "archive is up to date"; }
 
 test_expect_success 'it is sent, and listed as a boolean' '
   echo "Bearer sesame" >header && quorate webhook add ci "$ci/one" --scope team/ --authorization-file header &&

@@ -19,6 +19,7 @@ constexpr int kFormerServerFormat = 1;
 constexpr int kManifestFormat = 2;
 constexpr int kFormatWithRules = 3;         // Release 0.2.0 would drop them.
 constexpr int kFormatWithRemoteAccess = 4;  // Release 0.3.0 would drop what cluster version 6 adds.
+constexpr int kFormatWithRunningTime = 5;   // Release 0.4.0 would drop what cluster version 7 adds.
 constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ManifestFileName>;
@@ -28,7 +29,7 @@ std::string ServerLine(int format) {
 }
 
 bool IsKnownServerLine(const std::optional<std::string>& line) {
-  for (int format = kFormerServerFormat; format <= kFormatWithRemoteAccess; ++format) {
+  for (int format = kFormerServerFormat; format <= kFormatWithRunningTime; ++format) {
     if (line == ServerLine(format)) {
       return true;
     }
@@ -36,7 +37,23 @@ bool IsKnownServerLine(const std::optional<std::string>& line) {
   return false;
 }
 
+// Whether the record says where a webhook or script starts or stands.
+bool HasHookPosition(std::string_view key, std::string_view value) {
+  if (key.starts_with("webhook/")) {
+    const Result<access::Webhook> webhook = access::DecodeWebhook(value);
+    return webhook && webhook->epoch != 0;
+  }
+  if (key.starts_with("hook/")) {
+    const Result<access::Script> script = access::DecodeScript(value);
+    return script && script->epoch != 0;
+  }
+  return key.starts_with("archived/") && value.find(" webhook/") != std::string_view::npos;
+}
+
 int FormatOfRecord(std::string_view key, std::string_view value) {
+  if (HasHookPosition(key, value)) {
+    return kFormatWithRunningTime;
+  }
   if (key.starts_with("webhook/")) {
     const Result<access::Webhook> webhook = access::DecodeWebhook(value);
     return webhook && !webhook->authorization.empty() ? kFormatWithRemoteAccess : kManifestFormat;

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "env/wait.h"
+#include "hooks/webhook_state.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
@@ -183,7 +184,7 @@ txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
 Status Replay::Add(const Segment& segment, const SegmentName& name,
                    const txn::CommittedChange& change,
                    std::unique_ptr<objects::QuarantinedPack>& pack) {
-  QUORATE_TRY(AddConsumersBefore(change.lsn));
+  QUORATE_TRY(AddReadersBefore(change.lsn));
   QUORATE_TRY(NoteLacking(segment, change));
   std::vector<txn::CommittedChange> parts =
       SplitChange(ChangeToApply(segment, name.is_base(), change), options_.part_bytes_max);
@@ -290,7 +291,7 @@ Status Replay::SetKey(const txn::CommittedChange& change, const std::string& key
   if (before == value) {
     return Ok();
   }
-  QUORATE_TRY(AddConsumersBefore(change.lsn));
+  QUORATE_TRY(AddReadersBefore(change.lsn));
   if (unstaged_.size() >= kUnstagedKeysMax ||
       (!unstaged_.empty() && batch_bytes_ >= kBatchBytesMax)) {
     QUORATE_TRY(QueueKeys(change));
@@ -349,6 +350,32 @@ Status Replay::AddPack(std::unique_ptr<objects::QuarantinedPack> pack) {
   txn::Transaction transaction = QUORATE_TRY(BeginOwn());
   QUORATE_TRY(StagePack(transaction, std::move(pack)));
   return Queue(std::move(transaction), added_);
+}
+
+Status Replay::AddReadersBefore(Lsn lsn) {
+  QUORATE_TRY(AddHooksBefore(lsn));
+  return AddConsumersBefore(lsn);
+}
+
+// A hook for which no restored change waits needs no position.
+Status Replay::AddHooksBefore(Lsn lsn) {
+  const auto is_due = [lsn](const auto& hook) { return hook.second < lsn; };
+  if (std::ranges::none_of(options_.hooks, is_due)) {
+    return Ok();
+  }
+  QUORATE_TRY(Flush());  // The earlier changes get their entries.
+  txn::Transaction transaction = QUORATE_TRY(BeginOwn());
+  const txn::Snapshot snapshot = transaction.snapshot();
+  for (const auto& hook : options_.hooks) {
+    // An interrupted restore may have passed the hook already.
+    if (is_due(hook) && !QUORATE_TRY(hooks::FindRestoredPosition(snapshot, hook.first))) {
+      QUORATE_TRY(hooks::StageRestoredPosition(transaction, hook.first, snapshot.lsn()));
+    }
+  }
+  QUORATE_TRY(Queue(std::move(transaction), added_));
+  QUORATE_TRY(Flush());
+  std::erase_if(options_.hooks, is_due);
+  return Ok();
 }
 
 // A new consumer reads what is committed after it.

@@ -41,6 +41,7 @@ class Replay {
   struct Options {
     bool keeps_times = true;
     std::map<std::string, Lsn> consumers{};  // Each is created where it stood.
+    std::map<std::string, Lsn> hooks{};      // RestoreOptions::hooks.
     std::size_t part_bytes_max = 32 << 20;   // Well below the largest log entry.
   };
   // `repository` outlives it.
@@ -96,6 +97,8 @@ class Replay {
   void NoteEncodedBytes(std::size_t bytes);
   Status StageKeys(txn::Transaction& transaction);
   Status QueueKeys(const txn::CommittedChange& change);
+  Status AddReadersBefore(Lsn lsn);
+  Status AddHooksBefore(Lsn lsn);
   Status AddConsumersBefore(Lsn lsn);
   Status Queue(txn::Transaction transaction, const Progress& progress);
 

@@ -107,7 +107,8 @@ class Restorer {
         replay_(repository, {.keeps_times = node.version_in_use() >= cluster::kVersionOfManifests,
                              .consumers = options.with_consumers && archived.position
                                               ? archived.position->consumers
-                                              : std::map<std::string, Lsn>()}),
+                                              : std::map<std::string, Lsn>(),
+                             .hooks = options.hooks}),
         lfs_({.files = files,
               .archived = archived,
               .repository = repository,

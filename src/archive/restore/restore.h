@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,6 +22,8 @@ struct RestoreOptions {
   Until until{};
   bool with_consumers =
       false;  // A copy beside the original gets none, because nothing would read from it.
+  // The webhooks and scripts that get the changes after these archived entries (hook_positions.h).
+  std::map<std::string, Lsn> hooks{};
   // Of a fork: its restored origin, whose LFS files it shares on the disk. It outlives the restore.
   cluster::Repository* origin = nullptr;
   // Tells the followers of the repository, such as webhooks, that the entries up to `upto` are no news.

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "access/mirrors.h"
+#include "access/ownership.h"
 #include "access/records.h"
+#include "archive/restore/hook_positions.h"
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
@@ -107,6 +109,9 @@ class ServerRestorer {
   Status Run(const Contents& contents) {
     // A trial keeps no repository, and so gains nothing by other origins than the recorded ones.
     chosen_ = use_ ? std::map<PartitionId, PartitionId>() : ChooseOrigins(contents);
+    if (options_.with_consumers && !use_) {
+      hooks_.emplace(contents);
+    }
     std::map<PartitionId, const ArchivedRepository*> left;
     for (const ArchivedRepository& archived : contents.repositories) {
       left.emplace(archived.partition, &archived);
@@ -187,6 +192,9 @@ class ServerRestorer {
     const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
     RestoreOptions options = options_;
     options.origin = source ? source->get() : nullptr;
+    if (hooks_) {
+      options.hooks = hooks_->PositionsIn(archived);
+    }
     Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
     // It has a pack for each segment, and each of its forks would join those again. A failure only costs that space.
     if (restored.end && !use_ && origins_.contains(archived.partition) &&
@@ -202,28 +210,41 @@ class ServerRestorer {
   const OnRestored& on_restored_;
   const UseRestored& use_;
   std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
-  // These two do not change once the work has begun.
+  // These three do not change once the work has begun.
+  std::optional<ArchivedHooks> hooks_;
   std::map<PartitionId, PartitionId> chosen_;
   std::set<PartitionId> origins_;
   Mutex mutex_;
   Status failure_ QUORATE_GUARDED_BY(mutex_);
 };
 
-// Webhooks and scripts hear of what follows their creation. That must not be what was restored.
-// Mirrors pause, so that a rehearsal pushes nothing old.
-Status BeginNow(const access::Key& key, std::int64_t now_unix_micros, std::string& value) {
+bool IsOwnerMissing(const std::string& owner, const ServerRecords& records) {
+  const std::optional<std::string> user = access::FindPresentOwner(owner);
+  return user &&
+         !records.contains(access::Key{.kind = access::Key::Kind::kUser, .first = *user}.Encode());
+}
+
+// The epochs of the archived catalog mean nothing in the new one. The restored entries have no epoch, so a hook without a
+// restored position starts after them. Mirrors pause, so that a rehearsal pushes nothing old.
+Status AdaptToNewServer(const access::Key& key, const ServerRecords& records, std::string& value) {
   if (key.kind == access::Key::Kind::kWebhook) {
     access::Webhook webhook = QUORATE_TRY(access::DecodeWebhook(value));
-    webhook.created_unix_micros = now_unix_micros;
+    webhook.epoch = access::kFirstEpoch;
+    if (IsOwnerMissing(webhook.owner, records)) {
+      access::Disown(webhook);
+    }
     value = access::Encode(webhook);
-  } else if (key.kind == access::Key::Kind::kScript) {
+  } else if (key.kind == access::Key::Kind::kScript && key.first == "post-receive") {
     access::Script script = QUORATE_TRY(access::DecodeScript(value));
-    script.created_unix_micros = now_unix_micros;
+    script.epoch = access::kFirstEpoch;
     value = access::Encode(script);
   } else if (key.kind == access::Key::Kind::kMirrors) {
     std::vector<access::Mirror> mirrors = QUORATE_TRY(access::DecodeMirrors(value));
     for (access::Mirror& mirror : mirrors) {
       mirror.paused = true;
+      if (IsOwnerMissing(mirror.added_by, records)) {
+        access::Disown(mirror);
+      }
     }
     value = access::Encode(mirrors);
   }
@@ -296,7 +317,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
   for (auto& [key, value] : records) {
     if (const std::optional<access::Key> parsed = access::ParseKey(key);
         parsed && !IsVoidRecord(*parsed, value, names)) {
-      QUORATE_TRY(BeginNow(*parsed, now_unix_micros, value));
+      QUORATE_TRY(AdaptToNewServer(*parsed, records, value));
       values[key] = std::move(value);
     }
   }

@@ -312,7 +312,8 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
       .archive = identity_.id(),
       .segment = tip->name,
       .transaction_id = tip->transaction_id,
-      .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
+      .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn())),
+      .hooks = QUORATE_TRY(FindWaitingHooks(deps_.node, stored, tip->lsn()))};
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   const auto recorded = QUORATE_TRY(FindPosition(meta, stored.partition, position.archive));
   // The consumers of a follower may be older than the recorded ones.

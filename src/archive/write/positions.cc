@@ -6,7 +6,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "cluster/common/versions.h"
+#include "cluster/node.h"
 #include "env/wait.h"
+#include "hooks/target.h"
+#include "hooks/webhook_state.h"
 #include "txn/consumer.h"
 #include "txn/run_transaction.h"
 
@@ -15,8 +19,10 @@ namespace quorate::archive {
 std::string ArchivedPosition::Encode() const {
   std::string text =
       fmt::format("{} {} {}", Word(archive), segment.ToString(), HexEncode(transaction_id));
-  for (const auto& [name, acknowledged] : consumers) {
-    text += fmt::format(" {} {}", Word(name), acknowledged.value);
+  for (const auto* readers : {&consumers, &hooks}) {
+    for (const auto& [name, acknowledged] : *readers) {
+      text += fmt::format(" {} {}", Word(name), acknowledged.value);
+    }
   }
   return text;
 }
@@ -40,7 +46,9 @@ std::optional<ArchivedPosition> ArchivedPosition::Decode(std::string_view text) 
     if (!name || !acknowledged) {
       return std::nullopt;
     }
-    position.consumers[*name] = Lsn{*acknowledged};
+    // The name of a consumer has no slash.
+    const bool is_hook = name->starts_with(quorate::hooks::kTargetIdPrefix);
+    (is_hook ? position.hooks : position.consumers)[*name] = Lsn{*acknowledged};
   }
   return position;
 }
@@ -97,6 +105,15 @@ Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
     consumers[consumer.name] = std::min(consumer.acknowledged, archived);
   }
   return consumers;
+}
+
+Result<std::map<std::string, Lsn>> FindWaitingHooks(cluster::Node& node,
+                                                    const cluster::StoredRepository& stored,
+                                                    Lsn archived) {
+  if (node.version_in_use() < cluster::kVersionOfEventStarts) {
+    return hooks::Positions();
+  }
+  return hooks::FindWaiting(node.access(), stored, archived, node.wall_clock());
 }
 
 Status RecordPositions(txn::TransactionManager& meta,

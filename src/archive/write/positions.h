@@ -1,7 +1,7 @@
 // What the meta partition records about the archive of each repository. The files below server/ copy these keys, and so
 // become the archive's manifest. A record of a sleeping repository does not wake it.
 //
-//   archived/PARTITION        how far it is archived, and where its consumers stand
+//   archived/PARTITION        how far it is archived, and where its consumers and webhooks stand
 //   purged/PARTITION/OBJECT   when an object or LFS file was purged, in microseconds since 1970
 #pragma once
 
@@ -20,6 +20,11 @@
 #include "git/object/object_id.h"
 #include "txn/transaction_manager.h"
 
+namespace quorate::cluster {
+class Node;
+struct StoredRepository;
+}  // namespace quorate::cluster
+
 namespace quorate::archive {
 
 inline constexpr std::string_view kPositionKeys = "archived/";
@@ -31,6 +36,8 @@ struct ArchivedPosition {
   std::string
       transaction_id{};  // Of the last change. After a recovery, its entry alone may be of another history.
   std::map<std::string, Lsn> consumers{};
+  // The webhooks and scripts for which an archived change waits, by hooks::IdOfTarget().
+  std::map<std::string, Lsn> hooks{};
 
   Lsn lsn() const { return segment.range.last; }
 
@@ -49,6 +56,10 @@ Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
 // For the position at `archived`.
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
                                                  RepositoryId repository, Lsn archived);
+// The same for ArchivedPosition::hooks. It is empty before kVersionOfEventStarts.
+Result<std::map<std::string, Lsn>> FindWaitingHooks(cluster::Node& node,
+                                                    const cluster::StoredRepository& stored,
+                                                    Lsn archived);
 // When an object or LFS file of the partition was last purged, in seconds since 1970; 0: never.
 Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partition);
 

@@ -99,7 +99,8 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
         .archive = id,
         .segment = tip->name,
         .transaction_id = tip->transaction_id,
-        .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn()))};
+        .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn())),
+        .hooks = QUORATE_TRY(FindWaitingHooks(node, stored, tip->lsn()))};
     QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
     QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));

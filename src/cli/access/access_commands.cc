@@ -9,6 +9,7 @@
 
 #include "access/ssh_keys.h"
 #include "base/secret_text.h"
+#include "base/shell_word.h"
 #include "base/time_span.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
@@ -195,16 +196,21 @@ Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
       arguments.user);
   for (const Json& webhook : answer.value("webhooks", Json::array())) {
     Print(
-        "webhook {0}, which {1} added, still reports pushes to {2}. To end that: quorate webhook "
-        "remove {0}\n",
+        "webhook {0} for {2}, which {1} added, is paused. To resume it: quorate webhook set {0} "
+        "--adopt. To end it: quorate webhook remove {0}\n",
         Text(webhook, "name"), arguments.user, Text(webhook, "scope"));
   }
   for (const Json& mirror : answer.value("mirrors", Json::array())) {
-    Print(
-        "mirror {0} of {1}, which {2} added, still {3} {4}. To end that: quorate mirror remove {1} "
-        "{0}\n",
-        Text(mirror, "name"), Text(mirror, "repository"), arguments.user,
-        Text(mirror, "direction") == "push" ? "pushes to" : "pulls from", Text(mirror, "url"));
+    const std::string name = Text(mirror, "name");
+    const std::string repository = ShellWord(Text(mirror, "repository"));
+    const std::string state =
+        Text(mirror, "direction") == "push"
+            ? fmt::format(
+                  "pushes to {} and is paused. To resume it: quorate mirror set {} {} --adopt",
+                  Text(mirror, "url"), repository, name)
+            : "still pulls from " + Text(mirror, "url");
+    Print("mirror {0} of {1}, which {2} added, {3}. To end it: quorate mirror remove {1} {0}\n",
+          name, repository, arguments.user, state);
   }
   WarnOfOthers(answer);
   return Ok();

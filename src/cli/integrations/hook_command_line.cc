@@ -38,9 +38,13 @@ void AddWebhookSet(CommandLine& line, CLI::App& webhook) {
   set->add_flag("--no-authorization", arguments.no_authorization,
                 "Stop sending an Authorization header.")
       ->excludes("--authorization-file");
+  set->add_flag(
+      "--adopt", arguments.adopt,
+      "Take over and resume the webhook of a deleted user. Any other change does that too.");
   set->parse_complete_callback([&arguments] {
-    if (arguments.url.empty() && arguments.secret.empty() && arguments.authorization_file.empty() &&
-        arguments.on_refusal.empty() && !arguments.no_secret && !arguments.no_authorization) {
+    if (!arguments.adopt && arguments.url.empty() && arguments.secret.empty() &&
+        arguments.authorization_file.empty() && arguments.on_refusal.empty() &&
+        !arguments.no_secret && !arguments.no_authorization) {
       throw CLI::RequiredError("A setting to change, such as --url,");
     }
   });

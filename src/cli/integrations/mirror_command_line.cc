@@ -61,11 +61,14 @@ void AddOptionsOfMirrorChange(CLI::App& set, MirrorArguments& arguments) {
       ->excludes("--credential-file");
   set.add_flag("--lfs", arguments.lfs, "Copy LFS files again, also those that were left out.")
       ->excludes("--no-lfs");
+  set.add_flag(
+      "--adopt", arguments.adopt,
+      "Take over and resume the push mirror of a deleted user. Any other change does that too.");
   set.parse_complete_callback([&arguments] {
     if (arguments.url.empty() && arguments.refs.empty() && arguments.every.empty() &&
         arguments.credential_file.empty() && arguments.host_key.empty() &&
         arguments.private_key.empty() && !arguments.no_credential && !arguments.lfs &&
-        !arguments.no_lfs) {
+        !arguments.no_lfs && !arguments.adopt) {
       throw CLI::RequiredError("A setting to change, such as --credential-file,");
     }
   });

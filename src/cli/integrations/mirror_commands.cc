@@ -68,6 +68,12 @@ std::string MirrorTroubleOf(const Json& mirror) {
   const std::string state = Text(mirror, "state");
   const std::string command = fmt::format(
       "quorate mirror sync {} {}", ShellWord(Text(mirror, "repository")), Text(mirror, "name"));
+  if (state == "paused" && Text(mirror, "direction") == "push" &&
+      mirror.value("deleted_owner", Json()).is_string()) {
+    return fmt::format("its owner {} was deleted; `quorate mirror set {} {} --adopt` resumes it",
+                       Text(mirror, "deleted_owner"), ShellWord(Text(mirror, "repository")),
+                       Text(mirror, "name"));
+  }
   if (state == "paused") {
     return fmt::format("it was restored from a backup; `{}` resumes it", command);
   }

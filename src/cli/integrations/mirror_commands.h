@@ -27,6 +27,7 @@ struct MirrorArguments {
   bool no_credential = false;
   bool lfs = false;
   bool no_lfs = false;
+  bool adopt = false;  // Every change adopts a paused mirror, so this only allows an empty change.
   bool force = false;
   bool strict = false;
   bool json = false;

@@ -14,6 +14,7 @@
 #include "cli/common/long_lists.h"
 #include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
+#include "http_client/url.h"
 
 namespace quorate::cli {
 namespace {
@@ -40,6 +41,23 @@ Result<std::string> ReadAuthorization(const std::string& path) {
     return Error(Code::kInvalidArgument, path + " must have one line, such as: Bearer TOKEN");
   }
   return lines.front();
+}
+
+bool IsPausedWebhook(const Json& webhook) {
+  return webhook.value("deleted_owner", Json()).is_string();
+}
+
+// Empty if the webhook neither fails nor is paused.
+std::string WebhookTroubleOf(const Json& webhook) {
+  if (IsPausedWebhook(webhook)) {
+    return fmt::format(
+        "paused, because its owner {} was deleted; `quorate webhook set {} --adopt` resumes it",
+        Text(webhook, "deleted_owner"), Text(webhook, "name"));
+  }
+  if (webhook.value("attempts", 0) == 0) {
+    return "";
+  }
+  return fmt::format("failed {} times: {}", Text(webhook, "attempts"), Text(webhook, "reason"));
 }
 
 // The scopes of the webhooks and scripts for `post-receive` that the caller administers.
@@ -80,7 +98,8 @@ Result<Json> FindFailures(ApiClient& client, const std::string& prefix) {
       continue;
     }
     for (Json& state : states->value("webhooks", Json::array())) {
-      if (state.value("attempts", 0) > 0) {
+      if (state.value("attempts", 0) > 0 ||
+          (IsPausedWebhook(state) && state.value("waiting", 0) > 0)) {
         state["repository"] = name;
         failures.push_back(std::move(state));
       }
@@ -94,8 +113,8 @@ void PrintFailures(const Json& failures, const Json& errors) {
     Print("no webhook fails\n");
   }
   for (const Json& failure : failures) {
-    Print("{:<20} {:<24} failed {} times: {}\n", Text(failure, "name"), Text(failure, "repository"),
-          Text(failure, "attempts"), Text(failure, "reason"));
+    Print("{:<20} {:<24} {}\n", Text(failure, "name"), Text(failure, "repository"),
+          WebhookTroubleOf(failure));
   }
   for (const Json& error : errors) {
     Print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"), Text(error, "message"));
@@ -131,7 +150,8 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
     request["authorization"] = QUORATE_TRY(ReadAuthorization(arguments.authorization_file));
   }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
-  Print("{} is called after each push to {} from now on\n", arguments.url, arguments.scope);
+  Print("{} is called after each push to {} from now on\n",
+        http_client::HideCredential(arguments.url), arguments.scope);
   PrintWarning(answer);
   return Ok();
 }
@@ -155,6 +175,11 @@ Status WebhookSet(ApiClient& client, const WebhookArguments& arguments) {
   }
   const Json answer =
       QUORATE_TRY(Ask(client, "PATCH", WebhookPath(arguments.name), request.dump()));
+  if (request.empty()) {
+    Print("{} is active, and gets the events that wait\n", Text(answer, "name"));
+    PrintWarning(answer);
+    return Ok();
+  }
   Print("changed {0}; `quorate webhook redeliver {0} REPOSITORY` retries waiting events now\n",
         Text(answer, "name"));
   PrintWarning(answer);
@@ -185,8 +210,8 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
         Text(webhook, "url");  // Empty: the caller does not administer its scope.
     Print("{:<20} {:<24} {:<40} {}\n", Text(webhook, "name"), middle, url.empty() ? "-" : url,
           Text(webhook, "owner"));
-    if (webhook.value("attempts", 0) > 0) {
-      Print("{:<20} failed {} times: {}\n", "", Text(webhook, "attempts"), Text(webhook, "reason"));
+    if (const std::string trouble = WebhookTroubleOf(webhook); !trouble.empty()) {
+      Print("{:<20} {}\n", "", trouble);
     }
     if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
       Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",

@@ -19,6 +19,7 @@ struct WebhookArguments {
   bool no_secret = false;
   std::string authorization_file;  // "-": standard input.
   bool no_authorization = false;
+  bool adopt = false;  // Every change adopts a paused webhook, so this only allows an empty change.
   std::string on_refusal = "retry";  // Empty: WebhookSet() keeps it.
   std::string repository;
   std::uint64_t from = 0;  // An entry; 0: where it stopped.

@@ -160,7 +160,7 @@ Result<Json> ChangeUser(Request& request) {
       {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
-// The user's webhooks and mirrors continue, because others may depend on them. The answer names them.
+// Others may depend on the user's webhooks and mirrors, so the answer names them.
 Result<Json> DeleteUser(Request& request) {
   const std::string user = QUORATE_TRY(access::ParseName(request.arguments[0]));
   Json webhooks = Json::array();

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/ownership.h"
 #include "base/secret_text.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -29,7 +30,8 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
                {"every_seconds", one.every_seconds},
                {"lfs", !one.skips_lfs},
                {"public_key", text(one.public_key)},
-               {"added_by", text(one.added_by)},
+               {"added_by", text(access::FindPresentOwner(one.added_by).value_or(""))},
+               {"deleted_owner", text(access::FindDeletedOwner(one.added_by).value_or(""))},
                {"state", mirror::StateOf(one, status, now)},
                {"running", description.is_running},
                {"lacks_lfs_files", !status.outcome.warning.empty()},

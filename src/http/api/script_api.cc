@@ -12,6 +12,7 @@
 #include "http/transport/uri.h"
 #include "service/commands/change_access.h"
 #include "service/commands/guard_warnings.h"
+#include "service/commands/webhook_commands.h"
 
 namespace quorate::http {
 namespace {
@@ -39,7 +40,10 @@ Result<Json> ChangeScript(const Request& request, const std::optional<std::strin
   const service::AccessChange change{
       .action = service::Action::kSetScripts,
       .what = fmt::format("{} hook {} for {}", script ? "set" : "remove", event, scope)};
-  const auto make = [&](access::AccessChanges& changes) {
+  const auto make = [&](access::AccessChanges& changes) -> Status {
+    if (script && event == "post-receive") {
+      QUORATE_TRY(service::CheckNodesFollowCatalog(request.services));
+    }
     return script ? changes.SetScript(event, scope, *script, skips_refused)
                   : changes.RemoveScript(event, scope);
   };

@@ -1,11 +1,11 @@
 #include "http/api/webhook_api.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "access/ownership.h"
 #include "base/secret_text.h"
 #include "cluster/common/no_local_replica.h"
 #include "hooks/allowed_hosts.h"
@@ -13,6 +13,7 @@
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "http/common/json_request.h"
+#include "http_client/url.h"
 #include "service/commands/guard_warnings.h"
 #include "service/commands/webhook_commands.h"
 #include "txn/changes.h"
@@ -24,15 +25,16 @@ constexpr std::size_t kWaitingMax = 1000;  // More are not counted.
 
 // The secrets stay on the server.
 Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
-  const bool has_owner = !webhook.owner.empty() && webhook.owner != access::kNoOwner;
+  const auto user = [](const std::optional<std::string>& one) { return one ? Json(*one) : Json(); };
   return {{"name", name},
-          {"url", webhook.url},
+          {"url", http_client::HideCredential(webhook.url)},
           {"scope", webhook.scope},
           {"signed", !webhook.secret.empty()},
           {"has_authorization", !webhook.authorization.empty()},
           {"on_refusal", webhook.skips_refused ? "skip" : "retry"},
           {"created_unix", webhook.created_unix_micros / 1'000'000},
-          {"owner", has_owner ? Json(webhook.owner) : Json()}};
+          {"owner", user(access::FindPresentOwner(webhook.owner))},
+          {"deleted_owner", user(access::FindDeletedOwner(webhook.owner))}};
 }
 
 // A header cannot begin or end with a blank.
@@ -102,7 +104,7 @@ Result<Json> ShowWebhookStates(Request& request) {
     Json json = WebhookJson(hook, webhook);
     std::string reason = state.reason;
     if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
-      json["url"] = "";  // It may contain a password.
+      json["url"] = "";  // Its path or query may contain a token.
     } else if (!state.redirect.empty()) {
       reason += ": " + hooks::AdviseOnRedirect(hook, webhook, state.redirect,
                                                request.Allows(service::Action::kCallAnyHost, ""));
@@ -163,7 +165,10 @@ Result<Json> DeleteWebhook(Request& request) {
 Result<Json> PostRedelivery(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"repository", "from"}));
   const std::string repository = QUORATE_TRY(json.RequiredText("repository"));
-  const std::int64_t from = std::max<std::int64_t>(0, QUORATE_TRY(json.Number("from")).value_or(0));
+  const std::int64_t from = QUORATE_TRY(json.Number("from")).value_or(0);
+  if (from < 0) {
+    return Error(Code::kInvalidArgument, "'from' must be the number of an entry");
+  }
   const Status moved = service::Redeliver(request.services, request.context, request.arguments[0],
                                           repository, static_cast<std::uint64_t>(from));
   // The ticket for a repository counts only if the URL names that. So the request tries the nodes in turn.

@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "archive/restore/check_files.h"
+#include "archive/restore/hook_positions.h"
 #include "archive/restore/server_restore.h"
+#include "archive/write/manifest_ages.h"
 #include "base/shell_word.h"
 #include "cli/common/terminal.h"
 #include "server/data/local_node.h"
@@ -77,9 +79,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
     }
   };
   QUORATE_TRY(archive::RestoreRepositories(files, contents, options, local->node(), count));
-  // Later than every restored change, whatever the clock of the lost server said.
-  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(),
-                                     std::max(NowInMicroseconds(), totals.newest) + 1));
+  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(), NowInMicroseconds()));
   PrintServerDamage(contents.server);
   if (contents.rights_unix_micros != 0) {
     cli::Print(
@@ -93,6 +93,15 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
                  ? ""
                  : fmt::format("; the last one is of {} UTC", MomentText(totals.newest)));
   return totals;
+}
+
+// Manifests have the progress of the cluster from the version on that also lists the waiting events.
+bool LacksWaitingEvents(const archive::ArchiveFiles& files, const archive::Contents& contents) {
+  if (archive::ArchivedHooks(contents).empty()) {
+    return false;
+  }
+  const auto progress = archive::ReadProgress(files, contents.server.last);
+  return !progress || !progress->has_value();
 }
 
 void PrintAgeOfManifest(const archive::ManifestFileName& manifest) {
@@ -197,7 +206,11 @@ Status Restore(const ArchiveArguments& arguments) {
                                             "fails each time, add --skip-failing");
   }
   QUORATE_TRY(EndRestore(arguments.data, files));
-  cli::Print("entries have new numbers, and webhooks that were not delivered are not sent{}\n",
+  cli::Print("entries have new numbers{}{}\n",
+             LacksWaitingEvents(archived, contents)
+                 ? "; this archive does not say which webhook events were waiting, so send those "
+                   "with `quorate webhook redeliver --from`"
+                 : "",
              contents.server.last.digest.empty()
                  ? "; this archive has no consumers, so create them again"
                  : "");

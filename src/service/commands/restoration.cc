@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "archive/format/words.h"
+#include "archive/restore/hook_positions.h"
 #include "archive/write/positions.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/versions.h"
@@ -74,9 +75,9 @@ Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState&
 
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
                                                  const archive::ArchiveFiles& files,
+                                                 const archive::Contents& contents,
                                                  const std::string& from,
                                                  const archive::Until& until) {
-  const archive::Contents contents = QUORATE_TRY(ReadContentsFor(node, files, from, until));
   QUORATE_TRY(until.is_approximate ? Ok() : CheckNoLeapFollows(node, contents.server));
   const archive::ArchivedRepository* named =
       QUORATE_TRY(archive::FindByName(files, contents, from));
@@ -110,6 +111,14 @@ Status AddNewestPurges(cluster::Node& node, archive::ArchivedRepository& archive
     }
     return true;
   });
+}
+
+// An original that still exists delivers its events itself.
+bool TakesWaitingEvents(const cluster::Node& node, const archive::ArchivedRepository& archived,
+                        const archive::Until& until, const std::string& name) {
+  const bool has_original = (until.is_own_archive && node.FindName(archived.partition)) ||
+                            (name != archived.name && node.KnowsRepository(archived.name));
+  return !has_original && node.version_in_use() >= cluster::kVersionOfEventStarts;
 }
 
 std::string IdentifySource(const archive::ArchiveFiles& files,
@@ -166,8 +175,14 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   }
   archive::ArchiveFiles files =
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
+  const archive::Contents contents =
+      QUORATE_TRY(ReadContentsFor(services.deps.node, files, source.name, until));
   archive::ArchivedRepository archived =
-      QUORATE_TRY(FindArchived(services.deps.node, files, source.name, until));
+      QUORATE_TRY(FindArchived(services.deps.node, files, contents, source.name, until));
+  std::map<std::string, Lsn> hooks;
+  if (TakesWaitingEvents(services.deps.node, archived, until, name)) {
+    hooks = archive::ArchivedHooks(contents).PositionsIn(archived);
+  }
   QUORATE_TRY(until.is_own_archive ? AddNewestPurges(services.deps.node, archived) : Ok());
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{
@@ -180,18 +195,28 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
                          made.error());
   }
   RepositoryHandle repository = QUORATE_TRY(std::move(made));
-  return Restoration(services, std::move(files), std::move(archived), until, std::move(repository));
+  Restoration restoration(services, std::move(files), std::move(archived), until,
+                          std::move(repository));
+  restoration.hooks_ = std::move(hooks);
+  return restoration;
 }
 
 archive::Restored Restoration::Run(const std::function<void(std::string_view)>& on_step) const {
-  const auto skip = [this](Lsn upto) {
-    return hooks::SkipChanges(services_.deps.node.access(), *repository_, upto);
+  const auto skip = [this](Lsn upto) -> Status {
+    const access::AccessTable& table = services_.deps.node.access();
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository_->transactions()));
+    // An unfinished restore may still have purged objects, which no event may describe.
+    const bool has_ended =
+        upto <= snapshot.lsn() && archive::CheckIsRestored(snapshot, repository_->name());
+    return has_ended ? hooks::ResumeAfterRestore(table, *repository_, snapshot)
+                     : hooks::SkipChanges(table, *repository_, upto);
   };
   cluster::Node& node = services_.deps.node;
   const bool records_purges = !services_.options.archive.target.empty() &&
                               node.version_in_use() >= cluster::kVersionOfManifests;
   return archive::RestoreRepository(files_, archived_,
                                     {.until = until_,
+                                     .hooks = hooks_,
                                      .skip = skip,
                                      .on_step = on_step,
                                      .refuses_pushes = true,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -28,7 +29,8 @@ class Restoration {
                                    const Source& source, const std::string& name);
 
   const RepositoryHandle& repository() const { return repository_; }
-  // Fills the repository. May be repeated after an error. Webhooks hear nothing of these changes.
+  // Fills the repository. May be repeated after an error. Webhooks get only the events that waited in a repository
+  // that no longer exists.
   archive::Restored Run(const std::function<void(std::string_view)>& on_step) const;
   // After the last Run() has failed: lets a later Begin() continue.
   Status Suspend() const;
@@ -43,6 +45,7 @@ class Restoration {
   archive::ArchivedRepository archived_;
   archive::Until until_;
   RepositoryHandle repository_;
+  std::map<std::string, Lsn> hooks_;  // archive::RestoreOptions::hooks.
 };
 
 }  // namespace quorate::service

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
+#include "access/ownership.h"
 #include "cluster/meta/cluster_version.h"
 #include "env/wait.h"
 #include "git/rules/held_refs.h"
@@ -12,6 +15,7 @@
 #include "hooks/authorization.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
+#include "http_client/url.h"
 #include "service/commands/change_access.h"
 #include "txn/blocking.h"
 #include "txn/changes.h"
@@ -96,6 +100,24 @@ void TakeOwnership(cluster::Node& node, const RequestContext& context, access::W
 
 }  // namespace
 
+// A node that is down learns of the hook before it serves clients again.
+Status CheckNodesFollowCatalog(const Services& services) {
+  cluster::Node& node = services.deps.node;
+  if (node.version_in_use() < cluster::kVersionOfEventStarts) {
+    return Ok();
+  }
+  const std::vector<NodeId> missed = node.ShareAccess();
+  for (const cluster::NodeDescription& other : node.DescribeNodes()) {
+    if (other.alive && std::ranges::count(missed, other.id) > 0) {
+      return Error(Code::kUnavailable,
+                   fmt::format("node {} runs but does not follow the catalog, so a new hook would "
+                               "miss its pushes. Try again, or stop that node",
+                               other.id.value));
+    }
+  }
+  return Ok();
+}
+
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook) {
   cluster::Node& node = services.deps.node;
@@ -109,6 +131,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
   QUORATE_TRY(
       ChangeAccess(services, context, change, [&](access::AccessChanges& changes) -> Status {
         QUORATE_TRY(node.access().CheckWebhookLimit());
+        QUORATE_TRY(CheckNodesFollowCatalog(services));
         return changes.AddWebhook(name, webhook);
       }));
   return Ok();
@@ -123,7 +146,10 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
   }
   const access::Webhook& former = target.webhook;
   access::Webhook webhook = former;
-  webhook.url = change.url.value_or(former.url);
+  // A client may return the URL as a listing has shown it.
+  if (change.url && *change.url != http_client::HideCredential(former.url)) {
+    webhook.url = *change.url;
+  }
   webhook.secret = change.secret.value_or(former.secret);
   webhook.authorization = change.authorization.value_or(former.authorization);
   webhook.skips_refused = change.skips_refused.value_or(former.skips_refused);
@@ -134,7 +160,7 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
     QUORATE_TRY(hooks::CheckAuthorizationMayMove(former, webhook.url, is_administrator));
   }
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
-  if (webhook.url != former.url) {
+  if (webhook.url != former.url || access::AwaitsAdoption(former)) {
     TakeOwnership(node, context, webhook);  // The owner decides whether it may use the proxy.
   }
   QUORATE_TRY(
@@ -165,8 +191,26 @@ Status Redeliver(const Services& services, const RequestContext& context, const 
     return Error(Code::kInvalidArgument, fmt::format("the last entry of {} is {}", repository_name,
                                                      queue.snapshot.lsn().value));
   }
-  queue.state.MoveTo(from > 0 ? Lsn{from - 1} : queue.state.delivered);
-  return hooks::WriteState(*queue.repository, StoredName(name), queue.target.webhook, queue.state);
+  const access::Webhook& webhook = queue.target.webhook;
+  if (const std::optional<std::string> owner = access::FindDeletedOwner(webhook.owner)) {
+    return Error(Code::kConflict,
+                 fmt::format("webhook {0} is paused, because its owner {1} was deleted; `quorate "
+                             "webhook set {0} --adopt` resumes it",
+                             StoredName(name), *owner));
+  }
+  hooks::WebhookState& state = queue.state;
+  if (from > 0) {
+    state.MoveTo(Lsn{from - 1});
+    return hooks::WriteState(*queue.repository, StoredName(name), webhook, state);
+  }
+  if (state.attempts == 0) {
+    return Ok();
+  }
+  state.MoveTo(state.delivered, state.moves_delivered);
+  const Status written =
+      hooks::WriteState(*queue.repository, StoredName(name), webhook, state, &queue.snapshot);
+  // After a conflict an attempt has just been made, and the older position would repeat its events.
+  return !written && written.error().code() == Code::kConflict ? Ok() : written;
 }
 
 Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,

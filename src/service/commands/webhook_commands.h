@@ -13,6 +13,10 @@
 
 namespace quorate::service {
 
+// Precedes the addition of a webhook or a script for `post-receive`. kUnavailable: a running node does not follow the catalog,
+// so the hook would not get the pushes that this node accepts.
+Status CheckNodesFollowCatalog(const Services& services);
+
 // Only administrators of the whole server may have it call a host that `[webhooks] allow` lacks.
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook);
@@ -25,14 +29,15 @@ struct WebhookChange {
   std::optional<bool> skips_refused{};
 };
 // The webhook keeps its position in every repository. The caller needs the right to add the result, which it returns.
+// The caller adopts the webhook of a deleted user.
 Result<access::Webhook> ChangeWebhook(const Services& services, const RequestContext& context,
                                       const std::string& name, const WebhookChange& change);
 
 Status RemoveWebhook(const Services& services, const RequestContext& context,
                      const std::string& name);
 
-// Sets the webhook back to the entry `from` of a repository; 0: to what waits. The leader of the
-// repository notices.
+// Sets the webhook back to the entry `from` of a repository; 0: only ends the pause after a failure. The leader of the
+// repository notices. kConflict: the webhook awaits its adoption.
 Status Redeliver(const Services& services, const RequestContext& context, const std::string& name,
                  const std::string& repository_name, std::uint64_t from);
 

@@ -11,12 +11,18 @@ function lastMirrorSuccess({last_success_unix: seconds}) {
   return seconds === null ? 'none known' : time(seconds * 1e6);
 }
 
+function awaitsAdoption({state, direction, deleted_owner: deleted}) {
+  return state === 'paused' && direction === 'push' && Boolean(deleted);
+}
+
 // The server gives no reason for some states.
-function mirrorExplanation({state, reason}) {
+function mirrorExplanation(mirror) {
+  const {state, reason} = mirror;
   const meanings = {
     unchecked: 'No run has finished yet.',
     late: 'A run is overdue.',
-    paused: 'It was restored from a backup, and waits for a sync.',
+    paused: awaitsAdoption(mirror) ? `Its owner ${mirror.deleted_owner} was deleted, and it waits to be adopted.` :
+                                     'It was restored from a backup, and waits for a sync.',
   };
   return withCode(meanings[state] ?? reason ?? '');
 }

@@ -36,10 +36,14 @@ function mirrorControls(mirror) {
   const question = `Force the mirror ${name}? It rewinds and deletes references of ${victim}.\n\n${reason}`;
   const remove = async () =>
       confirmation(`The mirror ${name} is removed.`, await ask(mirrorPath(mirror), {method: 'DELETE'}));
+  const adopt = async () =>
+      confirmation(`The mirror ${name} is yours.`, await ask(mirrorPath(mirror), {method: 'PATCH', body: {}}));
+  const adoption = {question: `Resume the mirror ${name} as yours? It pushes to ${mirror.url}.`};
   // Force does not help a pull whose references are protected here.
   const needsForce = state === 'stopped' || (state === 'partial' && direction === 'push');
   return [
-    state !== 'stopped' && changeButton('Sync now', name, {}, () => syncMirror(mirror, false)),
+    awaitsAdoption(mirror) ? changeButton('Adopt', name, adoption, adopt) :
+                             state !== 'stopped' && changeButton('Sync now', name, {}, () => syncMirror(mirror, false)),
     needsForce && changeButton('Force sync', name, {question}, () => syncMirror(mirror, true)),
     namedButton('Edit', repositoryLink(repository, 'mirror'), name),
     changeButton(

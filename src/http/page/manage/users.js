@@ -70,11 +70,14 @@ function userDeletionButton(caller, {name}) {
       `Delete the user ${name} with all tokens, keys and grants?${name === caller.user ? ' That is you.' : ''}`;
   return changeButton('Delete user', name, {question, href: serverLink('users')}, async () => {
     const answer = await ask(userPath(name), {method: 'DELETE'});
-    const continuing = [
-      ...answer.webhooks.map((hook) => `The webhook ${hook.name} for ${scopeName(hook.scope)} continues`),
-      ...answer.mirrors.map((mirror) => `The mirror ${mirror.name} of ${mirror.repository} continues`),
+    const effects = [
+      ...answer.webhooks.map(
+          (hook) => `The webhook ${hook.name} for ${scopeName(hook.scope)} is paused until it is adopted`),
+      ...answer.mirrors.map(
+          ({name: mirror, repository, direction}) => `The mirror ${mirror} of ${repository} ` +
+              (direction === 'push' ? 'is paused until it is adopted' : 'continues')),
     ];
-    return [confirmation(`The user ${name} is deleted.`, answer), effectList(continuing)];
+    return [confirmation(`The user ${name} is deleted.`, answer), effectList(effects)];
   });
 }
 

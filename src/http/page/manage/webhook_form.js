@@ -7,7 +7,7 @@ const kRefusalChoices = [['retry', 'Retry it; later events wait'], ['skip', 'Ski
 function webhookFields(name, caller, hook) {
   const url = {
     required: true,
-    value: hook && withoutPassword(hook.url),
+    value: hook && hook.url,
     placeholder: 'https://ci.example.org/hook',
     'data-focus': hook !== null,
     help: `It gets the push event of GitHub, as JSON.${allowedHostsHelp(caller)}`,
@@ -29,10 +29,7 @@ async function addWebhook(body) {
 }
 
 async function changeWebhook(name, hook, values) {
-  const body = changedValues(values, {...hook, url: withoutPassword(hook.url)});
-  if (body.url?.includes(kHiddenPassword)) {
-    throw new Error('Write the new URL with its user and password.');
-  }
+  const body = changedValues(values, hook);
   await checkUrlUnchanged(hook, body, () => readWebhooks(name, kBeforeChange));
   return confirmation(`The webhook ${hook.name} is saved.`, await ask(webhookPath(hook), {method: 'PATCH', body}));
 }

@@ -2,7 +2,6 @@
 'use strict';
 
 const kEventsOffered = 100;
-const kHiddenPassword = '…@';
 
 async function readWebhooks(name, options) {
   return (await ask(`webhooks?repository=${encodeURIComponent(name)}`, options)).webhooks;
@@ -25,10 +24,6 @@ function managesWebhook(caller, hook) {
   return hook.url !== '' || administers(caller, hook.scope);
 }
 
-function withoutPassword(url) {
-  return url.replace(/^([^/]*\/\/)[^/?#]*@/, `$1${kHiddenPassword}`);
-}
-
 // Without `from`, the delivery continues at the event that has failed.
 async function redeliver(name, hook, from) {
   await ask(webhookPath(hook, 'redeliver', name), {method: 'POST', body: {repository: name, from}});
@@ -42,12 +37,17 @@ function webhookControls(name, hook) {
   };
   const remove = async () =>
       confirmation(`The webhook ${hook.name} is removed.`, await ask(webhookPath(hook), {method: 'DELETE'}));
+  const adopt = async () =>
+      confirmation(`The webhook ${hook.name} is yours.`, await ask(webhookPath(hook), {method: 'PATCH', body: {}}));
+  const adoption = {question: `Resume the webhook ${hook.name} as yours? It sends all waiting events to ${hook.url}.`};
+  const isPaused = Boolean(hook.deleted_owner);
   const reach = hook.scope === name ? '' : ` It applies to ${scopeName(hook.scope)}.`;
   return [
-    hook.attempts > 0 && changeButton('Retry now', hook.name, {}, () => redeliver(name, hook)),
+    isPaused && changeButton('Adopt', hook.name, adoption, adopt),
+    !isPaused && hook.attempts > 0 && changeButton('Retry now', hook.name, {}, () => redeliver(name, hook)),
     hook.attempts > 0 &&
         changeButton('Skip event', hook.name, {question: `Drop the event that ${hook.name} has not accepted?`}, skip),
-    namedButton('Redeliver', repositoryLink(name, 'redeliver'), hook.name),
+    !isPaused && namedButton('Redeliver', repositoryLink(name, 'redeliver'), hook.name),
     !isScript(hook) && namedButton('Edit', repositoryLink(name, 'webhook'), hook.name),
     !isScript(hook) &&
         changeButton('Remove', hook.name, {question: `Remove the webhook ${hook.name}?${reach}`}, remove),
@@ -59,20 +59,23 @@ function webhookCard(name, caller, hook) {
   const secrets = [hook.signed && 'signed', hook.has_authorization && 'with an Authorization header'].filter(Boolean);
   return card({
     name: hook.name,
-    state: attempts > 0 ? span('badge bad', 'failing') :
-        waiting > 0     ? span('badge', 'sending') :
-                          span('badge good', 'up to date'),
+    state: hook.deleted_owner ? span('badge bad', 'paused') :
+        attempts > 0          ? span('badge bad', 'failing') :
+        waiting > 0           ? span('badge', 'sending') :
+                                span('badge good', 'up to date'),
     controls: managesWebhook(caller, hook) && webhookControls(name, hook),
-    trouble: hook.reason && `Last failure: ${hook.reason}`,
+    trouble: hook.deleted_owner ? `Its owner ${hook.deleted_owner} was deleted.` :
+                                  hook.reason && `Last failure: ${hook.reason}`,
     details: {
       'URL': isScript(hook) ? 'none: this is a script on the server' :
-          hook.url          ? code(withoutPassword(hook.url)) :
+          hook.url          ? code(hook.url) :
                               `shown to the administrators of ${scopeName(hook.scope)}`,
       'Scope': scopeLink(hook.scope),
       'Requests': !isScript(hook) && (secrets.join(', ') || 'not signed'),
       'If refused': hook.on_refusal,
       'Pushes waiting': waiting > 0 && waiting.toLocaleString('en'),
-      'Next attempt': attempts > 0 && [moment(hook.next_unix), `, after ${counted(attempts, 'failure')}`],
+      'Next attempt':
+          attempts > 0 && !hook.deleted_owner && [moment(hook.next_unix), `, after ${counted(attempts, 'failure')}`],
       'Skipped': last && [`${counted(refused, 'event')}, the last in entry ${last.lsn}: `, last.reason],
       'Added by': hook.owner,
     },
@@ -85,7 +88,8 @@ function webhooksView(asked) {
     const cards = watchedCards(hooks, {
       load: () => readWebhooks(name),
       render: (hook) => webhookCard(name, caller, hook),
-      isAtWork: ({waiting, attempts, next_unix: next}) => attempts > 0 ? isSoon(next) : waiting > 0,
+      isAtWork: ({waiting, attempts, next_unix: next, deleted_owner: deleted}) =>
+          !deleted && (attempts > 0 ? isSoon(next) : waiting > 0),
     });
     return [
       sectionHead('Webhooks', buttonLink(repositoryLink(name, 'webhook'), 'New webhook', {class: 'button primary'})),

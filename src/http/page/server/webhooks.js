@@ -21,8 +21,13 @@ async function followedRepositories() {
 function webhookFailures(name) {
   return ask(`webhooks?repository=${encodeURIComponent(name)}`)
       .then(
-          ({webhooks}) => webhooks.filter(({attempts}) => attempts > 0)
-                              .map((hook) => [name, hook.name, String(hook.waiting), hook.reason]),
+          ({webhooks}) => webhooks.filter((hook) => hook.attempts > 0 || (hook.deleted_owner && hook.waiting > 0))
+                              .map(
+                                  (hook) =>
+                                      [name,
+                                       hook.name,
+                                       String(hook.waiting),
+                                       hook.deleted_owner ? 'its owner was deleted' : hook.reason]),
           (error) => [[name, 'unknown', '', error.message]]);
 }
 

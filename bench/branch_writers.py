@@ -20,7 +20,7 @@ class JsonWriter:
 
     def __init__(self, streams: tuple[asyncio.StreamReader, asyncio.StreamWriter], repository: str) -> None:
         self.reader, self.writer = streams
-        self.head = f"POST /api/v1/repositories/{repository}.git/commits HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\n"
+        self.head = f"POST /api/v1/repositories/{repository}.git/commits HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
 
     async def commit(self, branch: str, files: dict[str, str]) -> None:
         actions = [{"path": path, "content": content} for path, content in files.items()]

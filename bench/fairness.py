@@ -45,7 +45,7 @@ async def ask_forever(port: int, route: str) -> None:
     while True:
         reader, writer = await asyncio.open_connection("127.0.0.1", port, local_addr=("127.0.0.2", 0))
         with contextlib.closing(writer):
-            writer.write(f"GET /api/v1/repositories/costly.git/{route} HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n".encode())
+            writer.write(f"GET /api/v1/repositories/costly.git/{route} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".encode())
             while await reader.read(1 << 16):
                 await asyncio.sleep(0.1)
 

@@ -7,7 +7,9 @@
 namespace quorate {
 
 bool HostPort::IsLoopback() const {
-  return host.starts_with("127.") || host == "::1" || host == "localhost";
+  // A name such as 127.example.org can lead anywhere.
+  const bool is_numeric = host.find_first_not_of("0123456789.") == std::string::npos;
+  return (is_numeric && host.starts_with("127.")) || host == "::1" || host == "localhost";
 }
 
 std::string JoinHostPort(std::string_view host, std::uint16_t port) {

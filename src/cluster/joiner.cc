@@ -44,6 +44,14 @@ Status CheckCanBeReached(const std::string& address) {
                            address));
 }
 
+std::string ExplainJoinRefusal(const Error& refusal) {
+  return peer::IsClosedPort(refusal)
+             ? refusal.message() +
+                   ". If a single node runs there, it has no peer port: restart it with --peer "
+                   "HOST:PORT (server.peer in the configuration)"
+             : refusal.message();
+}
+
 std::optional<NodeRecord> DecodeJoiningNode(const std::string& request) {
   const auto reader = DecodeFields<internal::ReadReplicaJoinRequest>(request);
   const auto call = reader ? reader->first : DecodeFields<internal::JoinRequest>(request);
@@ -170,7 +178,7 @@ Result<bool> Joiner::AskAll(const std::vector<std::string>& entries, std::uint64
         continue;
       }
       round.Add(entry, address, *refusal);
-      LogRefusal(address, refusal->message());
+      LogRefusal(address, ExplainJoinRefusal(*refusal));
       if (deps_.options.cancelled()) {  // Each further address may take kJoinTimeout.
         return Error(Code::kCancelled, "the node is stopping");
       }

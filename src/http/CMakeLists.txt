@@ -55,6 +55,7 @@ quorate_module(http
     common/json_answers.h
     common/json_request.h
     common/kept_connections.h
+    common/local_client.h
     common/notice.h
     common/relay.h
     common/request.h
@@ -137,6 +138,7 @@ quorate_module(http
     common/json_answers.cc
     common/json_request.cc
     common/kept_connections.cc
+    common/local_client.cc
     common/notice.cc
     common/relay.cc
     common/request.cc

@@ -64,7 +64,7 @@ struct HttpOptions {
   std::uint64_t drain_bytes_max = 64 << 20;           // The most that is read of an unneeded body.
   std::size_t negotiation_bytes_max = 256 << 20;      // For one fetch request.
 
-  std::string peer_address;  // Shown by the cluster status.
+  std::string peer_address;  // For the cluster status. Empty: not configured for peers.
   std::string advertised;  // The same: HOST:PORT of this server. Empty: `public_host` and the port.
   std::string url;         // For absolute links, without a final slash. Empty: the request says it.
   std::string lfs_url;     // The same for the links of Git LFS.

@@ -4,9 +4,9 @@
 #include <string_view>
 #include <utility>
 
-#include "base/host_port.h"
 #include "http/common/http_metrics.h"
 #include "http/common/json_answers.h"
+#include "http/common/local_client.h"
 #include "http/common/text_answers.h"
 #include "http/transport/connection.h"
 #include "http/transport_options.h"
@@ -19,6 +19,7 @@ struct WaitingServer::Impl {
   Awaitable<void> Answer(Exchange& exchange);
   Awaitable<void> Initialize(Exchange& exchange);
 
+  const HttpOptions options;
   const Deps deps;
   const Error waiting;
   HttpMetrics metrics{deps.metrics};
@@ -42,10 +43,10 @@ Awaitable<void> WaitingServer::Impl::Answer(Exchange& exchange) {
 
 // No user exists yet who could be asked for a token.
 Awaitable<void> WaitingServer::Impl::Initialize(Exchange& exchange) {
-  const net::Peer& peer = exchange.peer();
-  if (peer.account.empty() && !HostPort{.host = peer.address}.IsLoopback()) {
+  if (!IsLocalClient(options, exchange.peer(), exchange.head())) {
     const Error remote(Code::kPermissionDenied,
-                       "run `quorate cluster init` on the machine of a node");
+                       "run `quorate cluster init` on the machine of a node, through its admin "
+                       "socket or a loopback address");
     co_return co_await SendJsonError(exchange, remote);
   }
   auto request = [this](cluster::InitRequest::Done done) { deps.init.Make({}, std::move(done)); };
@@ -67,8 +68,8 @@ WaitingServer::~WaitingServer() {
 
 Result<std::unique_ptr<WaitingServer>> WaitingServer::Start(const HttpOptions& options,
                                                             std::string reason, const Deps& deps) {
-  std::unique_ptr<Impl> impl(
-      new Impl{.deps = deps, .waiting = Error(Code::kUnavailable, std::move(reason))});
+  std::unique_ptr<Impl> impl(new Impl{
+      .options = options, .deps = deps, .waiting = Error(Code::kUnavailable, std::move(reason))});
   TransportDeps transport = impl->metrics.ForTransport(deps.clock, deps.logger);
   if (!options.certificate.empty()) {
     peer::Certificates certificates({.ca = "", .cert = options.certificate, .key = options.key},

@@ -47,6 +47,7 @@ class TcpLinks::Impl {
   void ScheduleCertificateCheck();
   void CheckCertificates();
   void WarnOfOwnCertificate();
+  void ListenIfDeferred();
 
   internal::Core core_;  // First: the others refer to it and to its io_context.
   internal::Listener listener_{core_, [this](NodeId node) {
@@ -65,6 +66,7 @@ class TcpLinks::Impl {
       QUORATE_GUARDED_BY(mutex_);  // Calls that failed at once.
   bool stopped_ QUORATE_GUARDED_BY(mutex_) = false;
 
+  std::atomic<bool> defers_listening_ = core_.options.listens_only_with_others;
   std::atomic<bool> stopping_ = false;  // Ends a trial of certificates.
   std::vector<env::Thread> threads_;
   std::unique_ptr<env::ThreadPool> file_reader_;
@@ -78,7 +80,7 @@ Status TcpLinks::Impl::Start() {
         env::ThreadPoolOptions{.name = "peer-files", .threads = 1});
     ScheduleCertificateCheck();
   }
-  QUORATE_TRY(listener_.Open());
+  QUORATE_TRY(defers_listening_ ? Ok() : listener_.Open());
   for (auto* context : {&core_.contexts.main, &core_.contexts.bulk}) {
     const auto run = [context] {
       const auto work = internal::asio::make_work_guard(context->get_executor());
@@ -133,8 +135,21 @@ void TcpLinks::Impl::SetIdentity(Identity identity) {
   }
 }
 
+void TcpLinks::Impl::ListenIfDeferred() {
+  if (!defers_listening_.exchange(false)) {
+    return;
+  }
+  if (const Status opened = listener_.Open(); !opened) {
+    core_.logger.Warn("no other node can join this one",
+                      {{"peer", core_.options.listen}, {"reason", opened.error().message()}});
+  }
+}
+
 void TcpLinks::Impl::SetAddress(NodeId node, std::string address) {
   const bool is_self = node == core_.identity().node;
+  if (!is_self && !address.empty()) {
+    ListenIfDeferred();
+  }
   const bool removed = address.empty() && !is_self;
   core_.SetRemoved(node, removed);
   {

@@ -25,6 +25,8 @@ struct TcpOptions {
   std::optional<TlsOptions> tls;  // Without it anyone who reaches the port can pose as a node.
   // A node that listens at `address` has called this one as a member of its cluster, which it is not. Must not block.
   std::function<void(const std::string& address)> on_mistaken{};
+  // The port stays closed until SetAddress() names another node. A failure to listen is then only logged.
+  bool listens_only_with_others = false;
 
   // For the first attempt to connect, with the handshake and the introduction. Calls wait for it.
   std::chrono::milliseconds connect_max{2000};
@@ -50,7 +52,7 @@ struct TcpDeps {
 
 class TcpLinks final : public Links {
  public:
-  // Listens when it returns. Blocks.
+  // Listens when it returns, except with `listens_only_with_others`. Blocks.
   //   kInvalidArgument  the address or a file of the certificates is no good
   //   kUnavailable      the address is in use, or cannot be listened on
   // Other errors are those of env::FileSystem.

@@ -222,6 +222,20 @@ class DeadPort {
   std::uint16_t port_ = 0;
 };
 
+TEST(TcpLinksTest, ADeferredPortOpensWithTheFirstOtherNode) {
+  TcpOptions options = Plain();
+  options.listens_only_with_others = true;
+  Host a(kA, kCluster, options);
+  Host b(kB);
+  a.links().SetAddress(kA, b.address());
+  a.links().SetAddress(kC, "");
+  EXPECT_EQ(a.port(), 0) << "neither this node nor a removed one counts";
+  a.links().SetAddress(kB, b.address());
+  ASSERT_NE(a.port(), 0);
+  b.links().SetAddress(kA, a.address());
+  b.Await("alive 1");
+}
+
 TEST(TcpLinksTest, CarriesMessagesAndCallsOnEveryChannel) {
   Host a(kA);
   Host b(kB);

@@ -16,7 +16,9 @@ namespace {
 using Kind = Credential::Kind;
 
 Result<access::Caller> AsAuthentication(Result<access::Caller> caller) {
-  if (caller || caller.error().code() == Code::kUnavailable) {
+  // With kUnauthenticated, Git would forget a token that will work again.
+  if (caller || caller.error().code() == Code::kUnavailable ||
+      caller.error().code() == Code::kPermissionDenied) {
     return caller;
   }
   return Error(Code::kUnauthenticated, caller.error().message());
@@ -66,9 +68,10 @@ Result<access::Caller> FindCaller(const Services& services, const Credential& cr
       return Error(Code::kUnavailable, "this server has yet to create its first administrator");
     }
     if (services.options.guests == Guests::kOfThisMachine && !credential.from_this_machine) {
-      return Error(Code::kUnauthenticated,
-                   "this server has no users yet. Its administrator creates the first one there, "
-                   "with `quorate user create NAME --admin`");
+      return Error(Code::kPermissionDenied,
+                   "this server has no users yet, so it serves only programs on its own machine "
+                   "that call it localhost or 127.0.0.1. Its administrator creates the first user "
+                   "there, with `quorate user create NAME --admin`");
     }
     return access::Caller{.unrestricted = true};
   }
@@ -128,9 +131,16 @@ std::string ExpiryWarning(const Services& services, const access::Caller& caller
     return "";
   }
   const auto days = std::chrono::ceil<std::chrono::days>(left).count();
+  const std::string span = days > 1 ? fmt::format("{} days", days) : "a day";
+  if (caller.over_ssh) {
+    return fmt::format(
+        "warning: SSH key {} expires within {}, with the token that added it.\n"
+        "  Remove it, and add it again with a newer token or in the web UI.\n",
+        caller.ToString(), span);
+  }
   return fmt::format(
       "warning: token {} expires within {}, and cannot renew itself. For a new one,\n{}",
-      caller.ToString(), days > 1 ? fmt::format("{} days", days) : "a day",
+      caller.ToString(), span,
       AdviseRenewal(services.deps.node.access(), caller, services.deps.provider != nullptr));
 }
 

@@ -22,7 +22,7 @@ struct Credential {
   };
   Kind kind = Kind::kNone;
   std::string value{};
-  bool from_this_machine = false;
+  bool from_this_machine = false;  // Matters only while there is no user.
   // The request watches or recovers the cluster. Without users, that must work without a majority.
   bool is_for_recovery = false;
   // The request only reads the metrics or the status. The last known tokens count for it, however old they are.
@@ -31,11 +31,12 @@ struct Credential {
 };
 
 //   kUnauthenticated  the credential does not count
+//   kPermissionDenied the user is suspended, or a server without users does not serve this client
 //   kUnavailable      this node cannot confirm that it knows the current users, or lacks an issuer's keys
 Awaitable<Result<access::Caller>> Authenticate(const Services& services,
                                                const Credential& credential);
 
-// Lines for the person who pushes if the caller's token expires soon; else empty.
+// Lines for the person who pushes if the caller's token or key expires soon; else empty.
 std::string ExpiryWarning(const Services& services, const access::Caller& caller);
 
 }  // namespace quorate::service

@@ -4,7 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 
 printf '%s\n' '[server]' 'proxies = "127.0.0.1"' '[limits]' 'children = 2' 'memory_bytes = 268435456' >"$work/small.toml"
-start_member a --config "$work/small.toml" && start_member b --config "$work/small.toml" || exit 1
+start_member a --config "$work/small.toml" --insecure && start_member b --config "$work/small.toml" --insecure || exit 1
 url=${url_of[a]}
 repository=/api/v1/repositories/p.git
 stalled=()

@@ -4,7 +4,7 @@
 source "$(dirname "$0")/lib.sh"
 
 token=
-start_server || exit 1
+start_server --insecure || exit 1
 q() { "$QUORATE" "$@" --server "unix:$data/admin.sock"; }
 # go_import PATH [options of curl]
 go_import() { curl --silent --fail "${@:2}" "$url/$1?go-get=1" | sed -n 's/.*name="go-import" content="\([^"]*\)".*/\1/p'; }

@@ -188,6 +188,9 @@ Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription
   for (const cluster::NodeDescription& node : cluster.nodes) {
     nodes.push_back(DescribeNode(frontend, node));
   }
+  if (nodes.size() == 1 && frontend.options.peer_address.empty()) {
+    nodes.front()["peer"] = "";  // The node has a default address, but does not listen there.
+  }
   Json partitions = DescribePartitions(cluster.partitions);
   Json transfers = Json::array();
   for (const cluster::TransferDescription& transfer : cluster.transfers) {

@@ -3,17 +3,13 @@
 #include <algorithm>
 
 namespace quorate::http {
-namespace {
 
-// Some proxies add the port: "192.0.2.1:4711", "[2001:db8::1]:4711".
 std::string_view WithoutPort(std::string_view hop) {
   if (hop.starts_with('[')) {
     return hop.substr(1, hop.find(']') - 1);
   }
   return std::ranges::count(hop, ':') == 1 ? hop.substr(0, hop.find(':')) : hop;
 }
-
-}  // namespace
 
 std::string ClientAddress(std::string peer, std::string_view forwarded_for,
                           std::span<const NetworkRange> proxies) {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/host_port.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_ids.h"
 #include "http/common/browser_site.h"
@@ -12,6 +11,7 @@
 #include "http/common/cookies.h"
 #include "http/common/forward.h"
 #include "http/common/forwarded_caller.h"
+#include "http/common/local_client.h"
 #include "http/common/stale_answers.h"
 #include "http/transport/uri.h"
 #include "service/admission/admission.h"
@@ -29,10 +29,6 @@ bool TakeScheme(std::string_view& header, std::string_view scheme) {
   }
   header.remove_prefix(std::min(header.find_first_not_of(' ', scheme.size()), header.size()));
   return true;
-}
-
-bool IsLoopback(const std::string& address) {
-  return address == "socket" || HostPort{.host = address}.IsLoopback();
 }
 
 // Whom a trusted proxy has authenticated; empty: nobody.
@@ -167,7 +163,8 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
   }
   const net::Peer& peer = exchange.peer();
   service::Credential credential = CredentialOf(frontend, exchange);
-  credential.from_this_machine = IsLoopback(peer.address);
+  credential.from_this_machine = !frontend.services.deps.node.access().has_users() &&
+                                 IsLocalClient(frontend.options, peer, exchange.head());
   credential.may_be_stale = MayBeStale(exchange.head(), action);
   credential.is_for_monitoring =
       action == service::Action::kShowCluster || action == service::Action::kReadMetrics;

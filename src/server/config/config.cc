@@ -84,6 +84,7 @@ const std::vector<Key>& Keys() {
       {"sign_in.session_lifetime", &Config::sign_in_session_lifetime},
       {"sign_in.groups", &Config::sign_in_groups},
       {"sign_in.allow_groups", &Config::sign_in_allow_groups},
+      {"sign_in.allow_everyone", &Config::sign_in_allow_everyone},
       {"sign_in.adopt_users", &Config::sign_in_adopt_users},
       {"ssh.socket", &Config::ssh_socket},
       {"ssh.account", &Config::ssh_account},
@@ -211,6 +212,9 @@ class Loader {
     }
     if (path == "repositories.create_on_push") {
       config_.create_on_push_given = true;
+    }
+    if (path == "server.peer") {
+      config_.peer_given = true;
     }
     if (node.is_array() && std::ranges::count(kListKeys, path) > 0) {
       return LoadList(path, node, config_.*std::get<TextField>(key->field));
@@ -489,6 +493,11 @@ Status CheckConfig(const Config& config) {
                     config.http));
   }
   return Ok();
+}
+
+bool IsConfiguredForPeers(const Config& config) {
+  return config.peer_given || config.peer != Config().peer || !config.join.empty() ||
+         !config.advertise.empty() || !config.peer_ca.empty();
 }
 
 Result<std::vector<NetworkRange>> ForwardingProxiesOf(const Config& config) {

@@ -28,7 +28,7 @@ struct Config {
   std::string url;  // At which people reach the server; empty: unknown.
   std::string peer = "127.0.0.1:7081";
   std::string join;            // HOST:PORT[,...]
-  bool peer_given = false;     // Otherwise a busy peer port is not an error.
+  bool peer_given = false;     // Not a key: the file or the command line set `peer`.
   std::string advertise;       // HOST:PORT; empty: `peer`.
   std::string advertise_http;  // HOST:PORT; empty: `http`.
   std::string zone;
@@ -116,6 +116,7 @@ struct Config {
   std::string sign_in_session_lifetime = "12h";
   std::multimap<std::string, std::string> sign_in_groups;
   std::vector<std::string> sign_in_allow_groups;
+  bool sign_in_allow_everyone = false;
   std::vector<std::string> sign_in_adopt_users;
 
   // [[oidc]]
@@ -185,6 +186,9 @@ Status ReadConfig(std::string_view toml, std::string_view origin, Config& config
 // Checks the configuration as a whole: it has a data directory, addresses can be parsed, and modes
 // are known. Without TLS, the server may listen beyond this machine only if `insecure` is set.
 Status CheckConfig(const Config& config);
+
+// Whether the operator expects other nodes. Otherwise the node opens its peer port only if its data lists some.
+bool IsConfiguredForPeers(const Config& config);
 
 // The proxies whose header names the user. kInvalidArgument: an address is not valid, or one of the two settings is
 // missing.

@@ -57,7 +57,7 @@ service::ServiceOptions::Guests GuestsOf(const Config& config) {
   if (!config.admin_token_file.empty()) {
     return kNone;
   }
-  return config.tls_certificate.empty() || config.insecure ? kAll : kOfThisMachine;
+  return config.insecure ? kAll : kOfThisMachine;
 }
 
 // A server that listens everywhere is reached where other nodes reach it.
@@ -69,8 +69,7 @@ std::string HostForOthers(const Config& config, const std::string& host) {
 
 }  // namespace
 
-// Several single nodes may run on one machine with the same default port. Then only the first can
-// become a cluster.
+// Without certificates, every account of this machine could join through a port on loopback.
 cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer::TcpDeps& deps) {
   if (config.log_mode == "local") {
     return nullptr;
@@ -81,21 +80,16 @@ cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer:
     const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
     peer::TcpOptions options{.listen = JoinHostPort(host, address.port),
                              .tls = std::nullopt,
-                             .on_mistaken = events.on_mistaken};
+                             .on_mistaken = events.on_mistaken,
+                             .listens_only_with_others = !IsConfiguredForPeers(config)};
     if (!config.peer_ca.empty()) {
       options.tls = peer::TlsOptions{.files = {.ca = config.peer_ca,
                                                .cert = config.peer_cert,
                                                .key = config.peer_key,
                                                .events = events.certificate}};
     }
-    Result<std::unique_ptr<peer::TcpLinks>> links =
-        peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers));
-    if (!links && links.error().code() == Code::kUnavailable && !config.peer_given) {
-      deps.logger.Warn("no other node can join this one",
-                       {{"peer", config.peer}, {"reason", links.error().message()}});
-      return std::unique_ptr<peer::Links>();
-    }
-    std::unique_ptr<peer::TcpLinks> made = QUORATE_TRY(std::move(links));
+    std::unique_ptr<peer::TcpLinks> made =
+        QUORATE_TRY(peer::TcpLinks::Start(std::move(options), deps, self, std::move(handlers)));
     if (address.port == 0) {
       self.peer_address = JoinHostPort(host, made->port());
       config.peer = self.peer_address;
@@ -170,7 +164,6 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.read_timeout = milliseconds(config.body_ms);
   options.write_timeout = milliseconds(config.body_ms);
   options.slow_client_grace = milliseconds(config.slow_client_ms);
-  options.peer_address = config.peer;
   options.advertised = config.advertise_http;
   options.url = config.url.substr(0, config.url.find_last_not_of('/') + 1);
   const std::string& lfs_url = config.url.empty() ? config.webhook_url : config.url;

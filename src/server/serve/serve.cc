@@ -66,7 +66,7 @@ std::string FirstStep(const Config& config, const Server& server) {
   const http::HttpOptions& options = server.http_options();
   const std::string& url = server.url();
   if (server.service_options().guests == service::ServiceOptions::Guests::kOfThisMachine &&
-      !options.socket.empty()) {
+      !options.certificate.empty() && !options.socket.empty()) {
     return fmt::format("create the first user: quorate user create NAME --admin --server unix:{}",
                        options.socket);
   }

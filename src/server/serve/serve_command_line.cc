@@ -52,6 +52,7 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   }
   if (given("--peer")) {
     config.peer = override.peer;
+    config.peer_given = true;
   }
   if (given("--advertise")) {
     config.advertise = override.advertise;
@@ -103,8 +104,6 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
     config.create_on_push = override.create_on_push;
     config.create_on_push_given = true;
   }
-  const Config defaults;
-  config.peer_given = config.peer != defaults.peer || !config.join.empty() || given("--peer");
   QUORATE_TRY(CheckConfig(config));
   if (!config.create_on_push_given) {
     // Such a server is never open to other machines, so they need a grant to create repositories.
@@ -144,7 +143,8 @@ void AddServe(cli::CommandLine& line) {
       ->check(HostAndPort());
   serve
       ->add_option("--peer", overrides.peer,
-                   "Listen address for other nodes (default 127.0.0.1:7081).")
+                   "Listen address for other nodes (default 127.0.0.1:7081). A single node opens "
+                   "this port only with --peer, --join, --advertise or certificates.")
       ->check(HostAndPort());
   serve->add_option("--join", overrides.join,
                     "Peer addresses, separated by commas; all nodes may have the same list. A new "
@@ -185,7 +185,7 @@ void AddServe(cli::CommandLine& line) {
       "with --admin-token-file).");
   serve->add_flag("--insecure", overrides.insecure,
                   "Listen beyond this machine without TLS for clients, and without certificates "
-                  "for other nodes.");
+                  "for other nodes. Until there is a user, every client may do everything.");
   serve->add_flag("--accept-damaged-wal", overrides.accept_damaged_wal,
                   "Open a data directory whose write-ahead log is damaged. Writes after the damage "
                   "are lost, acknowledged or not.");

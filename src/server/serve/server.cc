@@ -101,7 +101,8 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   server->StopWaiting();
   QUORATE_TRY(opened);
   server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
-  server->http_options_.peer_address = config.peer;  // Its port may have been chosen just now.
+  // Its port may have been chosen just now.
+  server->http_options_.peer_address = IsConfiguredForPeers(config) ? config.peer : "";
   QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
   server->StartFirstAdministrator();

@@ -5,7 +5,7 @@ info:
   version: v1
   description: >-
     The HTTP API of a Quorate node. docs/operating/api.md, browsing.md and writing.md explain it.
-    A server without users needs no token. A JSON body has at most 64 KiB, except those of scripts and writes.
+    A server without users needs no token, but serves only local clients. A JSON body has at most 64 KiB, except those of scripts and writes.
   license: {name: Apache-2.0}
 servers:
   - url: http://127.0.0.1:7080
@@ -692,7 +692,7 @@ paths:
         - {name: force, in: query, description: Also without a majority of its replicas, schema: {type: integer, enum: [0, 1]}}
         - {name: without_archive, in: query, description: Do not wait for the archive, schema: {type: integer, enum: [0, 1]}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}, reserved_by: {type: array, items: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/log:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -1057,10 +1057,10 @@ paths:
     patch:
       operationId: changeUser
       tags: [access]
-      summary: 'Make a user an administrator, or end that'
+      summary: 'Make a user an administrator, end that, or end a suspension'
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [administrator], properties: {administrator: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, minProperties: 1, maxProperties: 1, properties: {administrator: {type: boolean}, suspended: {type: boolean, enum: [false]}}}}}
       responses:
         '200':
           description: OK
@@ -1068,7 +1068,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {name: {type: string}, administrator: {type: boolean}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}
+                properties: {name: {type: string}, administrator: {type: boolean}, suspended: {type: boolean}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: deleteUser
@@ -1145,7 +1145,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {keys: {type: array, items: {type: object, properties: {name: {type: string}, key: {type: string}, created_unix: {type: integer}}}}}
+                properties: {keys: {type: array, items: {type: object, properties: {name: {type: string}, key: {type: string}, created_unix: {type: integer}, expires_unix: {type: integer, nullable: true}, suspended: {type: boolean}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: addKey
@@ -1155,7 +1155,7 @@ paths:
         required: true
         content: {application/json: {schema: {type: object, required: [name, key], properties: {name: {type: string}, key: {type: string}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, expires_unix: {type: integer, nullable: true}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/keys/{key}:
     parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/key'}]
@@ -2204,6 +2204,7 @@ components:
         administrator: {type: boolean}
         groups: {type: array, items: {type: string}}
         created_unix: {type: integer}
+        suspended: {type: boolean}
     Token:
       type: object
       properties:
@@ -2213,6 +2214,7 @@ components:
         created_unix: {type: integer}
         expires_unix: {type: integer, nullable: true}
         last_used_unix: {type: integer, nullable: true}
+        suspended: {type: boolean}
     Grant:
       type: object
       required: [subject, level, scope]

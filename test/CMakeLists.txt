@@ -30,7 +30,7 @@ else()
   set(slow_unless_sanitized slow)
 endif()
 
-foreach(name push_and_clone fetch shared_clones indexed_clones fairness protocols concurrency admin access clients bad_input damaged_log damaged_repository disk_full outcome follow config old_histories names process init other_tools hooks_as_in_git browse)
+foreach(name push_and_clone fetch shared_clones indexed_clones fairness protocols concurrency admin access local_clients reserved_names clients bad_input damaged_log damaged_repository disk_full outcome follow config old_histories names process init other_tools hooks_as_in_git browse)
   quorate_e2e(${name} SCRIPT ${name}.sh LABEL e2e TIMEOUT 600)
 endforeach()
 quorate_e2e(alerts SCRIPT alerts.sh LABEL ${slow_unless_sanitized} TIMEOUT 600)

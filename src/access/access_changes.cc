@@ -9,6 +9,7 @@
 
 #include "access/expiry.h"
 #include "access/ownership.h"
+#include "access/reserved_names.h"
 #include "access/ssh_keys.h"
 #include "access/tokens.h"
 #include "base/bytes.h"
@@ -230,6 +231,13 @@ Status AccessChanges::Run(const Stage& stage) {
       meta_, {.actor = by_, .isolation = txn::Isolation::kSerializable}, check_and_stage));
 }
 
+Status AccessChanges::RunSetting(std::string_view scope, const Stage& stage) {
+  return Run([&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(stage(transaction));
+    return table_ == nullptr ? Ok() : StagePreparation(transaction, meta_, *table_, scope);
+  });
+}
+
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,
                                  std::string_view token) const {
   auto others = QUORATE_TRY(FindTokens(transaction, record.user));
@@ -302,6 +310,15 @@ Result<bool> AccessChanges::CreateFirstAdministrator(std::string_view user,
     return StageToken(transaction, {.user = name, .name = "first", .created_unix = Now()}, token);
   }));
   return is_first;
+}
+
+Status AccessChanges::ResumeUser(std::string_view user) {
+  const std::string name = QUORATE_TRY(ParseName(user));
+  return Run([&](txn::Transaction& transaction) -> Status {
+    User record = QUORATE_TRY(FindUser(transaction, name));
+    record.suspended = false;
+    return Put(transaction, UserKey(name), Encode(record));
+  });
 }
 
 Status AccessChanges::SetAdministrator(std::string_view user, bool administrator) {
@@ -384,12 +401,14 @@ Status AccessChanges::Grant(std::string_view subject, std::string_view scope, Le
   if (grant.first == kAnonymous && level > Level::kRead) {
     return Error(Code::kInvalidArgument, "anonymous can only read");
   }
-  return Run([&](txn::Transaction& transaction) -> Status {
-    if (level == Level::kNone) {
+  if (level == Level::kNone) {
+    return Run([&](txn::Transaction& transaction) -> Status {
       return QUORATE_TRY(Has(transaction, grant))
                  ? Remove(transaction, grant.Encode())
                  : Status(Missing("grant", fmt::format("for {} on {}", grant.first, grant.second)));
-    }
+    });
+  }
+  return RunSetting(grant.second, [&](txn::Transaction& transaction) -> Status {
     const bool known = grant.first == kAnonymous || grant.first == kAuthenticated ||
                        QUORATE_TRY(Has(transaction, UserKey(grant.first))) ||
                        QUORATE_TRY(Has(transaction, GroupKey(grant.first)));
@@ -419,7 +438,7 @@ Result<std::string> AccessChanges::CreateToken(const NewToken& token) {
     return Error(Code::kInvalidArgument, "a token needs at least the level read");
   }
   std::string text = MakeToken(random_);
-  const Status created = Run([&](txn::Transaction& transaction) -> Status {
+  const Status created = RunSetting(record.scope, [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(FindUser(transaction, record.user));
     return StageToken(transaction, record, text);
   });
@@ -453,20 +472,29 @@ Status AccessChanges::EndSession(const std::string& key) {
   return Run([&key](txn::Transaction& transaction) { return Remove(transaction, key); });
 }
 
-Status AccessChanges::AddKey(std::string_view user, std::string_view name, std::string_view line) {
+Status AccessChanges::AddKey(std::string_view user, std::string_view name, std::string_view line,
+                             std::int64_t expires_unix) {
   const PublicKey key = QUORATE_TRY(ParsePublicKey(line));
   const SshKey record{.user = QUORATE_TRY(ParseName(user)),
                       .name = QUORATE_TRY(ParseName(name)),
                       .type = key.type,
                       .blob = key.blob,
-                      .created_unix = Now()};
+                      .created_unix = Now(),
+                      .expires_unix = expires_unix};
   const Key place{.kind = Key::Kind::kSshKey, .first = Sha256(key.blob).ToHex()};
   return Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(FindUser(transaction, record.user));
+    const auto others = QUORATE_TRY(FindSshKeys(transaction, record.user));
+    for (const auto& [stored, other] : others) {
+      if (other.blob == record.blob) {
+        return Error(Code::kAlreadyExists,
+                     fmt::format("the key is in use: {} has it as {}. To renew it, remove it first",
+                                 other.user, other.name));
+      }
+    }
     if (QUORATE_TRY(Has(transaction, place))) {
       return Error(Code::kAlreadyExists, "the key is in use: two users cannot share a key");
     }
-    const auto others = QUORATE_TRY(FindSshKeys(transaction, record.user));
     if (others.size() >= kSshKeysMax) {
       return Error(Code::kResourceExhausted,
                    fmt::format("{} has {} keys, which is the limit", record.user, kSshKeysMax));
@@ -511,7 +539,7 @@ Status AccessChanges::AddWebhook(std::string_view name, const Webhook& webhook) 
   QUORATE_TRY(CheckWebhookSize(webhook));
   Webhook record = webhook;
   record.scope = QUORATE_TRY(ParseScope(webhook.scope));
-  return Run([&](txn::Transaction& transaction) -> Status {
+  return RunSetting(record.scope, [&](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(Has(transaction, key))) {
       return Error(Code::kAlreadyExists, fmt::format("there is a webhook {} already", key.first));
     }
@@ -551,7 +579,7 @@ Status AccessChanges::SetScript(std::string_view event, std::string_view scope, 
   const Key key = QUORATE_TRY(KeyOfScript(event, scope));
   QUORATE_TRY(CheckScript(text));
   Script record{.text = std::move(text), .created_unix_micros = 0, .skips_refused = skips_refused};
-  return Run([&](txn::Transaction& transaction) -> Status {
+  return RunSetting(key.second, [&](txn::Transaction& transaction) -> Status {
     // A corrected `post-receive` continues with the pushes for which the former text failed.
     const auto stored = QUORATE_TRY(transaction.FindKey(key.Encode()));
     const Result<Script> former = DecodeScript(stored.value_or(""));
@@ -577,7 +605,7 @@ Status AccessChanges::RemoveScript(std::string_view event, std::string_view scop
 }
 
 Status AccessChanges::SetQuota(std::string_view scope, const Quota& quota) {
-  return Run([&](txn::Transaction& transaction) {
+  return RunSetting(scope, [&](txn::Transaction& transaction) {
     return transaction.StageKey(KeyOfQuota(scope).Encode(), std::nullopt, Encode(quota));
   });
 }

@@ -56,10 +56,11 @@ enum class HookStart : std::uint8_t {
 
 class AccessChanges {
  public:
-  // `by` is the actor of the transactions. All references outlive it.
+  // `by` is the actor of the transactions. All references outlive it. `table` follows `meta`. Without it, a setting
+  // that precedes its repository reserves the name (reserved_names.h).
   AccessChanges(txn::TransactionManager& meta, env::Random& random, const env::WallClock& clock,
-                std::string by)
-      : meta_(meta), random_(random), clock_(clock), by_(std::move(by)) {}
+                std::string by, const AccessTable* table = nullptr)
+      : meta_(meta), random_(random), clock_(clock), by_(std::move(by)), table_(table) {}
 
   // From now on a change commits only if, at that moment, the caller's credential is valid and
   // `is_allowed` returns Ok. Otherwise it fails with kUnauthenticated or with that error. `table`
@@ -81,6 +82,8 @@ class AccessChanges {
   // Creates an administrator with a token that the operator has chosen, unless there is a user. Returns whether it has.
   Result<bool> CreateFirstAdministrator(std::string_view user, std::string_view token);
   Status SetAdministrator(std::string_view user, bool administrator);
+  // Ends a suspension. Ok, too, if there is none.
+  Status ResumeUser(std::string_view user);
   // With its tokens, keys, grants and memberships. Its webhooks and push mirrors pause (ownership.h).
   Status DeleteUser(std::string_view user);
 
@@ -106,7 +109,9 @@ class AccessChanges {
   Status EndSession(const std::string& key);
 
   // `line` is a public key as ssh-keygen writes it. kAlreadyExists also if another user has the key.
-  Status AddKey(std::string_view user, std::string_view name, std::string_view line);
+  // REQUIRES: `expires_unix` is 0, for never, unless the cluster version allows keys that expire.
+  Status AddKey(std::string_view user, std::string_view name, std::string_view line,
+                std::int64_t expires_unix = 0);
   Status RemoveKey(std::string_view user, std::string_view name);
 
   Status AddWebhook(std::string_view name, const Webhook& webhook);
@@ -138,12 +143,15 @@ class AccessChanges {
                     std::string_view token) const;
   template <class Hook>
   void SetStart(const txn::Transaction& transaction, Hook& hook) const;
+  // Run() for a change that stores a setting with this scope.
+  Status RunSetting(std::string_view scope, const Stage& stage);
   std::int64_t Now() const { return clock_.NowSeconds(); }
 
   txn::TransactionManager& meta_;
   env::Random& random_;
   const env::WallClock& clock_;
   const std::string by_;
+  const AccessTable* const table_;
   std::int64_t caller_expires_ = 0;  // 0: never.
   Stage check_caller_;               // Null: the server itself makes the changes.
   std::function<HookStart()> choose_hook_start_ = [] { return HookStart::kTime; };

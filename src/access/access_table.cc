@@ -35,7 +35,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
         Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors,
-        Key::Kind::kSession, Key::Kind::kRules}) {
+        Key::Kind::kSession, Key::Kind::kRules, Key::Kind::kPreparedName}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -54,9 +54,40 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
   return Ok();
 }
 
-// A record that cannot be read gives nothing to anybody.
 void AccessTable::Set(const std::string& key, const std::optional<std::string>& value) {
   const Key parsed = *ParseKey(key);
+  name_settings_.Count(parsed.kind, FindScope(parsed, key), -1);
+  SetRecord(parsed, key, value);
+  name_settings_.Count(parsed.kind, FindScope(parsed, key), 1);
+}
+
+std::string_view AccessTable::FindScope(const Key& parsed, const std::string& key) const {
+  const auto scope_in = [](const auto& records, const std::string& name) {
+    const auto found = records.find(name);
+    return found == records.end() ? std::string_view() : found->second.scope;
+  };
+  switch (parsed.kind) {
+    case Key::Kind::kGrant: {
+      const auto grants = grants_.find(parsed.first);
+      const bool is_there = grants != grants_.end() && grants->second.contains(parsed.second);
+      return is_there ? parsed.second : std::string_view();
+    }
+    case Key::Kind::kScript:
+      return scripts_.contains({parsed.first, parsed.second}) ? parsed.second : std::string_view();
+    case Key::Kind::kQuota:
+      return quotas_.contains(parsed.first) ? parsed.first : std::string_view();
+    case Key::Kind::kToken:
+      return scope_in(tokens_, key);
+    case Key::Kind::kWebhook:
+      return scope_in(webhooks_, parsed.first);
+    default:
+      return {};
+  }
+}
+
+// A record that cannot be read gives nothing to anybody.
+void AccessTable::SetRecord(const Key& parsed, const std::string& key,
+                            const std::optional<std::string>& value) {
   switch (parsed.kind) {
     case Key::Kind::kUser: {
       const Result<User> user = DecodeUser(value.value_or(""));
@@ -157,6 +188,9 @@ void AccessTable::Set(const std::string& key, const std::optional<std::string>& 
       break;
     case Key::Kind::kSession:
       SetSession(key, value);
+      break;
+    case Key::Kind::kPreparedName:
+      name_settings_.SetPrepared(parsed.first, value.has_value());
       break;
   }
 }

@@ -23,6 +23,7 @@
 
 #include "access/names.h"
 #include "access/records.h"
+#include "access/reserved_names.h"
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
@@ -57,7 +58,7 @@ struct Caller {
   bool is_job = false;
   // May do everything without being a user: there are no users yet.
   bool unrestricted = false;
-  std::int64_t expires_unix = 0;  // Of the token; 0: never.
+  std::int64_t expires_unix = 0;  // Of the token or key; 0: never.
   bool over_ssh = false;
   // Has connected to the administrator's socket, and so has an account on this machine.
   bool on_socket = false;
@@ -97,6 +98,7 @@ class AccessTable {
 
   // Returns the owner of a token.
   //   kInvalidArgument   it is unknown, revoked or expired; the message says which, as far as that is known
+  //   kPermissionDenied  its user is suspended
   //   kUnavailable       see CheckCurrent()
   Result<Caller> Authenticate(std::string_view token);
   // The same without CheckCurrent(), for what must work while the cluster has no majority.
@@ -121,6 +123,7 @@ class AccessTable {
   std::vector<std::string> SessionsDisplacedBy(const Session& added) const;
 
   // kUnauthenticated: the caller's credential or user is gone, or the server has got its first user.
+  // kPermissionDenied: the user is suspended.
   Status CheckStillValid(const Caller& caller) const;
   // The beginnings of the keys that give the caller its rights.
   std::vector<std::string> RecordsOf(const Caller& caller) const;
@@ -129,6 +132,11 @@ class AccessTable {
   std::string PresentName(std::string_view name) const;
   // In the order of names.
   std::vector<std::string> FormerNames(std::string_view repository) const;
+
+  // As in NameSettings. No name in a storage of GitLab is reserved, because GitLab chooses those.
+  std::vector<std::string_view> FindReservation(std::string_view name) const;
+  bool IsPrepared(std::string_view name) const;
+  std::vector<std::string> ListIdlePreparedNames(std::size_t limit) const;
 
   // A former name has the grants of the present one. So a rename does not disturb a request that is under way.
   Level LevelOf(const Caller& caller, std::string_view repository) const;
@@ -225,6 +233,11 @@ class AccessTable {
 
   void Set(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
+  void SetRecord(const Key& parsed, const std::string& key, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
+  // The scope of the setting that the table has under this key. Empty: there is none.
+  std::string_view FindScope(const Key& parsed, const std::string& key) const
+      QUORATE_REQUIRES(mutex_);
   void SetSession(const std::string& key, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetQuota(const std::string& scope, const std::optional<std::string>& value)
@@ -281,6 +294,7 @@ class AccessTable {
   std::map<std::string, std::string, std::less<>> storages_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::string, std::less<>> present_names_
       QUORATE_GUARDED_BY(mutex_);  // By former name.
+  NameSettings name_settings_ QUORATE_GUARDED_BY(mutex_);
   QuotasByScope quotas_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<const PrefixRules>, std::less<>> rules_
       QUORATE_GUARDED_BY(mutex_);

@@ -15,6 +15,16 @@ constexpr std::int64_t kDaySeconds = 86'400;
 // So long a revoked token may still work on a node that hears of no other.
 constexpr std::chrono::minutes kUnconfirmedMax(5);
 
+Status CheckNotSuspended(const std::string& name, const User& user) {
+  if (!user.suspended) {
+    return Ok();
+  }
+  return Error(Code::kPermissionDenied,
+               fmt::format("the tokens and keys of {} are suspended, because the last sign-in was "
+                           "refused. They work again after a successful sign-in to the web UI",
+                           name));
+}
+
 }  // namespace
 
 Status AccessTable::CheckCurrent() const {
@@ -40,13 +50,21 @@ std::optional<std::chrono::nanoseconds> AccessTable::confirmed_at() const {
 
 Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
   QUORATE_TRY(CheckUsable());
+  const std::int64_t now = Now();
   const MutexLock lock(mutex_);
   const auto found = ssh_keys_.find(KeyPrefix(Key::Kind::kSshKey) + std::string(digest));
   if (found == ssh_keys_.end() || !users_.contains(found->second.user)) {
     return Error(Code::kInvalidArgument, "the key is unknown or was removed");
   }
-  return Caller{.user = found->second.user,
-                .credential = found->second.name,
+  const SshKey& key = found->second;
+  if (key.expires_unix != 0 && key.expires_unix <= now) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("key {} of {} has expired", key.name, key.user));
+  }
+  QUORATE_TRY(CheckNotSuspended(key.user, users_.at(key.user)));
+  return Caller{.user = key.user,
+                .credential = key.name,
+                .expires_unix = key.expires_unix,
                 .over_ssh = true,
                 .record = found->first};
 }
@@ -111,6 +129,7 @@ Result<Caller> AccessTable::OwnerOfToken(const std::string& key) {
     return Error(Code::kInvalidArgument,
                  fmt::format("token {} of {} has expired", record.name, record.user));
   }
+  QUORATE_TRY(CheckNotSuspended(record.user, users_.at(record.user)));
   if (IsNewDayOfUse(record, now / kDaySeconds)) {
     first_uses_.insert(key);
   }
@@ -179,9 +198,10 @@ Status AccessTable::CheckStillValid(const Caller& caller) const {
   const bool has_record =
       caller.record.empty() || tokens_.contains(caller.record) || ssh_keys_.contains(caller.record);
   const bool has_session = caller.session.empty() || sessions_.contains(caller.session);
-  return has_record && has_session && users_.contains(caller.user)
-             ? Ok()
-             : Status(Error(Code::kUnauthenticated, "the credential is unknown or was revoked"));
+  if (!has_record || !has_session || !users_.contains(caller.user)) {
+    return Error(Code::kUnauthenticated, "the credential is unknown or was revoked");
+  }
+  return caller.record.empty() ? Ok() : CheckNotSuspended(caller.user, users_.at(caller.user));
 }
 
 std::vector<std::string> AccessTable::RecordsOf(const Caller& caller) const {

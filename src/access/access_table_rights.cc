@@ -77,6 +77,22 @@ std::vector<std::string> AccessTable::FormerNames(std::string_view repository) c
   return names;
 }
 
+std::vector<std::string_view> AccessTable::FindReservation(std::string_view name) const {
+  const MutexLock lock(mutex_);
+  return StoragePrefixSize(name) > 0 ? std::vector<std::string_view>()
+                                     : name_settings_.FindReservation(name);
+}
+
+bool AccessTable::IsPrepared(std::string_view name) const {
+  const MutexLock lock(mutex_);
+  return name_settings_.IsPrepared(name);
+}
+
+std::vector<std::string> AccessTable::ListIdlePreparedNames(std::size_t limit) const {
+  const MutexLock lock(mutex_);
+  return name_settings_.ListIdle(limit);
+}
+
 Level AccessTable::LevelOf(const Caller& caller, std::string_view repository) const {
   const MutexLock lock(mutex_);
   return Find(caller, Resolve(repository), /*prefixes_only=*/false);

@@ -258,6 +258,67 @@ TEST_F(AccessTableTest, ATokenEnds) {
   EXPECT_FALSE(table_.Authenticate(last)) << "its owner is gone";
 }
 
+TEST_F(AccessTableTest, AKeyEndsWithItsExpiry) {
+  AddUser("bob");
+  const Key key{.kind = Key::Kind::kSshKey, .first = "ab"};
+  Set(key, Encode(SshKey{.user = "bob", .name = "laptop", .expires_unix = kYear2100}));
+  EXPECT_EQ(table_.AuthenticateKey("ab")->expires_unix, kYear2100);
+  Set(key, Encode(SshKey{.user = "bob", .name = "laptop", .expires_unix = 1}));
+  EXPECT_EQ(table_.AuthenticateKey("ab").error().message(), "key laptop of bob has expired");
+  EXPECT_FALSE(table_.AuthenticateRecord(key.Encode()));
+}
+
+TEST_F(AccessTableTest, ASuspensionStopsTokensKeysAndChangesUnderWay) {
+  AddUser("bob");
+  const std::string token = AddToken({.user = "bob", .name = "ci"});
+  Set({.kind = Key::Kind::kSshKey, .first = "ab"}, Encode(SshKey{.user = "bob"}));
+  const Caller caller = table_.Authenticate(token).value();
+  Set({.kind = Key::Kind::kUser, .first = "bob"}, Encode(User{.suspended = true}));
+  EXPECT_EQ(table_.Authenticate(token).error().code(), Code::kPermissionDenied);
+  EXPECT_EQ(table_.AuthenticateKey("ab").error().code(), Code::kPermissionDenied);
+  EXPECT_FALSE(table_.AuthenticateRecord(caller.record));
+  EXPECT_FALSE(table_.CheckStillValid(caller));
+  AddUser("bob");
+  EXPECT_TRUE(table_.Authenticate(token));
+  EXPECT_TRUE(table_.AuthenticateKey("ab"));
+}
+
+TEST_F(AccessTableTest, EachSettingOfANameReservesItUnlessItIsPrepared) {
+  using ::testing::ElementsAre;
+  using ::testing::IsEmpty;
+  const std::vector<std::pair<Key, std::string>> settings = {
+      {{.kind = Key::Kind::kGrant, .first = "bob", .second = "a/b"}, Encode(Level::kRead)},
+      {{.kind = Key::Kind::kWebhook, .first = "ci"}, Encode(Webhook{.scope = "a/b"})},
+      {{.kind = Key::Kind::kScript, .first = "update", .second = "a/b"}, Encode(Script())},
+      {KeyOfToken("text"), Encode(Token{.scope = "a/b"})},
+      {KeyOfQuota("a/b"), Encode(Quota())}};
+  Grant("bob", "a/", Level::kWrite);
+  for (const auto& [key, value] : settings) {
+    Set(key, value);
+    Set(key, value);
+  }
+  EXPECT_THAT(table_.FindReservation("a/b"),
+              ElementsAre("grants", "webhooks", "scripts", "tokens", "quota"));
+  Set(KeyOfPreparedName("a/b"), "");
+  EXPECT_TRUE(CheckNotReserved(table_, "a/b"));
+  EXPECT_THAT(table_.ListIdlePreparedNames(9), IsEmpty());
+  Remove(KeyOfPreparedName("a/b"));
+  for (const auto& [key, value] : settings) {
+    EXPECT_FALSE(CheckNotReserved(table_, "a/b"));
+    Remove(key);
+    Remove(key);
+  }
+  EXPECT_TRUE(CheckNotReserved(table_, "a/b"));
+  Set(KeyOfPreparedName("a/b"), "");
+  EXPECT_THAT(table_.ListIdlePreparedNames(9), ElementsAre("a/b"));
+}
+
+TEST_F(AccessTableTest, NoNameOfGitLabIsReserved) {
+  Grant("bob", "gitlab/main/x", Level::kRead);
+  Set({.kind = Key::Kind::kStorage, .first = "main"}, "id");
+  EXPECT_TRUE(CheckNotReserved(table_, "gitlab/main/x"));
+}
+
 TEST_F(AccessTableTest, AJobIsARobotThatAdministersNobody) {
   const Key build{.kind = Key::Kind::kUser, .first = "build"};
   Set(build, Encode(User{.robot = true, .administrator = true}));

@@ -30,6 +30,7 @@ class PersonStager {
     QUORATE_TRY(NoteClient());
     QUORATE_TRY(SetGroups());
     QUORATE_TRY(person_.is_allowed ? Ok() : EndSessions());
+    SetSuspension();
     if (Encode(user_) != before) {  // A write would make other sign-ins run again.
       QUORATE_TRY(transaction_.StageKey(KeyOfUser(), std::nullopt, Encode(user_)));
     }
@@ -115,6 +116,12 @@ class PersonStager {
     if (stored) {
       user_ = QUORATE_TRY(DecodeUser(*stored));
       QUORATE_TRY(CheckAdoptable());
+    } else if (!person_.may_get_new_user) {
+      return Error(
+          Code::kPermissionDenied,
+          fmt::format("{} has no user here, and this server creates none. Ask an "
+                      "administrator to set sign_in.allow_groups or sign_in.allow_everyone",
+                      person_.name));
     } else if (person_.mapped_groups.contains(person_.name)) {
       return Error(Code::kAlreadyExists,
                    fmt::format("the name {} is that of a group", person_.name));
@@ -128,6 +135,14 @@ class PersonStager {
     staged_.changes.push_back(fmt::format("{} user {} for subject {}", stored ? "adopt" : "create",
                                           person_.name, Printable(person_.subject)));
     return Ok();
+  }
+
+  void SetSuspension() {
+    const bool suspends = !person_.is_allowed && (person_.may_be_suspended || user_.suspended);
+    if (std::exchange(user_.suspended, suspends) != suspends) {
+      staged_.changes.push_back(fmt::format("{} the tokens and keys of {}",
+                                            suspends ? "suspend" : "resume", staged_.user));
+    }
   }
 
   Status EndSessions() {

@@ -23,6 +23,8 @@ struct Person {
   std::string name{};  // Counts only at the first sign-in.
   Adoption adoption = Adoption::kNone;
   bool is_allowed = true;
+  bool may_get_new_user = true;  // Otherwise the person must have a user, or adopt one.
+  bool may_be_suspended = true;  // False: the cluster version does not allow to record that.
   std::set<std::string> groups{};
   std::set<std::string> mapped_groups{};  // All groups about which the provider decides.
 };
@@ -34,8 +36,8 @@ struct StagedPerson {
 };
 
 // Finds, adopts or creates the person's user, and sets its memberships. A person who is not allowed gets no user,
-// and loses all sessions.
-//   kPermissionDenied  the server has no users yet
+// loses all sessions, and is suspended until the next sign-in that is allowed.
+//   kPermissionDenied  the server has no users yet, or the person may not get a new one
 //   kAlreadyExists     the name of the person or of a group is taken
 Result<StagedPerson> StagePerson(txn::Transaction& transaction, const Person& person,
                                  std::int64_t now_unix_micros);

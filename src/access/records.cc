@@ -11,9 +11,10 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 14> kPrefixes = {
-    "user/", "group/",   "member/",      "grant/", "token/",   "ssh-key/",        "webhook/",
-    "hook/", "storage/", "former-name/", "quota/", "mirrors/", "secret/session/", "rules/"};
+constexpr std::array<std::string_view, 15> kPrefixes = {
+    "user/",    "group/",   "member/",         "grant/",   "token/",
+    "ssh-key/", "webhook/", "hook/",           "storage/", "former-name/",
+    "quota/",   "mirrors/", "secret/session/", "rules/",   "prepared-name/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;
@@ -99,6 +100,10 @@ Key KeyOfFormerName(std::string_view name) {
   return {.kind = Key::Kind::kFormerName, .first = std::string(name)};
 }
 
+Key KeyOfPreparedName(std::string_view name) {
+  return {.kind = Key::Kind::kPreparedName, .first = std::string(name)};
+}
+
 Key KeyOfQuota(std::string_view scope) {
   return {.kind = Key::Kind::kQuota, .first = std::string(scope)};
 }
@@ -111,6 +116,7 @@ std::string Encode(const User& user) {
   record.set_issuer(user.issuer);
   record.set_subject(user.subject);
   record.set_client_id(user.client_id);
+  record.set_suspended(user.suspended);
   for (const std::string& group : user.provided_groups) {
     record.add_provided_groups(group);
   }
@@ -125,7 +131,8 @@ Result<User> DecodeUser(std::string_view bytes) {
               .issuer = record.issuer(),
               .subject = record.subject(),
               .provided_groups = {record.provided_groups().begin(), record.provided_groups().end()},
-              .client_id = record.client_id()};
+              .client_id = record.client_id(),
+              .suspended = record.suspended()};
 }
 
 std::string Encode(const Session& session) {
@@ -186,6 +193,7 @@ std::string Encode(const SshKey& key) {
   record.set_type(key.type);
   record.set_blob(key.blob);
   record.set_created_unix(key.created_unix);
+  record.set_expires_unix(key.expires_unix);
   return record.SerializeAsString();
 }
 
@@ -195,7 +203,8 @@ Result<SshKey> DecodeSshKey(std::string_view bytes) {
                 .name = record.name(),
                 .type = record.type(),
                 .blob = record.blob(),
-                .created_unix = record.created_unix()};
+                .created_unix = record.created_unix(),
+                .expires_unix = record.expires_unix()};
 }
 
 std::string Encode(const Webhook& webhook) {

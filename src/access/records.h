@@ -21,6 +21,7 @@ struct User {
   std::string subject{};
   std::vector<std::string> provided_groups{};  // The memberships that the last sign-in gave.
   std::string client_id{};                     // For which `subject` holds. Empty: unknown.
+  bool suspended = false;  // The provider refused the last sign-in, so no token or key works.
 };
 
 // A browser that is signed in. Without `token` and `job`, a provider has authenticated the user.
@@ -52,6 +53,7 @@ struct SshKey {
   std::string type{};  // "ssh-ed25519"
   std::string blob{};  // In base64.
   std::int64_t created_unix = 0;
+  std::int64_t expires_unix = 0;  // 0: never.
 };
 
 // Tells another program of the pushes to some repositories (hooks/webhooks.h).
@@ -89,7 +91,7 @@ struct Quota {
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
 // "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE",
-// "mirrors/REPOSITORY", "secret/session/SHA-256", "rules/PREFIX"
+// "mirrors/REPOSITORY", "secret/session/SHA-256", "rules/PREFIX", "prepared-name/NAME"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -106,6 +108,7 @@ struct Key {
     kMirrors,
     kSession,
     kRules,
+    kPreparedName,  // See reserved_names.h. The value is empty.
   };
   Kind kind;
   std::string first;     // What the key names first.
@@ -113,6 +116,9 @@ struct Key {
 
   std::string Encode() const;
 };
+// The catalog of the module `cluster` has a key with this prefix for each repository.
+inline constexpr std::string_view kCatalogKeyPrefix = "repository/";
+
 // Nothing: the key is of something else.
 std::optional<Key> ParseKey(std::string_view key);
 // What all keys of this kind begin with, or those with this first name.
@@ -122,6 +128,7 @@ std::string KeyPrefix(Key::Kind kind, std::string_view first = {});
 Key KeyOfToken(std::string_view token);
 Key KeyOfSession(std::string_view secret);
 Key KeyOfFormerName(std::string_view name);
+Key KeyOfPreparedName(std::string_view name);
 Key KeyOfQuota(std::string_view scope);
 
 std::string Encode(const User& user);

@@ -14,6 +14,7 @@
 
 #include "access/mirrors.h"
 #include "access/records.h"
+#include "access/reserved_names.h"
 
 namespace quorate::access {
 namespace {
@@ -158,6 +159,8 @@ Status StageRenaming(txn::Transaction& transaction, const Renaming& renaming) {
   // The rules of prefixes stay where they are, but they decide who may rename.
   QUORATE_TRY(transaction.DeclareKeyPrefixRead(KeyPrefix(Key::Kind::kRules)));
   QUORATE_TRY(MoveFormerNames(transaction, renaming));
+  QUORATE_TRY(StageEndOfPreparation(transaction, renaming.from));
+  QUORATE_TRY(StageEndOfPreparation(transaction, renaming.to));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kGrant, renaming));
   QUORATE_TRY(MoveKeys(transaction, Key::Kind::kScript, renaming));
   QUORATE_TRY(MoveQuota(transaction, renaming));

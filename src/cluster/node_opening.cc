@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "access/reserved_names.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
@@ -36,14 +37,17 @@ Status Node::Impl::Open() {
   key_watches_ = std::make_unique<KeyWatches>();
   catalog_ = std::make_unique<Catalog>(
       *catalog_strand_,
-      Catalog::Observer{.deleted = [this](PartitionId id) { repositories_->Drop(id); },
-                        .renamed =
-                            [this](PartitionId id) {
-                              repositories_->Renamed(id);
-                              if (others_ != nullptr) {
-                                others_->Renamed(id);
-                              }
-                            }});
+      Catalog::Observer{
+          .deleted = [this](PartitionId id) { repositories_->Drop(id); },
+          .renamed =
+              [this](PartitionId id) {
+                repositories_->Renamed(id);
+                if (others_ != nullptr) {
+                  others_->Renamed(id);
+                }
+              },
+          .check_not_reserved =
+              [this](const std::string& name) { return access::CheckNotReserved(access_, name); }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
   clock_watch_ = std::make_unique<ClockWatch>(env_, data_->clock());

@@ -111,6 +111,7 @@ Result<access::Person> PersonOf(const ProviderOptions& options, const nlohmann::
       options.allow_groups.empty() ||
       std::ranges::any_of(options.allow_groups,
                           [&groups](const std::string& group) { return groups.contains(group); });
+  person.may_get_new_user = options.allow_everyone || !options.allow_groups.empty();
   for (const auto& [theirs, ours] : options.groups) {
     person.mapped_groups.insert(ours);
     if (person.is_allowed && groups.contains(theirs)) {

@@ -18,8 +18,9 @@ struct ProviderOptions {
   std::string user_claim{};
   std::string groups_claim{};
   std::multimap<std::string, std::string> groups{};  // Ours, by the name at the provider.
-  std::vector<std::string> allow_groups{};           // Of the provider. Empty: every person.
-  std::vector<std::string> adopt_users{};            // Names, or "*".
+  std::vector<std::string> allow_groups{};  // Of the provider. Empty: no person is refused.
+  bool allow_everyone = false;  // A person gets a new user although `allow_groups` is empty.
+  std::vector<std::string> adopt_users{};  // Names, or "*".
   std::chrono::seconds session_lifetime{};
 };
 

@@ -84,7 +84,7 @@ std::string AdviseRenewal(const access::AccessTable& table, const access::Caller
   if (has_provider && !user.issuer.empty()) {
     ways += "  sign in to the web UI through your provider, and open \"Tokens and keys\", or\n";
   }
-  if (!table.KeysOf(caller.user).empty()) {
+  if (std::ranges::count(table.KeysOf(caller.user), 0, &access::SshKey::expires_unix) > 0) {
     // The server splits the command a second time.
     const bool has_quotes = create.find('\'') != std::string::npos;
     ways += fmt::format("  run `ssh git@HOST {}`, or\n", has_quotes ? ShellWord(create) : create);

@@ -99,10 +99,11 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
               "may not reuse {}; this needs admin on that name, or on the repository that had it",
               scope));
     case Action::kRenameWithSettings:
-      return Unless(table.LevelOnScope(caller, scope) == Level::kAdmin, context,
-                    fmt::format("needs admin on {}, because one of the two names has grants, "
-                                "webhooks or scripts of its own, or other scripts would apply",
-                                scope));
+      return Unless(
+          table.LevelOnScope(caller, scope) == Level::kAdmin, context,
+          fmt::format("needs admin on {}, because one of the two names has settings "
+                      "of its own, such as grants or webhooks, or other scripts would apply",
+                      scope));
     case Action::kShowSettings:
       return NeedAdminOfScope(table, context, scope);
     case Action::kManageWebhooks:

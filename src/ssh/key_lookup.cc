@@ -20,7 +20,7 @@ Result<bool> AskWhetherKeyIsKnown(const KeyLookup& lookup, const std::string& id
   QUORATE_TRY(server.AwaitAnswer(lookup.timeout));
   const unsigned status = QUORATE_TRY(server.ReadHead());
   if (status < 500 && status != 429) {
-    return status == 200;
+    return status == 200 || status == 403;  // The session tells a suspended user the reason.
   }
   const Error refusal = RefusalIn(QUORATE_TRY(server.ReadAll()));
   return refusal.message().empty() ? Error(Code::kUnavailable, fmt::format("status {}", status))

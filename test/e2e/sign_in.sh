@@ -25,7 +25,9 @@ adopt_users = ["build", "Old"]
 groups = { "R & D" = "developers", Ops = ["developers", "operators"] }
 EOF
 
-start() { start_member "$1" --config "$work/quorate.toml"; }
+start() {
+  { cat "$work/quorate.toml" && printf '[ssh]\nsocket = "%s"\n' "$work/$1.sock"; } >"$work/$1.toml" && start_member "$1" --config "$work/$1.toml"
+}
 restart() { kill -INT "${pid[$1]}" && wait "${pid[$1]}" && start "$1"; }
 quorate() { "$QUORATE" "$@" --server "unix:$work/data-1/admin.sock"; }
 token_of() { quorate "$@" | grep --only-matching 'qrt_[[:alnum:]]*'; }
@@ -92,6 +94,22 @@ test_expect_success 'mapped groups are withdrawn, also from a person who may no 
   quorate group create local && quorate group add local bea@acme.org && same "$(groups_of bea@acme.org)" developers,local &&
   with_provider 403 7 married "\"Ops\"" && grep allow_groups body && same "$(groups_of bea@acme.org)" local && test_must_fail git ls-remote "$remote"'
 
+# by_key: what sshd would run for the key of Bea.
+by_key() {
+  local program=${QUORATE_SSH:-${QUORATE%/server/quorate}/ssh/quorate-ssh} type blob id
+  read -r type blob _ <key.pub && id=$(QUORATE_SSH_SOCKET=$work/1.sock "$program" keys git "$type" "$blob" | grep --only-matching 'session [0-9a-f]*') &&
+    QUORATE_SSH_SOCKET=$work/1.sock SSH_ORIGINAL_COMMAND="token create" "$program" session "${id#* }"
+}
+test_expect_success 'the tokens and keys of that person are suspended on all nodes, also after a restart' '
+  quorate grant set local read tool && restart 2 && test_must_fail git ls-remote "$remote" 2>err && grep "are suspended" err &&
+  gets 403 "${url_of[2]}/api/v1/whoami" --oauth2-bearer "$(grep --only-matching "qrt_[[:alnum:]]*" <<<"$remote")" &&
+  test_must_fail by_key 2>err && grep "are suspended" err && quorate user list | grep "^bea.*(suspended)" &&
+  for kind in token key; do quorate $kind list --user bea@acme.org | grep "^laptop.*(suspended)" || return 1; done'
+
+test_expect_success 'a sign-in ends the suspension, and so does an administrator' '
+  with_provider 303 7 married && git ls-remote "$remote" && by_key && with_provider 403 7 married "" && test_must_fail git ls-remote "$remote" &&
+  quorate user resume bea@acme.org && git ls-remote "$remote"'
+
 test_expect_success 'a refused person loses the earlier sessions, and others keep theirs' '
   with_provider 303 20 stays && mv jar stays && with_provider 303 21 leaves && mv jar leaves && with_provider 403 21 leaves "" &&
   mv leaves jar && send 401 users/leaves/tokens "{\"name\":\"later\"}" && mv stays jar && is_user stays'
@@ -119,8 +137,14 @@ test_expect_success 'a changed configuration counts at the next sign-in' '
   with_provider 303 10 cem "\"Staff\",\"Ops\"" && sed -i "s/, \"operators\"//; s/\"Old\"/\"*\"/" "$work/quorate.toml" && restart 1 &&
   eventually with_provider 303 10 cem "\"Staff\",\"Ops\"" && same "$(groups_of cem)" developers && with_provider 409 11 ann && with_provider 303 11 bob'
 
+test_expect_success 'without allow_groups, only allow_everyone creates users' '
+  quorate user create dee && sed -i /^allow_groups/d "$work/quorate.toml" && restart 1 && eventually with_provider 303 10 cem "" &&
+  with_provider 303 12 dee "" && with_provider 403 13 stranger && grep allow_everyone body &&
+  echo "allow_everyone = true" >>"$work/quorate.toml" && restart 1 && eventually with_provider 303 13 stranger ""'
+
 refuses() { sed "$1" "$work/quorate.toml" >bad.toml && test_must_fail "$QUORATE" serve --data bad --http 127.0.0.1:0 --peer 127.0.0.1:0 --config bad.toml 2>err && grep "$2" err; }
 test_expect_success 'a mistake in the configuration ends the start' '
+  refuses "s/^name.*/allow_groups = [\"Staff\"]/" contradicts &&
   refuses /^url/d server.url && refuses "s/\"developers\"/\"a b\"/" sign_in.groups && refuses s,id/secret,missing, sign_in.client_secret_file'
 
 test_done

@@ -98,6 +98,20 @@ test_expect_success 'a token of a session has the limits that were asked for' '
   "$QUORATE" token list --user ann --server "unix:$data/admin.sock" | grep "^limited .*read .*team/" &&
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create typo --expire 1d 2>err && grep usage err'
 
+# add_key NAME OPTIONS...: Ann adds a new key, with the credential that these options of curl send.
+add_key() {
+  ssh-keygen -q -t ed25519 -N "" -f "$work/$1" &&
+    curl --silent --fail "${@:2}" --json "{\"name\":\"$1\",\"key\":\"$(<"$work/$1.pub")\"}" "$url/api/v1/users/ann/keys"
+}
+sign_in() { curl --silent --fail --cookie-jar jar --request POST --oauth2-bearer "$1" "$url/api/v1/session"; }
+test_expect_success 'a key expires with the token that adds it, and so do its tokens, but not with a session' '
+  add_key brief --oauth2-bearer "$token" && QUORATE_TOKEN=$token "$QUORATE" key list --server "$url" | grep "^brief .*(expires 2" &&
+  ${GIT_SSH_COMMAND/$work\/id/$work/brief} -p "$port" 127.0.0.1 token create derived &&
+  QUORATE_TOKEN=$token "$QUORATE" token list --server "$url" | grep "^derived .* 2[0-9-]*  *never" &&
+  GIT_SSH_COMMAND=${GIT_SSH_COMMAND/$work\/id/$work/brief} git -C w push "$remote/team/tool" main:brief 2>said && grep "SSH key ann/brief expires" said &&
+  sign_in "$token" && add_key in-browser --cookie jar | grep "\"expires_unix\":[1-9]" &&
+  sign_in "$($GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create lasting)" && add_key lasting --cookie jar | grep "\"expires_unix\":null"'
+
 test_expect_success "$clients fetches at once all get their answer" '
   git init --quiet small && test_commit small one && git -C small push --quiet "$remote/team/small" main &&
   fetches=() && for ((i = 0; i < clients; i++)); do

@@ -111,7 +111,7 @@ test_expect_success 'redeliver ends a pause' '
 
 test_expect_success 'a new repository does not inherit the pause of a deleted one' '
   touch "$work/events.busy" && git -C w push --quiet "$url/busy.git" main:paused && eventually lists busy "status 429" &&
-  quorate repo delete busy && rm "$work/events.busy" && git -C w push --quiet "$url/busy.git" main:anew &&
+  quorate repo delete busy && rm "$work/events.busy" && quorate repo create busy --reuse-name && git -C w push --quiet "$url/busy.git" main:anew &&
   eventually grep --quiet refs/heads/anew "$work/events" && eventually lists busy "everything delivered"'
 
 test_expect_success 'a new webhook with the name of a removed one hears of no earlier push' '

@@ -37,6 +37,7 @@ allow = "127.0.0.1"
 [sign_in]
 issuer = "{neighbours}"
 client_id = "quorate"
+allow_everyone = true
 [gitlab]
 listen = "127.0.0.1:{grpc}"
 token_file = "{folder}/secret"

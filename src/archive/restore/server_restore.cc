@@ -63,7 +63,8 @@ Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
   return env::Await<Found>([&](auto done) {
     node.CreateRepository({.name = archived.name,
                            .format = archived.format,
-                           .default_branch = archived.default_branch},
+                           .default_branch = archived.default_branch,
+                           .takes_settings = true},
                           std::move(done));
   });
 }
@@ -253,7 +254,11 @@ Status AdaptToNewServer(const access::Key& key, const ServerRecords& records, st
 
 // Its repository was left out, or a restored one has this former name.
 bool IsVoidRecord(const access::Key& key, const std::string& present,
-                  const std::set<std::string>& restored) {
+                  const std::set<std::string>& restored, const ServerRecords& records) {
+  if (key.kind == access::Key::Kind::kPreparedName) {  // The name must then be reserved.
+    return !restored.contains(key.first) &&
+           records.contains(std::string(access::kCatalogKeyPrefix) + key.first);
+  }
   if (key.kind == access::Key::Kind::kMirrors) {
     return !restored.contains(key.first);
   }
@@ -316,7 +321,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
                               : QUORATE_TRY(WithoutRights(server.records, now_unix_micros));
   for (auto& [key, value] : records) {
     if (const std::optional<access::Key> parsed = access::ParseKey(key);
-        parsed && !IsVoidRecord(*parsed, value, names)) {
+        parsed && !IsVoidRecord(*parsed, value, names, records)) {
       QUORATE_TRY(AdaptToNewServer(*parsed, records, value));
       values[key] = std::move(value);
     }

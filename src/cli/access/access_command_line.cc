@@ -58,6 +58,10 @@ void AccessCommands::AddUser() {
                       UserSetAdministrator);
   set->add_option("NAME", arguments_.user)->required();
   set->add_option("--admin", arguments_.administrator, "true or false.")->required();
+  Add(user, "resume", "Let the tokens and keys of a user work again after a refused sign-in.",
+      UserResume)
+      ->add_option("NAME", arguments_.user)
+      ->required();
   Add(user, "delete", "Delete a user with all tokens and grants.", UserDelete)
       ->add_option("NAME", arguments_.user)
       ->required();

@@ -60,6 +60,17 @@ void PrintEarlierExpiry(const Json& token, std::int64_t wanted) {
   }
 }
 
+// For the end of a row of a user, a token or a key.
+std::string_view SuspensionNote(const Json& item) {
+  return item.value("suspended", false) ? " (suspended)" : "";
+}
+
+// Empty if the key never expires.
+std::string KeyExpiryText(const Json& key) {
+  const Json time = key.value("expires_unix", Json());
+  return time.is_number_integer() ? TimeText(time.get<std::int64_t>()) + " UTC" : "";
+}
+
 void ExplainFirstUser(const std::string& name) {
   Print(
       "\nFrom now on every clone, push and command needs a token; until now, all access was "
@@ -175,8 +186,15 @@ Status UserList(ApiClient& client, const AccessArguments& arguments) {
     const std::string kind = user.value("administrator", false) ? "administrator"
                              : user.value("robot", false)       ? "robot"
                                                                 : "user";
-    Print("{:<24} {:<14} {}\n", Text(user, "name"), kind, List(user, "groups"));
+    Print("{:<24} {:<14} {}{}\n", Text(user, "name"), kind, List(user, "groups"),
+          SuspensionNote(user));
   }
+  return Ok();
+}
+
+Status UserResume(ApiClient& client, const AccessArguments& arguments) {
+  QUORATE_TRY(Ask(client, "PATCH", UserPath(arguments.user), Json{{"suspended", false}}.dump()));
+  Print("the tokens and keys of {} are not suspended\n", arguments.user);
   return Ok();
 }
 
@@ -314,8 +332,9 @@ Status TokenList(ApiClient& client, const AccessArguments& arguments) {
   };
   Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "LIMIT", "WHERE", "EXPIRES", "LAST USED");
   for (const Json& token : document.value("tokens", Json::array())) {
-    Print("{:<24} {:<6} {:<24} {:<11} {}\n", Text(token, "name"), Text(token, "level"),
-          Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"));
+    Print("{:<24} {:<6} {:<24} {:<11} {}{}\n", Text(token, "name"), Text(token, "level"),
+          Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"),
+          SuspensionNote(token));
   }
   return Ok();
 }
@@ -339,8 +358,11 @@ Status KeyAdd(ApiClient& client, const AccessArguments& arguments) {
   const access::PublicKey parsed = QUORATE_TRY(access::ParsePublicKey(KeyFileText(key)));
   const std::string user = QUORATE_TRY(OwnName(client, arguments));
   const Json request = {{"name", arguments.key}, {"key", parsed.type + " " + parsed.blob}};
-  QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
+  const Json added = QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/keys", request.dump()));
   Print("{} may use the key {} for SSH: {}\n", user, arguments.key, parsed.Fingerprint());
+  if (const std::string expiry = KeyExpiryText(added); !expiry.empty()) {
+    Print("It expires at {}, because a key cannot outlive the token that added it.\n", expiry);
+  }
   return Ok();
 }
 
@@ -352,7 +374,9 @@ Status KeyList(ApiClient& client, const AccessArguments& arguments) {
     return Ok();
   }
   for (const Json& key : document.value("keys", Json::array())) {
-    Print("{:<24} {}\n", Text(key, "name"), Text(key, "key"));
+    const std::string expiry = KeyExpiryText(key);
+    Print("{:<24} {}{}{}\n", Text(key, "name"), Text(key, "key"),
+          expiry.empty() ? "" : " (expires " + expiry + ")", SuspensionNote(key));
   }
   return Ok();
 }

@@ -32,6 +32,7 @@ struct AccessArguments {
 Status UserCreate(ApiClient& client, const AccessArguments& arguments);
 Status UserList(ApiClient& client, const AccessArguments& arguments);
 Status UserSetAdministrator(ApiClient& client, const AccessArguments& arguments);
+Status UserResume(ApiClient& client, const AccessArguments& arguments);
 Status UserDelete(ApiClient& client, const AccessArguments& arguments);
 
 Status GroupCreate(ApiClient& client, const AccessArguments& arguments);

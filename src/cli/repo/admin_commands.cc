@@ -173,13 +173,19 @@ Status RepoInfo(ApiClient& client, const std::string& name, bool json) {
 
 namespace {
 
-// Grants belong to names. Who may see them may remove them.
-void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
+// Settings belong to names. A caller who may see the grants may also remove them.
+void SayWhatReservesName(ApiClient& client, const std::string& name, const Json& deleted) {
+  if (!deleted.value("reserved_by", Json::array()).empty()) {
+    Print(
+        "The name stays reserved for these settings: {}. `repo restore` and `repo create "
+        "--reuse-name` take them over.\n",
+        List(deleted, "reserved_by"));
+  }
   const Result<Json> answer = Ask(client, "GET", "/api/v1/grants");
   for (const Json& grant : answer ? answer->value("grants", Json::array()) : Json::array()) {
     if (grant.value("scope", "") == name) {
       Print(
-          "{} may {} the next repository of this name, too. To revoke that: quorate grant remove "
+          "{} may {} a repository that takes the name over. To revoke that: quorate grant remove "
           "{} {}\n",
           Text(grant, "subject"), Text(grant, "level"), Text(grant, "subject"), name);
     }
@@ -189,13 +195,13 @@ void SayWhichGrantsRemain(ApiClient& client, const std::string& name) {
 }  // namespace
 
 Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive) {
-  QUORATE_TRY(client.Request("DELETE",
-                             RepositoryApiPath(name, force             ? "?force=1"
-                                                     : without_archive ? "?without_archive=1"
-                                                                       : ""),
-                             ""));
+  const Json deleted =
+      QUORATE_TRY(Ask(client, "DELETE",
+                      RepositoryApiPath(name, force             ? "?force=1"
+                                              : without_archive ? "?without_archive=1"
+                                                                : "")));
   Print("deleted {}{}\n", name, without_archive ? "; the archive may lack its last pushes" : "");
-  SayWhichGrantsRemain(client, name);
+  SayWhatReservesName(client, name, deleted);
   return Ok();
 }
 

@@ -19,7 +19,8 @@ namespace quorate::cli {
 namespace {
 
 constexpr const char* kReuseNameHelp =
-    "Take the name although another repository had it. Clones of that one then reach this one.";
+    "Take the name although another repository had it. Clones of that one then reach this one, "
+    "and the grants, webhooks and other settings that remain on the name apply to it.";
 
 // Of the commands that have few.
 struct RepoArguments {

@@ -65,7 +65,8 @@ struct CreateRepositoryOptions {
   std::string default_branch = "refs/heads/main";
   // See Node::ReleaseUnchanged().
   bool removed_if_unchanged = false;
-  bool reuses_name = false;  // It may be a former name of another repository, which loses it.
+  bool reuses_name = false;     // It may be a former name of another repository, which loses it.
+  bool takes_settings = false;  // The name may be reserved (access/reserved_names.h).
   // kPermissionDenied if another repository has or had the name in other letter case.
   bool refuses_other_case = false;
   // The nodes that get a replica, this one among them; none: the cluster chooses.

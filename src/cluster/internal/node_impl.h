@@ -100,7 +100,7 @@ class Node::Impl {
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   ClusterVersion& version() { return version_; }
   access::AccessChanges ChangeAccess(std::string by) {
-    return {meta_->transactions(), env_.random, env_.wall, std::move(by)};
+    return {meta_->transactions(), env_.random, env_.wall, std::move(by), &access_};
   }
   std::string views() const { return data_->views(); }
 

@@ -555,6 +555,9 @@ void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, Chang
       return Edit{.result = Error(Code::kAlreadyExists, fmt::format("repository {} exists", name))};
     }
     QUORATE_TRY(StageTakingOfName(transaction, name, rules.reuses_name));
+    if (!rules.takes_settings && observer_.check_not_reserved) {
+      QUORATE_TRY(observer_.check_not_reserved(name));
+    }
     QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
     QUORATE_TRY(CheckRepositoryCount(transaction, name));
     return Edit{.name = name, .after = record};

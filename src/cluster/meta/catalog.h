@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/records.h"
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/mutex.h"
@@ -28,7 +29,7 @@
 
 namespace quorate::cluster {
 
-inline constexpr std::string_view kRepositoryKeyPrefix = "repository/";
+inline constexpr std::string_view kRepositoryKeyPrefix = access::kCatalogKeyPrefix;
 inline constexpr std::string_view kNextPartitionKey = "next-partition";
 
 // Among the keys of the meta partition, which remember it while the deleted fork has forks. Otherwise 0.
@@ -38,6 +39,7 @@ PartitionId FindOriginOfDeletedFork(const std::map<std::string, std::string>& ke
 // As in CreateRepositoryOptions.
 struct NameRules {
   bool reuses_name = false;
+  bool takes_settings = false;
   bool refuses_other_case = false;
 };
 
@@ -79,6 +81,8 @@ class Catalog {
     std::function<void(PartitionId)>
         deleted;  // By another node. Also told when the deletion begins.
     std::function<void(PartitionId)> renamed;
+    // Asked before a free name is given away. An error refuses it.
+    std::function<Status(const std::string&)> check_not_reserved{};
   };
 
   // `strand` outlives it and may block: changes are staged on it.
@@ -135,7 +139,7 @@ class Catalog {
   void Confirm(Callback<Status> done);
   // Hands out a partition id that no other caller on any node gets. `done` runs on `strand`.
   void TakeId(Callback<Result<PartitionId>> done);
-  // Takes `record` in. kAlreadyExists, also for a former name unless `reuses_name`. `done` of this and the next
+  // Takes `record` in. kAlreadyExists, also for a former or reserved name unless `rules` allow it. `done` of this and the next
   // three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
   // errors are those of txn::RunTransaction().
   void Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done);

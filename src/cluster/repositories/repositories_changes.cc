@@ -149,6 +149,7 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
         .forked_at = options.origin_at};
   }
   const NameRules rules{.reuses_name = options.reuses_name,
+                        .takes_settings = options.takes_settings,
                         .refuses_other_case = options.refuses_other_case};
   if (!options.members.empty()) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),

@@ -11,6 +11,7 @@
 
 #include "access/access_changes.h"
 #include "access/own_rights.h"
+#include "cluster/common/versions.h"
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
@@ -35,17 +36,23 @@ Json UserJson(const AccessTable::UserEntry& entry) {
           {"issuer", entry.user.issuer.empty() ? Json() : Json(entry.user.issuer)},
           {"subject", entry.user.subject.empty() ? Json() : Json(entry.user.subject)},
           {"groups", entry.groups},
+          {"suspended", entry.user.suspended},
           {"created_unix", entry.user.created_unix_micros / 1'000'000}};
 }
 
-Json TokenJson(const access::Token& token) {
+bool IsSuspended(const Request& request, const std::string& user) {
+  return request.node().access().FindUser(user).value_or(access::User()).suspended;
+}
+
+Json TokenJson(const access::Token& token, bool is_suspended) {
   constexpr std::int64_t kDaySeconds = 86'400;
   return {{"name", token.name},
           {"level", access::LevelName(token.level_max)},
           {"scope", token.scope},
           {"created_unix", token.created_unix},
           {"expires_unix", TimeJson(std::min(token.expires_unix, access::kExpiryMax))},
-          {"last_used_unix", TimeJson(token.used_day * kDaySeconds)}};
+          {"last_used_unix", TimeJson(token.used_day * kDaySeconds)},
+          {"suspended", is_suspended}};
 }
 
 Result<access::Level> LevelIn(const JsonRequest& request, access::Level otherwise) {
@@ -81,6 +88,13 @@ Result<Json> Remove(const Request& request, std::string_view how,
                     const service::AccessChange& change, const Make& make) {
   Json not_told = QUORATE_TRY(Change(request, change, make));
   return Json{{how, request.arguments.back()}, {"nodes_not_told", std::move(not_told)}};
+}
+
+Result<Json> ResumeUser(const Request& request, const std::string& user) {
+  const auto make = [&user](AccessChanges& changes) { return changes.ResumeUser(user); };
+  Json not_told =
+      QUORATE_TRY(Change(request, OfUsers("resume the tokens and keys of " + user), make));
+  return Json{{"name", user}, {"suspended", false}, {"nodes_not_told", std::move(not_told)}};
 }
 
 }  // namespace
@@ -145,8 +159,14 @@ Result<Json> CreateUser(Request& request) {
 
 Result<Json> ChangeUser(Request& request) {
   const std::string& user = request.arguments[0];
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"administrator"}));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"administrator", "suspended"}));
+  const std::optional<bool> suspended = QUORATE_TRY(json.Flag("suspended"));
   const std::optional<bool> administrator = QUORATE_TRY(json.Flag("administrator"));
+  if (suspended) {
+    return *suspended || administrator
+               ? Error(Code::kInvalidArgument, "\"suspended\" must be false, and the only member")
+               : ResumeUser(request, user);
+  }
   if (!administrator) {
     return Error(Code::kInvalidArgument, "\"administrator\" is missing");
   }
@@ -185,7 +205,7 @@ Result<Json> ListTokens(Request& request) {
   Json list = Json::array();
   for (const access::Token& token :
        request.node().access().TokensOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
-    list.push_back(TokenJson(token));
+    list.push_back(TokenJson(token, IsSuspended(request, token.user)));
   }
   return Json{{"tokens", std::move(list)}};
 }
@@ -222,7 +242,9 @@ Result<Json> ListKeys(Request& request) {
        request.node().access().KeysOf(QUORATE_TRY(access::ParseName(request.arguments[0])))) {
     list.push_back({{"name", key.name},
                     {"key", key.type + " " + key.blob},
-                    {"created_unix", key.created_unix}});
+                    {"created_unix", key.created_unix},
+                    {"expires_unix", TimeJson(key.expires_unix)},
+                    {"suspended", IsSuspended(request, key.user)}});
   }
   return Json{{"keys", std::move(list)}};
 }
@@ -231,11 +253,15 @@ Result<Json> AddKey(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "key"}));
   const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
+  // An earlier release would ignore the expiry.
+  const bool may_expire = request.node().version_in_use() >= cluster::kVersionOfSuspensions;
+  std::int64_t expires = 0;
   const auto make = [&](AccessChanges& changes) {
-    return changes.AddKey(request.arguments[0], name, key);
+    expires = may_expire ? std::min(changes.ExpiryOf(0), access::kExpiryMax) : 0;
+    return changes.AddKey(request.arguments[0], name, key, expires);
   };
   QUORATE_TRY(Change(request, OfCredentials(request, "add key", name), make));
-  return Json{{"name", name}};
+  return Json{{"name", name}, {"expires_unix", TimeJson(expires)}};
 }
 
 Result<Json> RemoveKey(Request& request) {

@@ -263,7 +263,11 @@ Result<Json> RemoveRepository(Request& request) {
                                 {.without_majority = force ? cluster::WithoutMajority::kDelete
                                                            : cluster::WithoutMajority::kRefuse,
                                  .without_archive = without_archive}));
-  return Json{{"deleted", request.name}};
+  Json answer = {{"deleted", request.name}};
+  if (const auto kinds = request.node().access().FindReservation(request.name); !kinds.empty()) {
+    answer["reserved_by"] = kinds;
+  }
+  return answer;
 }
 
 }  // namespace quorate::http

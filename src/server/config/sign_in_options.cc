@@ -53,7 +53,8 @@ Result<oidc::ProviderOptions> ProviderWithoutSecret(const Config& config) {
       .scopes = config.sign_in_scopes,
       .user_claim = config.sign_in_user_claim,
       .groups_claim = config.sign_in_groups_claim,
-      .allow_groups = config.sign_in_allow_groups};
+      .allow_groups = config.sign_in_allow_groups,
+      .allow_everyone = config.sign_in_allow_everyone};
   options.session_lifetime =
       QUORATE_TRY(ParseLifetime("sign_in.session_lifetime", config.sign_in_session_lifetime));
   for (const auto& [theirs, ours] : config.sign_in_groups) {
@@ -83,6 +84,10 @@ Status CheckSignInConfig(const Config& config) {
   if ((" " + config.sign_in_scopes + " ").find(" openid ") == std::string::npos) {
     return Error(Code::kInvalidArgument,
                  "sign_in.scopes must have openid, and spaces between the scopes");
+  }
+  if (config.sign_in_allow_everyone && !config.sign_in_allow_groups.empty()) {
+    return Error(Code::kInvalidArgument,
+                 "sign_in.allow_everyone contradicts sign_in.allow_groups: give one of them");
   }
   QUORATE_TRY(ProviderWithoutSecret(config));
   return Ok();

@@ -32,7 +32,8 @@ bool TouchesSettings(const access::AccessTable& table, const access::Renaming& r
   const auto covers_only_one = [&renaming](const access::AccessTable::ScriptEntry& script) {
     return access::Covers(script.scope, renaming.from) != access::Covers(script.scope, renaming.to);
   };
-  return std::ranges::any_of(table.Scripts(), covers_only_one) ||
+  return !table.FindReservation(renaming.to).empty() ||
+         std::ranges::any_of(table.Scripts(), covers_only_one) ||
          std::ranges::any_of(table.Webhooks(),
                              [&](const auto& named) { return is_of_a_name(named.second); }) ||
          std::ranges::any_of(table.Grants(), is_of_a_name);

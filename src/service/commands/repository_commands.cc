@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "access/access_changes.h"
+#include "access/reserved_names.h"
 #include "base/bytes.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/meta/catalog.h"
@@ -49,6 +51,23 @@ Result<PartitionId> FindForDeletion(cluster::Node& node, const RequestContext& c
   return record->partition;
 }
 
+// From now on, settings of this name reserve it once it is free. That does no harm if the deletion then fails. A creation
+// leaves the name prepared, because a refused first push removes its repository again.
+Status ReserveName(cluster::Node& node, const RequestContext& context, const std::string& name) {
+  if (!node.access().IsPrepared(name)) {
+    return Ok();
+  }
+  const Status ended = node.ChangeAccess(context.actor).Run([&name](txn::Transaction& transaction) {
+    return access::StageEndOfPreparation(transaction, name);
+  });
+  if (!ended) {
+    return Error(Code::kUnavailable,
+                 fmt::format("{} is not deleted: {}", name, ended.error().message()));
+  }
+  node.ShareAccess();
+  return Ok();
+}
+
 }  // namespace
 
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
@@ -61,8 +80,9 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
     QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
     // If it becomes a former name only after this check, the creation must not take it.
     options.reuses_name = node.access().PresentName(options.name) != options.name;
+    options.takes_settings = !node.access().FindReservation(options.name).empty();
   }
-  if (options.reuses_name) {
+  if (reuses_name && (options.reuses_name || options.takes_settings)) {
     QUORATE_TRY(Authorize(node.access(), context, Action::kReuseName, options.name));
   }
   RepositoryHandle made = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(
@@ -98,6 +118,7 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                      archived.error().message() +
                      "). Try again later. An administrator can add --without-archive");
   }
+  QUORATE_TRY(ReserveName(node, context, name));
   return env::Await<Status>([&](Callback<Status> done) {
     node.DeleteRepository(name, std::move(done), options.without_majority, meant);
   });

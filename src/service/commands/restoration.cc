@@ -185,8 +185,10 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   }
   QUORATE_TRY(until.is_own_archive ? AddNewestPurges(services.deps.node, archived) : Ok());
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
-  const cluster::CreateRepositoryOptions options{
-      .name = name, .format = archived.format, .default_branch = archived.default_branch};
+  const cluster::CreateRepositoryOptions options{.name = name,
+                                                 .format = archived.format,
+                                                 .default_branch = archived.default_branch,
+                                                 .takes_settings = true};
   RequestContext creator = context;
   creator.is_gitlab = table.IsInStorage(name);  // Nobody else creates there.
   Result<RepositoryHandle> made = CreateRepository(services, creator, options);

@@ -52,6 +52,7 @@ Result<access::StagedPerson> CommitPerson(const Services& services, access::Pers
   if (node.version_in_use() < cluster::kVersionOfClientIds) {
     person.client_id.clear();
   }
+  person.may_be_suspended = node.version_in_use() >= cluster::kVersionOfSuspensions;
   access::StagedPerson staged;
   const Status made =
       node.ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "access/reserved_names.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_holds.h"
 #include "net/hop.h"
@@ -43,6 +44,9 @@ Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
     co_return co_await SuggestLetterCase(services, context, name, std::move(found).error());
   }
   Status is_free = co_await CheckLetterCase(services, context, name);
+  if (is_free) {  // The creation checks this too, but only after Git has made its pack.
+    is_free = access::CheckNotReserved(services.deps.node.access(), name);
+  }
   if (!is_free) {
     co_return std::move(is_free).error();
   }

@@ -51,13 +51,17 @@ function keyForm(user) {
                                        }));
 }
 
+function credentialName(name, suspended) {
+  return suspended ? [name, ' ', span('badge', 'suspended')] : name;
+}
+
 function tokenTable(caller, user, tokens) {
   return longTable({
     noun: 'tokens',
     heads: ['Name', 'Level', 'Scope', 'Expires', 'Last used', 'Action'],
     items: tokens,
-    row: ({name, level, scope, expires_unix: expires, last_used_unix: used}) =>
-        [name,
+    row: ({name, level, scope, expires_unix: expires, last_used_unix: used, suspended}) =>
+        [credentialName(name, suspended),
          tokenLevelName(level, user === caller.user),
          scope,
          day(expires),
@@ -72,13 +76,14 @@ function keyTable(caller, user, keys) {
   const shortened = (key) => code(`${key.split(' ')[0]} …${key.slice(-16)}`);
   return longTable({
     noun: 'keys',
-    heads: ['Name', 'Key', 'Added', 'Action'],
+    heads: ['Name', 'Key', 'Added', 'Expires', 'Action'],
     items: keys,
-    row:
-        ({name,
-          key,
-          created_unix:
-              created}) => [name, shortened(key), day(created), removalButton(caller, user, 'Remove', 'key', name)],
+    row: ({name, key, created_unix: created, expires_unix: expires = null, suspended}) =>
+        [credentialName(name, suspended),
+         shortened(key),
+         day(created),
+         day(expires),
+         removalButton(caller, user, 'Remove', 'key', name)],
     words: ({name, key}) => [name, key],
     empty: 'There is no key.',
   });

@@ -80,17 +80,13 @@ function renameView(asked) {
 
 async function deleteRepository(name) {
   // Without the slash, a name such as a/consumers/b would mean a consumer.
-  await ask(`${repositoryPath(name)}/`, {method: 'DELETE'});
+  const {reserved_by: settings = []} = await ask(`${repositoryPath(name)}/`, {method: 'DELETE'});
   const {grants} = await ask('grants', {signal: null}).catch(() => ({grants: []}));
   const subjects = grants.filter(({scope}) => scope === name).map(({subject}) => subject);
-  const remaining = subjects.length > 0 && [
-    ' The ',
-    link(serverLink('grants'), 'grants'),
-    ' of ',
-    someOf(subjects, kEffectsShown),
-    ' remain for the next repository of this name.'
-  ];
-  return notice(`${name} is deleted.`, remaining);
+  const remaining = subjects.length > 0 &&
+      [' The ', link(serverLink('grants'), 'grants'), ' of ', someOf(subjects, kEffectsShown), ' remain.'];
+  const reserved = settings.length > 0 && ` The name stays reserved for its ${settings.join(', ')}.`;
+  return notice(`${name} is deleted.`, remaining, reserved);
 }
 
 function deletionView(asked) {

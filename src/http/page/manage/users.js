@@ -11,8 +11,9 @@ function userLink(name) {
   return link(namedLink(serverLink('user'), name), name);
 }
 
-function userKinds({administrator, robot, issuer}) {
-  return [administrator && 'administrator', robot && 'robot', issuer && 'from the provider'].filter(Boolean);
+function userKinds({administrator, robot, issuer, suspended}) {
+  const kinds = [administrator && 'administrator', robot && 'robot', issuer && 'from the provider'];
+  return [...kinds, suspended && 'suspended'].filter(Boolean);
 }
 
 function userBadges(user) {

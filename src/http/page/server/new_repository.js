@@ -29,6 +29,7 @@ async function newRepositoryView({options}) {
   const fields = [
     textField('Name', 'name', {required: true, value, placeholder: 'team/tool', 'data-focus': true}),
     textField('Default branch (optional)', 'default_branch', {placeholder: 'main'}),
+    flagField('Take the name, with its grants and webhooks, even if another repository had it', 'reuse_name'),
   ];
   const {title, content} = titled(
       'New repository',

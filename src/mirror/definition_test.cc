@@ -43,11 +43,25 @@ TEST(DefinitionTest, SshNeedsTheKeyOfTheHostAndGetsItsOwn) {
   const std::string key = MakeKeyPair()->public_line;
   EXPECT_FALSE(Define({.name = "old", .url = "git@old.example:a.git"}));
   EXPECT_FALSE(Define({.name = "old", .url = "git@old.example:a.git", .host_key = "SHA256:abc"}));
-  for (const std::string& text : {key + " root@old\n", "# a comment\n[old.example]:2222 " + key}) {
-    const auto mirror = Define({.name = "old", .url = "git@old.example:a.git", .host_key = text});
-    ASSERT_TRUE(mirror);
-    EXPECT_EQ(mirror->known_hosts, "* " + key + "\n");
-    EXPECT_TRUE(access::ParsePublicKey(mirror->public_key));
+  const auto mirror =
+      Define({.name = "old", .url = "git@old.example:a.git", .host_key = key + " root@old\n"});
+  ASSERT_TRUE(mirror);
+  EXPECT_EQ(mirror->known_hosts, "* " + key + "\n");
+  EXPECT_TRUE(access::ParsePublicKey(mirror->public_key));
+}
+
+TEST(DefinitionTest, LinesOfKnownHostsKeepTheirHostsAndMarkers) {
+  const std::string key = MakeKeyPair()->public_line;
+  const std::string stored = "[a]:23,!b " + key + "\n@revoked * " + key + "\n";
+  EXPECT_EQ(KnownHostsOf("# a\r\n\n [a]:23,!b\t" + key + " b\r\n@revoked \t* " + key).value(),
+            stored);
+  EXPECT_EQ(KnownHostsOf(stored).value(), stored);
+  EXPECT_FALSE(KnownHostsOf("@revoked * " + key));
+  for (const std::string& line : {"@revoke * " + key, "@cert-authority " + key, "a b " + key,
+                                  "a " + key.substr(0, key.size() - 8)}) {
+    const Result<std::string> known = KnownHostsOf("# a\n" + key + "\n" + line);
+    ASSERT_FALSE(known) << line;
+    EXPECT_NE(known.error().message().find("line 3 "), std::string::npos);
   }
 }
 

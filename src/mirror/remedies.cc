@@ -37,7 +37,8 @@ std::string AdviseOnHostKey(std::string_view failure, std::string_view repositor
   const Result<service::RemoteAccess> access = service::AccessOf({.url = mirror.url});
   const HostPort endpoint = access ? access->endpoint : HostPort{};
   return fmt::format(
-      "{} has another host key than the mirror knows{}; if its operator confirms that, run "
+      "{} has another host key than the mirror knows for its host and port{}; if its operator "
+      "confirms that, run "
       "`ssh-keyscan -p {} {} >host-keys` and {}",
       OtherSideOf(mirror),
       at == std::string_view::npos ? ""

@@ -111,6 +111,33 @@ Error WhyNoPrivateKey(std::string_view text) {
       "~/.ssh/id_ed25519");
 }
 
+Error NoHostKey(const std::string& cause) {
+  return {
+      Code::kInvalidArgument,
+      fmt::format("SSH needs --host-key with the public key of the other server, such as "
+                  "'ssh-ed25519 AAAA...', or with a file that `ssh-keyscan HOST` has written{}{}",
+                  cause.empty() ? "" : "; ", cause)};
+}
+
+std::string_view TakeField(std::string_view& line) {
+  const std::string_view field = line.substr(0, line.find_first_of(" \t"));
+  line = TrimSecret(line.substr(field.size()));
+  return field;
+}
+
+// Takes "[MARKER] HOSTS TYPE KEY [COMMENT]" of sshd(8), or a key alone. Returns the line without its comment.
+std::optional<std::string> KnownHostOf(std::string_view line) {
+  const std::string_view marker = line.starts_with('@') ? TakeField(line) : "";
+  const bool is_alone = marker.empty() && access::ParsePublicKey(line);
+  const std::string_view hosts = is_alone ? "*" : TakeField(line);
+  const Result<access::PublicKey> key = access::ParsePublicKey(line);
+  if (!key || !(marker.empty() || marker == "@cert-authority" || marker == "@revoked")) {
+    return std::nullopt;
+  }
+  return fmt::format("{}{}{} {} {}\n", marker, marker.empty() ? "" : " ", hosts, key->type,
+                     key->blob);
+}
+
 }  // namespace
 
 Result<KeyPair> MakeKeyPair() {
@@ -138,25 +165,21 @@ Result<KeyPair> AdoptKeyPair(std::string_view pasted) {
 
 Result<std::string> KnownHostsOf(std::string_view text) {
   std::string known;
-  while (!text.empty()) {
+  bool trusts_any = false;
+  for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = TrimSecret(query::TakeLine(text));
     if (line.empty() || line.starts_with('#')) {
       continue;
     }
-    Result<access::PublicKey> key = access::ParsePublicKey(line);
-    if (!key) {
-      key = access::ParsePublicKey(line.substr(line.find(' ') + 1));
+    const std::optional<std::string> entry = KnownHostOf(line);
+    if (!entry) {
+      return NoHostKey(fmt::format("line {} is no such key or line of known_hosts", number));
     }
-    if (!key) {
-      known.clear();
-      break;
-    }
-    known += fmt::format("* {} {}\n", key->type, key->blob);
+    known += *entry;
+    trusts_any = trusts_any || !entry->starts_with("@revoked ");
   }
-  if (known.empty()) {
-    return Error(Code::kInvalidArgument,
-                 "SSH needs --host-key with the public key of the other server, such as "
-                 "'ssh-ed25519 AAAA...', or with a file that `ssh-keyscan HOST` has written");
+  if (!trusts_any) {
+    return NoHostKey(known.empty() ? "" : "all given keys are revoked");
   }
   return known;
 }

@@ -16,7 +16,8 @@ Result<KeyPair> MakeKeyPair();
 // Takes Ed25519, ECDSA and RSA without a passphrase, in OpenSSH's format or in PEM. kInvalidArgument never quotes the text.
 Result<KeyPair> AdoptKeyPair(std::string_view pasted);
 
-// Each line of `text` has a public key, perhaps after the name of a host. kInvalidArgument.
+// `text` has lines of known_hosts, which keep their hosts for `ssh` to match. A key alone counts for any host.
+// kInvalidArgument names the line, and does not quote it.
 Result<std::string> KnownHostsOf(std::string_view text);
 
 }  // namespace quorate::mirror

@@ -91,6 +91,16 @@ test_expect_success 'a changed host key names the commands that store the new on
     eval "$(grep --only-matching "ssh-keyscan[^\`]*" said)" && advised --host-key && arrives old/tool.git || return
   done'
 
+test_expect_success 'of a file known_hosts only the lines of the host count, as for ssh' '
+  key=$(<"$work/host_key.pub") && wrong=$(<"$work/unknown.pub") && here="[127.0.0.1]:$port" &&
+  knows() { printf "%b\n" "$@" >known && q mirror set $name old --host-key known; } &&
+  trusts() { knows "$@" && q mirror sync $name old; } && refuses() { knows "$@" && fails_with "another host key" q mirror sync $name old; } &&
+  refuses "$here $wrong" "lab.example.org $key" && refuses "[127.0.0.1]:1 $key" && refuses "*,!$here,!127.0.0.1 $key" &&
+  refuses "$here $key" "@revoked * $key" && refuses "@cert-authority $here $key" &&
+  trusts "# a comment\r" "@cert-authority *.example.org $wrong\r" "lab,[127.0.0.?]:$port\t$key\r" &&
+  echo "$here $key" >plain && ssh-keygen -H -f plain && trusts "$(<plain)" && q mirror set $name old --every 2d && q mirror sync $name old &&
+  fails_with "line 3 " knows "# a comment" "$here $key" "@revoke $here $key"'
+
 test_expect_success 'any other redirect is named with the command that adopts it' '
   pulls "$old/moved/certificates.git" && fails_with "redirects to $old/certificates.git" q mirror sync $name old &&
   pulls "$old/moved/tool.git" && advised "redirects to $old/tool.git (HTTP 302)" && arrives old/tool.git &&

@@ -224,11 +224,11 @@ groups:
           summary: "Requests of {{ $labels.instance }} to a webhook fail or are refused. `quorate webhook list '*'` shows which."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratewebhooksfail
       - alert: QuorateMirrorBehind
-        expr: min by (job, repository, mirror) (quorate_mirror_success_age_seconds - 2 * quorate_mirror_interval_seconds) > 900 or min by (job, repository, mirror) (quorate_mirror_behind) == 1
+        expr: min by (job, partition, mirror) (quorate_mirror_success_age_seconds - 2 * quorate_mirror_interval_seconds) > 900 or min by (job, partition, mirror) (quorate_mirror_behind) == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The mirror {{ $labels.mirror }} of {{ $labels.repository }} has not succeeded for a long time. `quorate mirror list` shows why."
+          summary: "The mirror {{ $labels.mirror }} of partition {{ $labels.partition }} has not succeeded for a long time. `quorate mirror list` shows its repository and the reason."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratemirrorbehind
       - alert: QuorateCertificateRefused
         expr: quorate_certificate_refused == 1

@@ -83,15 +83,43 @@ void Mirrors::Survey() {
   }
 }
 
+// Listing all repositories is too slow for every round, so only a new or changed name causes it.
+void Mirrors::UpdatePartitions() {
+  const auto is_outdated = [this](const auto& named) {
+    return deps_.node.FindName(named.second) != named.first;
+  };
+  std::erase_if(partitions_, is_outdated);
+  std::set<std::string> unknown;
+  for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
+    if (!partitions_.contains(repository)) {
+      unknown.insert(repository);
+    }
+  }
+  if (unknown.empty()) {
+    return;
+  }
+  if (const auto all = deps_.node.ListRepositories()) {
+    for (const cluster::RepositoryDescription& one : *all) {
+      if (unknown.contains(one.name)) {
+        partitions_.emplace(one.name, one.partition);
+      }
+    }
+  }
+}
+
+// Every user may read the metrics, so no label has the name of a repository.
 void Mirrors::UpdateMetrics() {
   constexpr const char* kAge = "quorate_mirror_success_age_seconds";
   constexpr const char* kInterval = "quorate_mirror_interval_seconds";
   constexpr const char* kBehind = "quorate_mirror_behind";
   const std::int64_t now = deps_.node.wall_clock().NowSeconds();
   std::set<env::Labels> outdated = std::exchange(exported_, {});
-  for (const auto& [repository, mirrors] : deps_.node.access().Mirrors()) {
+  UpdatePartitions();
+  for (const auto& [repository, partition] : partitions_) {
+    const auto mirrors = deps_.node.access().MirrorsOf(repository);
     for (const access::Mirror& mirror : *mirrors) {
-      const env::Labels labels = {{"repository", repository}, {"mirror", mirror.name}};
+      const env::Labels labels = {{"partition", std::to_string(partition.value)},
+                                  {"mirror", mirror.name}};
       deps_.metrics.GetGauge(kAge, "Time since the last successful run of a mirror.", labels)
           .Set(static_cast<double>(SecondsWithoutSuccess(mirror, board_.Find(mirror.id), now)));
       deps_.metrics.GetGauge(kInterval, "How often a mirror should run.", labels)

@@ -30,13 +30,15 @@ class Mirrors {
   std::map<std::string, Replica> FindReplicas(const std::set<std::string>& repositories) const;
   void Survey();
   void UpdateMetrics();
+  void UpdatePartitions();
 
   const service::ServiceDeps deps_;
   StatusBoard board_;
   Runner runner_;
   Schedule schedule_;
   PushFollower follower_;
-  std::set<env::Labels> exported_;  // Used by `tasks_`.
+  std::set<env::Labels> exported_;                 // Used by `tasks_`, like the next member.
+  std::map<std::string, PartitionId> partitions_;  // Of the repositories with mirrors.
   cluster::PeriodicTasks tasks_;
   changefeed::FollowLoop loop_;
 };

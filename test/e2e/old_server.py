@@ -7,6 +7,7 @@ While the file "stall" is in a repository, a large answer of Git lacks its last 
 Like GitLab, it redirects a repository's name without .git. Paths below /moved/ are redirected to the rest, after the origin in the
 file ROOT/moved if that exists. Pushes below /replica/ are redirected likewise. Requests below /hangs/ make the file ROOT/hanging, and get no answer.
 While the file "hold" is in a repository, a push or fetch makes the file "held" there, and waits. A listing does not.
+While the file "page" is in a repository, all its requests get that file as a web page, or with "page-later" all but the next listing.
 """
 
 import base64
@@ -33,6 +34,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def serve_git(self, body: bytes) -> None:
         path, _, query = self.path.partition("?")
         hold = ROOT / (path.lstrip("/").partition(".git/")[0] + ".git") / "hold"
+        if hold.with_name("page").exists():
+            self.answer(200, hold.with_name("page").read_bytes(), {"Content-Type": "text/html"})
+            return
+        if hold.with_name("page-later").exists() and b"command=ls-refs" in body:
+            hold.with_name("page-later").rename(hold.with_name("page"))
         if hold.exists() and (query == "service=git-receive-pack" or b"command=fetch" in body):
             hold.with_name("held").touch()
             while hold.exists():

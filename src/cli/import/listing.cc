@@ -200,6 +200,21 @@ Result<std::string> ReadHeadOf(const GitFolder& folder) {
   return line.substr(0, line.find('\n'));
 }
 
+// Git reads a web page without a line end as the empty list of its dumb protocol. Only a Git server sends packets.
+Result<std::string> ListAgainUnlessPage(GitCall call, const GitFolder& clone) {
+  const fs::path trace = clone.git_dir / "packets";
+  std::error_code unknown;
+  fs::remove(trace, unknown);
+  call.environment.push_back("GIT_TRACE_PACKET=" + trace.string());
+  std::string output = QUORATE_TRY(RunGit(call));
+  if (output.empty() && FirstLineOf(trace).empty()) {
+    return Error(Code::kInvalidArgument,
+                 "the source is not a Git repository: the server answers with a web page, such as "
+                 "one for signing in; check the URL and the credential");
+  }
+  return output;
+}
+
 }  // namespace
 
 RefIds RefListing::Tips() const {
@@ -230,9 +245,13 @@ Result<RefListing> ListFolder(const GitFolder& folder) {
 
 Result<RefListing> ListRemote(const SourceAddress& address, const GitFolder& clone) {
   // Outside of a repository, Git 2.47 crashes if the caller's settings have a refspec.
-  const GitCall call = CallOutside(
-      {"--git-dir=" + clone.git_dir.string(), "ls-remote", "--symref", "--", address.text});
-  const std::string output = QUORATE_TRY(RunGit(WithCredential(address, call)));
+  const GitCall call =
+      WithCredential(address, CallOutside({"--git-dir=" + clone.git_dir.string(), "ls-remote",
+                                           "--symref", "--", address.text}));
+  std::string output = QUORATE_TRY(RunGit(call));
+  if (output.empty()) {
+    output = QUORATE_TRY(ListAgainUnlessPage(call, clone));
+  }
   RefListing listing;
   std::string head;
   for (const std::string_view line : Pieces(output)) {

@@ -31,6 +31,22 @@ ScratchRepository::Job AskForRemoteHead() {
   return {.arguments = {"ls-remote", "--symref", "origin", "HEAD"}};
 }
 
+// Git reads a web page without a line end as the empty list of its dumb protocol. Only a Git server sends packets, and
+// Git writes the trace only if it gets some.
+Status ListAgainUnlessPage(ScratchRepository& scratch, ScratchRepository::Job job,
+                           RemoteRefs& refs) {
+  const std::string trace = scratch.PathOf("packets");
+  QUORATE_TRY(scratch.WriteFile("packets", ""));
+  job.environment.push_back("GIT_TRACE_PACKET=" + trace);
+  QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
+  if (refs.empty() && QUORATE_TRY(scratch.worker().services().deps.files.FileSize(trace)) == 0) {
+    return Error(Code::kUnavailable,
+                 "the URL is not a Git repository: the server answers with a web page, such as "
+                 "one for signing in; check the URL and the credential");
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch) {
@@ -47,6 +63,9 @@ Result<RemoteRefs> ListRemoteRefs(ScratchRepository& scratch,
   job.arguments.insert(job.arguments.end(), patterns.begin(), patterns.end());
   RemoteRefs refs;
   QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
+  if (refs.empty() && scratch.access().scheme.starts_with("http")) {
+    QUORATE_TRY(ListAgainUnlessPage(scratch, job, refs));
+  }
   std::erase_if(refs, [](const auto& ref) { return ref.first.ends_with("^{}"); });
   return refs;
 }

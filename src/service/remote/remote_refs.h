@@ -22,6 +22,7 @@ using RemoteRefs = std::map<std::string, RemoteRef>;
 // Each fails like ScratchRepository::Run(). kResourceExhausted: the remote has too many references.
 Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch);
 // The same for the patterns of git-ls-remote(1), which may match more than their own names.
+// kUnavailable: the URL leads to a web page.
 Result<RemoteRefs> ListRemoteRefs(ScratchRepository& scratch,
                                   const std::vector<std::string>& patterns);
 // The branch of the remote's HEAD, without "refs/heads/". Nothing: HEAD is unborn, or no branch has its commit.

@@ -157,6 +157,7 @@ std::vector<std::string> ScratchRepository::EnvironmentOf(const Job& job) const 
       environment.end(),
       {"TMPDIR=" + folder_, "GIT_CEILING_DIRECTORIES=" + services.options.views_directory,
        "GIT_ALLOW_PROTOCOL=http:https:git:ssh"});
+  environment.insert(environment.end(), job.environment.begin(), job.environment.end());
   if (!job.repository.empty()) {
     environment.push_back("GIT_DIR=" + PathOf(job.repository));
   }

@@ -42,6 +42,7 @@ class ScratchRepository {
     std::string_view repository{};  // Empty: it has none.
     std::vector<std::string> arguments{};
     RemoteAccess::Config config{};
+    std::vector<std::string> environment{};                  // NAME=VALUE
     std::function<Status(const query::Sink& input)> feed{};  // As query::GitCommand::feed.
     std::vector<std::string> then{};  // The arguments of a second process, which reads the output.
   };

@@ -38,6 +38,7 @@ quorate_module(cli UNOPTIMIZED
     import/clone_failure.h
     import/destination.h
     import/git_folder.h
+    import/hidden_refs.h
     import/history_scan.h
     import/import_command.h
     import/lfs_complaints.h
@@ -100,6 +101,7 @@ quorate_module(cli UNOPTIMIZED
     import/clone_failure.cc
     import/destination.cc
     import/git_folder.cc
+    import/hidden_refs.cc
     import/history_scan.cc
     import/import_command.cc
     import/lfs_complaints.cc

@@ -67,7 +67,7 @@ test_expect_success 'mistakes are named' '
 
 test_expect_success 'a new server imports the result' '
   rm -r "$data" "$archive" && start_server && repo import stopped && lfs_clones "$url/art.git" w &&
-  same "$(remote_ref art "$kept")" "$old" && same "$(remote_ref art refs/hidden/one)" "$hidden" && same "$(remote_ref "$wide" HEAD)" "$(tip s main)" &&
+  same "$(remote_ref art "$kept")" "$old" && prints_nothing git ls-remote "$url/art.git" "refs/hidden/*" && repo log art --json | grep "$hidden" && same "$(remote_ref "$wide" HEAD)" "$(tip s main)" &&
   repo info empty | grep trunk'
 
 test_expect_success 'the import reports an unfinished export once' '

@@ -104,7 +104,8 @@ test_expect_success 'links take no names from folders, and repositories inside a
   make_source home/git/web/shop.git && make_source home/private.git && make_source mounted/far.git &&
   ln --symbolic web home/git/current && ln --symbolic .. home/git/up && ln --symbolic ../../mounted home/git/more &&
   quorate repo import home/git --as l/ --dry-run >said && same "$(grep --only-matching "^l/[^ ]*" said | xargs)" "l/more/far l/web/shop" &&
-  git init --quiet home/git && quorate repo import home/git/ --as l/ --dry-run >said && grep "left out: repositories web/shop.git:" said'
+  git init --quiet home/git && test_must_fail quorate repo import home/git/ --as l/ --dry-run >said && grep "missing: repositories web/shop.git:" said &&
+  test_commit home/git one && quorate repo import home/git/ --as l/ --dry-run >said && grep "left out: repositories web/shop.git:" said'
 
 test_expect_success 'a link that leads nowhere, and a repository without HEAD, are not passed over' '
   make_source gaps/good && cp --recursive gaps/good gaps/headless && rm gaps/headless/HEAD && ln --symbolic ../unmounted gaps/disk &&
@@ -121,6 +122,28 @@ test_expect_success 'a dry run finds bad sources, and they stop no other' '
   done &&
   arrived bad/good.git bad/good && same "$(quorate repo list | grep --count bad/)" 1 &&
   { quorate repo import; same $? 2; } && { quorate repo import bad --fsck nothing=warn; same $? 2; }'
+
+test_expect_success 'a web page is no empty repository' '
+  git init --quiet --bare old/blank.git && quorate repo import "$old/blank.git" --as blank && printf "<html>Sign in</html>" >old/blank.git/page &&
+  test_must_fail quorate repo import "$old/blank.git" --as paged >said && grep "not a Git repository" said && test_must_fail quorate repo info paged'
+
+test_expect_success 'hidden references stay hidden, in the order of Git and also after an update' '
+  make_source hiding.git && hide() { git -C hiding.git update-ref "$1" trunk; } && hide refs/private/fix && hide refs/private/open &&
+  printf "[uploadpack]\nhideRefs = refs/private/\n[transfer]\nhideRefs = !refs/private/open\nhideRefs = refs/*\n[receive]\nhideRefs = refs/pull\n" >hiding.git/more &&
+  git -C hiding.git config include.path more && quorate repo import hiding.git --as hiding && arrived hiding.git hiding &&
+  quorate repo log hiding | grep refs/private/fix && test_must_fail git -C hiding.git push "$url/hiding.git" trunk:refs/pull/2/head &&
+  hide refs/later/fix && git -C hiding.git config transfer.hideRefs refs/later && quorate repo import hiding.git --as hiding --update &&
+  arrived hiding.git hiding && quorate repo config list hiding >before && quorate repo import hiding.git --as hiding | grep " unchanged " &&
+  quorate repo config list hiding | diff before - &&
+  quorate repo config set hiding uploadpack.hideRefs "!refs/private" && hide refs/private/next &&
+  test_must_fail quorate repo import hiding.git --as hiding --update >said && grep "the source hides refs/private/next" said'
+
+test_expect_success 'the temporary reference shows no hidden commits' '
+  make_source veiled.git && git -C veiled.git config transfer.hideRefs refs/tags/secret && quorate repo import veiled.git --as veiled &&
+  git -C veiled.git branch draft main && advance veiled.git draft 60000 && advance veiled.git draft 60000 &&
+  git -C veiled.git tag secret draft && git -C veiled.git branch -D draft && quorate repo config set veiled receive.maxInputSize 100000 &&
+  test_must_fail quorate repo import veiled.git --as veiled --update >said && grep "would show hidden commits" said &&
+  quorate repo log veiled >log && test_must_fail grep refs/import/step log'
 
 test_expect_success 'a list from Windows, with URLs and a password' '
   make_source old/tool.git && make_source old/private/secret.git && git -C old/tool.git bundle create ../../tool.bundle --all &&
@@ -281,6 +304,12 @@ test_expect_success 'a script that meets the temporary reference stops no more t
   same "$(remote_ref guarded/kept trunk)" "$(git -C merged.git rev-parse trunk)" &&
   quorate hook remove pre-receive --scope guarded/kept && import_as kept && arrived merged.git guarded/kept &&
   guard refs/import/ barred && test_must_fail import_as barred && grep "refs/heads/trunk: .* its step on refs/import/step: .*guarded" said'
+
+test_expect_success 'hidden references need an administrator of the repository' '
+  import_hiding() { QUORATE_TOKEN=$writer quorate repo import hiding.git --as guarded/hiding --server "$plain" "$@" >said; } &&
+  test_must_fail import_hiding && grep "the source hides refs/later/fix, but only an administrator" said &&
+  quorate grant set bob admin guarded/hiding && import_hiding && arrived hiding.git guarded/hiding &&
+  git -C hiding.git update-ref refs/later/more trunk && import_hiding --update && arrived hiding.git guarded/hiding'
 
 test_expect_success 'a writer gets no more by importing' '
   QUORATE_TOKEN=$writer test_must_fail quorate repo import guarded.git --as elsewhere --server "$plain" >said && grep "may not create" said &&

@@ -24,6 +24,7 @@
 namespace quorate::cli {
 namespace {
 
+constexpr long kHttpForbidden = 403;
 constexpr long kHttpNotFound = 404;
 constexpr long kHttpTooLarge = 413;
 
@@ -120,6 +121,31 @@ Result<StoredRepository> Destination::Finish(const std::string& head) {
     body["head"] = PercentEncode(head);
   }
   return Describe("PUT", ImportTarget(), body.dump());
+}
+
+Result<HideRules> Destination::ReadHideRules() {
+  const Json answer = Json::parse(
+      QUORATE_TRY(Classify(client_.Request("GET", RepositoryApiPath(name_, "config"), ""))));
+  HideRules rules;
+  for (const Json& variable : answer.at("config")) {
+    if (const std::string name = Text(variable, "name"); IsHideVariable(name)) {
+      rules[name] = variable.at("values").get<std::vector<std::string>>();
+    }
+  }
+  return rules;
+}
+
+Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
+  Json changes = Json::array();
+  for (const auto& [name, values] : after) {
+    changes.push_back({{"name", name}, {"values", values}, {"expected", before[name]}});
+  }
+  const Result<std::string> answer = Classify(client_.Request(
+      "PATCH", RepositoryApiPath(name_, "config"), Json{{"config", changes}}.dump()));
+  if (!answer && client_.last_status() == kHttpForbidden) {
+    return Error(Code::kPermissionDenied, answer.error().message());
+  }
+  return answer ? Ok() : Status(answer.error());
 }
 
 Result<Destination::Refusals> Destination::Push(std::span<const RefMove> moves,

@@ -13,6 +13,7 @@
 
 #include "base/result.h"
 #include "cli/common/api_client.h"
+#include "cli/import/hidden_refs.h"
 #include "cli/import/history_scan.h"
 #include "cli/import/plan.h"
 
@@ -29,6 +30,10 @@ class Destination {
   Result<StoredRepository> Create(const std::string& format);
   Result<StoredRepository> Begin();
   Result<StoredRepository> Finish(const std::string& head);  // Empty: HEAD stays.
+
+  Result<HideRules> ReadHideRules();
+  // kPermissionDenied: the caller may not configure the repository. kConflict: it no longer has the rules `before`.
+  Status WriteHideRules(HideRules before, const HideRules& after);
 
   // Returns the reason for each name that was refused. `pack` is null if all moves are deletions.
   // kResourceExhausted: the server or a proxy takes only smaller packs.

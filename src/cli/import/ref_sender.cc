@@ -123,6 +123,8 @@ Status RefSender::SendInTwo(const RefMove& move, const Step& step) {
   RefMove rest = move;
   if (step.is_on_the_way) {
     rest.old_id = step.commit;
+  } else if (!is_unfinished_ && HiddenFromFetches(source_.hide_rules).Hides(move.name)) {
+    return SendWithoutCarrier(move, "it would show hidden commits to clients");
   } else {
     first = {.name = std::string(kStepCarrier), .old_id = carried_, .new_id = step.commit};
   }

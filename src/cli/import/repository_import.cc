@@ -63,6 +63,9 @@ class RepositoryImport {
   Result<std::vector<LfsFile>> ChooseLfsFiles(const ImportPlan& plan);
   Status Rehearse(const ImportPlan& plan);
   Status Open();
+  Status Hide(const ImportPlan& plan);
+  Status CheckStaysHidden(const ImportPlan& plan, const HideRules& here,
+                          std::string_view cause) const;
   Result<bool> SendRefs(std::vector<RefMove> moves);
   Status SendAll(const ImportPlan& plan);
   Status Compare();
@@ -121,6 +124,7 @@ Status RepositoryImport::Attempt() {
     return Rehearse(plan);
   }
   QUORATE_TRY(Open());
+  QUORATE_TRY(Hide(plan));
   stored_files_ = QUORATE_TRY(files_.Send(QUORATE_TRY(ChooseLfsFiles(plan))));
   QUORATE_TRY(SendAll(plan));
   return Compare();
@@ -165,6 +169,38 @@ Status RepositoryImport::Open() {
   }
   stored_ = QUORATE_TRY(std::move(opened));
   report_.warning = stored_.warning;
+  return Ok();
+}
+
+// The rules must be there before the references, because a repository that is updated serves clients meanwhile.
+Status RepositoryImport::Hide(const ImportPlan& plan) {
+  if (source_.hide_rules.empty()) {
+    return Ok();
+  }
+  const HideRules before = QUORATE_TRY(destination_.ReadHideRules());
+  const HideRules after = MergeHideRules(before, source_.hide_rules);
+  QUORATE_TRY(CheckStaysHidden(plan, after, "the hideRefs settings here show it; change them"));
+  Status written = after == before ? Ok() : destination_.WriteHideRules(before, after);
+  if (written || written.error().code() != Code::kPermissionDenied) {
+    return written;
+  }
+  const std::string cause = "only an administrator of the repository can copy hideRefs";
+  report_.left_out.push_back(
+      {.kind = Omission::Kind::kSettings, .name = "hideRefs", .reason = cause});
+  return CheckStaysHidden(plan, before, cause);
+}
+
+Status RepositoryImport::CheckStaysHidden(const ImportPlan& plan, const HideRules& here,
+                                          std::string_view cause) const {
+  const git::HiddenRefs at_source = HiddenFromFetches(source_.hide_rules);
+  const git::HiddenRefs at_server = HiddenFromFetches(here);
+  for (const RefMove& move : plan.moves) {
+    if (!move.new_id.empty() && !IsCarrier(move.name) && at_source.Hides(move.name) &&
+        !at_server.Hides(move.name)) {
+      return Error(Code::kPermissionDenied,
+                   fmt::format("the source hides {}, but {}", move.name, cause));
+    }
+  }
   return Ok();
 }
 

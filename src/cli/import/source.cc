@@ -78,7 +78,7 @@ bool IsUsualSetting(const std::string& name) {
 void NoteSettings(ImportSource& source) {
   std::set<std::string> names;
   for (const auto& [name, value] : source.config) {
-    if (!IsUsualSetting(name)) {
+    if (!IsUsualSetting(name) && !IsHideVariable(name)) {
       const bool has_url = name.find("://") != std::string::npos;
       names.insert(has_url ? name.substr(0, name.find('.')) + ".*" + name.substr(name.rfind('.'))
                            : name);
@@ -137,10 +137,10 @@ void NoteInnerRepositories(ImportSource& source) {
     }
   }
   if (!names.empty()) {
-    source.left_out.push_back(
-        {.kind = Omission::Kind::kRepositories,
-         .name = fmt::format("{}", fmt::join(names, ", ")),
-         .reason = "they lie inside this one; import them by their own paths"});
+    source.left_out.push_back({.kind = Omission::Kind::kRepositories,
+                               .name = fmt::format("{}", fmt::join(names, ", ")),
+                               .reason = "they lie inside this one; import them by their own paths",
+                               .is_missing = source.listing.refs.empty()});
   }
 }
 
@@ -249,12 +249,13 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
   const auto format = source.config.find("extensions.objectformat");
   source.format = format == source.config.end() ? "sha1" : format->second;
   QUORATE_TRY(CheckWholeHistory(source));
+  QUORATE_TRY(ListSource(source));
   if (source.clone == nullptr) {
     NoteHooks(source);
     NoteSettings(source);
     NoteInnerRepositories(source);
+    source.hide_rules = QUORATE_TRY(ReadHideRules(source.folder, source.listing.refs));
   }
-  QUORATE_TRY(ListSource(source));
   HistoryScan scan = QUORATE_TRY(ScanHistory(source.folder, source.listing));
   QUORATE_TRY(CheckSomeRefIsIntact(source.listing));
   source.lfs_files = std::move(scan.lfs_files);

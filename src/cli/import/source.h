@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "cli/import/address.h"
 #include "cli/import/git_folder.h"
+#include "cli/import/hidden_refs.h"
 #include "cli/import/history_scan.h"
 #include "cli/import/listing.h"
 #include "cli/import/report.h"
@@ -24,6 +25,7 @@ struct ImportSource {
   GitConfig config{};
   std::string format{};  // sha1 or sha256.
   RefListing listing{};
+  HideRules hide_rules{};  // Only of a folder. A server does not list what it hides.
   std::vector<LfsFile> lfs_files{};
   std::vector<SourceAddress> lfs_servers{};  // Those that the configuration and .lfsconfig name.
   std::vector<Omission> left_out{};          // Besides RefListing::skipped.

@@ -64,6 +64,7 @@ struct PushRequest {
   // What the server has granted to a push of `quorate repo import`. The parser sets none of them.
   bool is_import = false;    // The push may have pointers to LFS files that the source has lost.
   bool skips_rules = false;  // No scripts, rules or webhooks.
+  bool writes_hidden_refs = false;
   std::vector<FsckChange> admitted_flaws{};
 
   // True if a command is not a deletion. A pack then follows.

@@ -43,6 +43,9 @@ Status AdmitImport(const access::AccessTable& table, const RequestContext& conte
   }
   request.is_import = true;
   request.skips_rules = Authorize(table, context, Action::kSkipRules).has_value();
+  // The import copies the source's hideRefs first. This caller could remove them anyway.
+  request.writes_hidden_refs =
+      request.skips_rules || Authorize(table, context, Action::kConfigure, repository);
   if (request.skips_rules) {
     request.push_options.emplace_back(git::kImportUncheckedOption);
   }
@@ -58,16 +61,19 @@ git::FsckRules FsckRulesFor(const git::RepositorySettings& settings,
 }
 
 git::SharedSettings SettingsFor(git::SharedSettings settings, const git::PushRequest& request) {
-  if (!request.skips_rules) {
+  if (!request.writes_hidden_refs && !request.skips_rules) {
     return settings;
   }
   auto open = std::make_shared<git::RepositorySettings>(*settings);
+  open->hidden_from_pushes = {};
+  if (!request.skips_rules) {
+    return open;
+  }
   open->deny_non_fast_forwards = false;
   open->deny_deletes = false;
   open->deny_delete_current = git::RepositorySettings::DenyAction::kIgnore;
   open->protections.clear();
   open->push_rules = {};
-  open->hidden_from_pushes = {};
   return open;
 }
 

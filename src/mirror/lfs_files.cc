@@ -32,6 +32,10 @@ void LeaveOutLfsFiles(const std::string& why, Outcome& outcome) {
   outcome.basis.clear();
 }
 
+std::string ExampleOfFile(const Sha256Digest& id, std::string_view reason) {
+  return fmt::format("{:.12}{}", id.ToHex(), reason.empty() ? "" : fmt::format(" ({})", reason));
+}
+
 class LfsCopier {
  public:
   LfsCopier(Run& run, cluster::Repository& repository, const History& history, Outcome& outcome)
@@ -50,6 +54,7 @@ class LfsCopier {
   Status Flush();
   Status NoteFailedBatch(const LfsSizes& files, const Error& failure);
   Status NoteMissing(const Sha256Digest& id, std::string_view reason);
+  Status NoteUncopied(const Sha256Digest& id, std::string_view reason);
   void NoteApiFailure(const std::string& why);
   Status NoteFault(const Sha256Digest& id, int status);
   Status Download(const git::LfsPointer& file, const LfsActions& actions);
@@ -87,10 +92,17 @@ Status LfsCopier::Add(const git::LfsPointer& pointer) {
 
 Status LfsCopier::NoteMissing(const Sha256Digest& id, std::string_view reason) {
   if (++missing_.count == 1) {
-    missing_.example =
-        fmt::format("{:.12}{}", id.ToHex(), reason.empty() ? "" : fmt::format(" ({})", reason));
+    missing_.example = ExampleOfFile(id, reason);
   }
   return Ok();
+}
+
+Status LfsCopier::NoteUncopied(const Sha256Digest& id, std::string_view reason) {
+  if (missing_.cause == Cause::kSingleFiles) {
+    missing_.cause = Cause::kNotCopied;
+    missing_.example = ExampleOfFile(id, reason);
+  }
+  return NoteMissing(id, reason);
 }
 
 void LfsCopier::NoteApiFailure(const std::string& why) {
@@ -104,8 +116,10 @@ Status LfsCopier::NoteFault(const Sha256Digest& id, int status) {
     NoteApiFailure(fmt::format("the LFS server answers {} for {}", status, id.ToHex()));
   }
   const std::string_view fault = git::DescribeLfsFault(git::JudgeLfsFile(status));
-  return NoteMissing(id,
-                     status < 300 ? std::string(fault) : fmt::format("{}: HTTP {}", fault, status));
+  const std::string reason =
+      status < 300 ? std::string(fault) : fmt::format("{}: HTTP {}", fault, status);
+  return git::JudgeLfsFile(status) == git::LfsFault::kFileLost ? NoteMissing(id, reason)
+                                                               : NoteUncopied(id, reason);
 }
 
 // References wait for a target, and for a source whose fault may pass.
@@ -127,7 +141,7 @@ Status LfsCopier::NoteFailedBatch(const LfsSizes& files, const Error& failure) {
     NoteApiFailure(why);
   }
   for (const auto& [id, size] : files) {
-    QUORATE_TRY(NoteMissing(
+    QUORATE_TRY(NoteUncopied(
         id, *is_elsewhere_ ? ".lfsconfig names another server" : "the source has no LFS API"));
   }
   return Ok();
@@ -158,7 +172,7 @@ Status LfsCopier::Download(const git::LfsPointer& file, const LfsActions& action
     return NoteFault(file.id, actions.refusal);
   }
   if (const Status fits = service::CheckLfsSize(services_, file.size); !fits) {
-    return NoteMissing(file.id, fits.error().message());
+    return NoteUncopied(file.id, fits.error().message());
   }
   QUORATE_TRY(run_.node().CheckWritable(repository_));
   QUORATE_TRY(service::QuotaGuard().Check(repository_.transactions(), file.size));
@@ -174,7 +188,7 @@ Status LfsCopier::Download(const git::LfsPointer& file, const LfsActions& action
   };
   Result<int> answer = client_.Download(actions.transfer, write);
   if (arrived > file.size) {
-    return NoteMissing(file.id, git::DescribeLfsFault(git::LfsFault::kFileNotIntact));
+    return NoteUncopied(file.id, git::DescribeLfsFault(git::LfsFault::kFileNotIntact));
   }
   const int status = QUORATE_TRY(std::move(answer));
   auto checked = receiver->Finish();
@@ -255,8 +269,9 @@ Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, con
     all.cause = Cause::kApiFails;
   }
   const MissingFiles added = QUORATE_TRY(copy(/*is_whole=*/false));
-  if (added.count > 0) {
-    all.count += added.count;
+  all.count += added.count;
+  // A lost file must not hide one that could not be copied.
+  if (added.count > 0 && (all.cause != Cause::kNotCopied || added.cause != Cause::kSingleFiles)) {
     all.cause = all.cause == Cause::kApiFails ? all.cause : added.cause;
     all.example = added.example;
   }
@@ -265,6 +280,14 @@ Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, con
 
 }  // namespace
 
+void NoteUncopiedFiles(Run& run, const MissingFiles& missing, Outcome& outcome) {
+  if (missing.cause == Cause::kNotCopied) {
+    LeaveOutLfsFiles(fmt::format("{}; {} leaves the files out", missing.example,
+                                 SetCommand(run.repository_name(), run.mirror(), "--no-lfs")),
+                     outcome);
+  }
+}
+
 Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& history,
                     Outcome& outcome) {
   const MissingFiles& before = run.missing();
@@ -272,6 +295,7 @@ Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& hi
   after.since_unix =
       after.count > before.count ? run.node().wall_clock().NowSeconds() : before.since_unix;
   outcome.warning = WarnOfMissing(run.mirror(), after);
+  NoteUncopiedFiles(run, after, outcome);
   return WriteMissingFiles(repository, run.mirror().id, before, after);
 }
 

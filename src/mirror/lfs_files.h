@@ -22,4 +22,7 @@ struct History {
 Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& history,
                     Outcome& outcome);
 
+// Makes the outcome partial if `missing` has a file that the source has not lost.
+void NoteUncopiedFiles(Run& run, const MissingFiles& missing, Outcome& outcome);
+
 }  // namespace quorate::mirror

@@ -38,7 +38,9 @@ std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& miss
   return fmt::format(
       "{} lacks {} of the LFS files, such as {}; `quorate lfs list REPOSITORY --missing` names "
       "them",
-      mirror.pushes ? "this server" : "the source", missing.count, missing.example);
+      mirror.pushes || missing.cause != MissingFiles::Cause::kSingleFiles ? "this server"
+                                                                          : "the source",
+      missing.count, missing.example);
 }
 
 std::string StoredWarningOf(cluster::Node& node, const std::string& repository,

@@ -16,7 +16,13 @@ namespace quorate::mirror {
 
 struct MissingFiles {
   // The values are stored.
-  enum class Cause : std::uint8_t { kSingleFiles = 0, kApiFails = 1, kLeftOut = 2 };
+  enum class Cause : std::uint8_t {
+    kSingleFiles = 0,  // The sender lacks them.
+    kApiFails = 1,
+    kLeftOut = 2,
+    kNotCopied =
+        3,  // One of them exists, but is too large, arrives damaged or is on another server.
+  };
 
   std::uint64_t count = 0;
   std::int64_t since_unix = 0;  // When the count last rose.

@@ -67,6 +67,7 @@ struct ComparedRefs {
   RefValues theirs{};
   RefValues leases{};
   std::string warning{};
+  std::string left_out{};
 
   bool is_current() const { return std::ranges::includes(theirs, ours) && leases == ours; }
 };
@@ -83,15 +84,19 @@ Result<ComparedRefs> ReadCompared(Run& run, const Listing& theirs,
                   [&](const auto& ref) { return settings->hidden_from_fetches.Hides(ref.first); });
   }
   std::vector<std::string> skipped;
-  for (const std::string& name : theirs.symbolic) {  // A push would move the branch that it names.
-    refs.leases.erase(name);
-    if (refs.ours.erase(name) > 0) {
+  for (const auto& [name, ref] : theirs.symbolic) {  // A push would move the branch that it names.
+    const std::string ours = ValueIn(refs.ours, name);
+    const std::string sent = ValueIn(refs.ours, ref.target);
+    if (!ours.empty() && ours != (sent.empty() ? ref.id : sent)) {
       skipped.push_back(name);
     }
+    refs.leases.erase(name);
+    refs.ours.erase(name);
   }
   if (!skipped.empty()) {
-    refs.warning =
-        JoinReasons(refs.warning, "symbolic at the target, and so not sent: " + NameSome(skipped));
+    refs.left_out =
+        fmt::format("symbolic at the target, and so not sent: {}; change the target or --refs",
+                    NameSome(skipped));
   }
   return refs;
 }
@@ -178,6 +183,7 @@ Result<Outcome> Pusher::Finish() {
     outcome_.basis = outcome_.refs == 0 && outcome_.left_out.empty() ? basis_ : "";
     outcome_.left_out = JoinReasons(DescribeDiverged(plan), outcome_.left_out);
   }
+  outcome_.left_out = JoinReasons(outcome_.left_out, refs_.left_out);
   if (!refused_.empty()) {
     outcome_.left_out = JoinReasons(
         outcome_.left_out, JoinReasons("the target refuses " + NameSome(refused_), refusal_));
@@ -317,6 +323,7 @@ Result<Outcome> Push(Run& run) {
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() || refs.is_current()) {
       known.ref_warning = refs.warning;
+      known.left_out = known.left_out.empty() ? refs.left_out : known.left_out;
       return known;
     }
   }

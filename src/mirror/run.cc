@@ -134,7 +134,7 @@ Result<Listing> Run::ListRemote() {
     } else if (mirror_.Covers(name) && (ref.target.empty() || !mirror_.pushes)) {
       listing.refs.emplace(name, ref.id);
     } else if (mirror_.Covers(name)) {
-      listing.symbolic.insert(name);
+      listing.symbolic.emplace(name, ref);
     }
   }
   if (!listing.refs.contains(listing.head)) {

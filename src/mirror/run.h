@@ -6,7 +6,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,8 +29,8 @@ namespace quorate::mirror {
 // The mirrored references of the other server.
 struct Listing {
   RefValues refs{};
-  std::string head{};                // Empty unless HEAD names one of them.
-  std::set<std::string> symbolic{};  // At a target. `refs` lacks them.
+  std::string head{};              // Empty unless HEAD names one of them.
+  service::RemoteRefs symbolic{};  // At a target. `refs` lacks them.
 };
 
 // "refs/heads/a, refs/heads/b, refs/heads/c and 5 more"

@@ -13,8 +13,8 @@ std::vector<std::string_view> AdmissibleFlawsIn(std::string_view refusal);
 enum class LfsFault : std::uint8_t {
   // The file is reported as missing. The other files and the references are copied.
   kFileLost,
-  kFileNotIntact,
   // The references are copied, because the fault may last for ever. The command fails.
+  kFileNotIntact,
   kFileRefused,
   kNoApi,
   // The references wait, and the command fails.

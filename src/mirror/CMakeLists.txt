@@ -16,6 +16,7 @@ quorate_module(mirror COLD
     lfs_files.h
     mirrors.h
     missing_files.h
+    own_refs.h
     pull.h
     push.h
     push_follower.h
@@ -40,6 +41,7 @@ quorate_module(mirror COLD
     lfs_files.cc
     mirrors.cc
     missing_files.cc
+    own_refs.cc
     pull.cc
     push.cc
     push_follower.cc

@@ -14,6 +14,7 @@
 #include "mirror/host_rule.h"
 #include "mirror/leases.h"
 #include "mirror/missing_files.h"
+#include "mirror/own_refs.h"
 #include "mirror/records.h"
 #include "mirror/schedule.h"
 #include "service/commands/change_access.h"
@@ -173,6 +174,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
     return Ok();
   };
   QUORATE_TRY(RequireVersionFor(subject, mirror));
+  QUORATE_TRY(mirror.pushes ? Ok() : DetachAgreement(subject.repository, {.name = mirror.name}));
   QUORATE_TRY(
       ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
                     fmt::format("add mirror {} ({})", mirror.name, mirror.url),
@@ -192,6 +194,9 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
     QUORATE_TRY(ClaimUrl(subject, claimed));  // A refused change must not raise the version.
   }
   QUORATE_TRY(RequireVersionFor(subject, mirror));
+  if (!mirror.pushes && mirror.refs != before.refs) {
+    QUORATE_TRY(DetachAgreement(subject.repository, before));
+  }
   const auto set = [&](std::vector<access::Mirror>& mirrors) -> Status {
     const auto stored = std::ranges::find(mirrors, before.id, &access::Mirror::id);
     // The caller's credential is meant for the URL that it has seen.

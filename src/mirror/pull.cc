@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/shell_word.h"
-#include "git/config/import_marks.h"
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
+#include "mirror/own_refs.h"
 #include "service/import/import_pack.h"
 #include "service/push/commit_rules.h"
 #include "service/push/protections.h"
@@ -31,6 +31,12 @@ using service::ScratchResults;
 std::optional<std::string> NewHeadOf(const Listing& theirs, const service::RepositoryView& view) {
   return theirs.head.empty() || theirs.head == view.info.head.symref ? std::nullopt
                                                                      : std::optional(theirs.head);
+}
+
+Result<bool> NeedsAgreement(const access::Mirror& mirror, const Listing& theirs,
+                            const service::RepositoryView& view) {
+  return !theirs.refs.empty() &&
+         !QUORATE_TRY(ReadAgreement(view.snapshot, view.info.id)).IsOf(mirror);
 }
 
 // Git refuses a full name that the source lacks, but prunes it if a pattern matches it.
@@ -91,6 +97,24 @@ bool CollidesWithAny(const std::set<std::string>& names, const std::string& name
   return below != names.end() && below->starts_with(name + "/");
 }
 
+void DropWithColliding(ScratchResults& results, const std::set<std::string>& names) {
+  results.DropMoves([&names](const RefMove& move) {
+    return names.contains(move.name) || CollidesWithAny(names, move.name);
+  });
+}
+
+std::string DescribeSpared(const std::vector<std::string>& rewound,
+                           const std::vector<std::string>& deleted) {
+  std::string deeds = rewound.empty() ? "" : "overwrites " + NameDeleted(rewound);
+  if (!deleted.empty()) {
+    deeds += fmt::format("{}deletes {}", deeds.empty() ? "" : ", and ", NameDeleted(deleted));
+  }
+  return deeds.empty() ? ""
+                       : "references that were set here differ from the source, and stay; "
+                         "`quorate mirror sync --force` " +
+                             deeds;
+}
+
 // The mirror's rights on protected references. It may force-push or delete one only if every writer may.
 // It may fast-forward one if the user who added the mirror may push to it, or may change the rule.
 service::Protections::Writer WriterOfMirror(const access::AccessTable& table,
@@ -119,8 +143,9 @@ class Puller {
   Status CheckQuota();
   Status CheckDelivered(const ScratchResults& results) const;
   Status Guard(ScratchResults& results);
+  Result<std::string> Spare(ScratchResults& results);
+  Result<std::set<std::string>> FindForeign(std::set<std::string> names);
   Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
-  Result<std::set<std::string>> FindPushedHere(std::set<std::string> branches);
   Result<bool> IsAncestor(const std::string& ancestor, const std::string& descendant);
   Result<std::string> HoldBack(ScratchResults& results);
   Result<std::string> RefusalOf(const git::RepositorySettings& settings, const RefMove& move);
@@ -132,6 +157,7 @@ class Puller {
   Status FeedRevisions(const ScratchResults& results, bool is_whole,
                        const query::Sink& input) const;
   Status Commit(const ScratchResults& results);
+  Status CommitWithAgreement(const ScratchResults& results);
 
   Run& run_;
   const Listing& theirs_;
@@ -141,6 +167,8 @@ class Puller {
   std::string head_;
   std::optional<std::string> new_head_;
   std::string basis_;
+  std::set<std::string> spared_;        // Others have set them, and the source lacks their commits.
+  std::optional<Agreement> agreement_;  // To be stored after the commit.
   std::optional<service::QuotaGuard> quota_;  // During the download.
   std::unique_ptr<service::ScratchRepository> scratch_;
 };
@@ -173,7 +201,7 @@ Result<Outcome> Puller::Finish() {
     };
     QUORATE_TRY(CopyLfsFiles(run_, *repository_, {*scratch_, service::kFetched, feed, theirs_.refs},
                              outcome_));
-    QUORATE_TRY(Commit(results));
+    QUORATE_TRY(CommitWithAgreement(results));
   }
   return outcome_;
 }
@@ -194,6 +222,9 @@ Result<service::RefWalk> Puller::Prepare() {
   head_ = view.info.head.symref;
   new_head_ = NewHeadOf(theirs_, view);
   basis_ = run_.BasisOf(theirs_, view);
+  if (QUORATE_TRY(NeedsAgreement(run_.mirror(), theirs_, view))) {
+    agreement_ = QUORATE_TRY(AgreementAfterRun(view.snapshot, view.info.id, run_.mirror()));
+  }
   const auto reader = QUORATE_TRY(service::RepositoryReader::Open(
       run_.worker(), run_.context(), repository_, {.snapshot = &view.snapshot}));
   QUORATE_TRY(service::PrepareScratchFetch(*scratch_, reader->repo()));
@@ -218,8 +249,14 @@ Status Puller::CheckQuota() {
   return quota_->CheckPack(repository_->transactions(), bytes);
 }
 
-// Git only warns of a reference whose history is cut off.
+// Git only warns of a reference whose history is cut off. It takes a web page for a source without references.
 Status Puller::CheckDelivered(const ScratchResults& results) const {
+  for (const std::string& name : DeletedBy(results)) {
+    if (theirs_.refs.contains(name)) {
+      return Error(Code::kConflict,
+                   fmt::format("the source has listed {}, but lacks it in the next answer", name));
+    }
+  }
   const std::set<std::string_view> moved = MovedBy(results);
   for (const auto& [name, id] : theirs_.refs) {
     if (ValueIn(ours_, name) != id && !moved.contains(name)) {
@@ -234,71 +271,78 @@ Status Puller::CheckDelivered(const ScratchResults& results) const {
 // It judges what was fetched, because the source may have changed since it was listed.
 Status Puller::Guard(ScratchResults& results) {
   const std::size_t missing = DeletedBy(results).size();
+  const std::string spared = run_.is_forced() ? "" : QUORATE_TRY(Spare(results));
   const bool loses_too_much = QUORATE_TRY(LosesTooMuch(results.moves()));
-  const std::string held = QUORATE_TRY(HoldBack(results));
+  const std::string left_out = JoinReasons(spared, QUORATE_TRY(HoldBack(results)));
   const std::vector<std::string> deleted = DeletedBy(results);
   if (run_.is_forced() && !deleted.empty()) {
     outcome_.ref_warning =
         JoinReasons(outcome_.ref_warning, "--force has deleted " + NameDeleted(deleted));
   }
   if (loses_too_much && !deleted.empty() && !run_.is_forced()) {
-    outcome_.stop = fmt::format("the source lacks {} of {} references ({})", missing, ours_.size(),
-                                NameDeleted(deleted));
-  } else if (!held.empty()) {
-    outcome_.left_out = held;
+    outcome_.stop = JoinReasons(fmt::format("the source lacks {} of {} references ({})", missing,
+                                            ours_.size(), NameDeleted(deleted)),
+                                spared);
+  } else if (!left_out.empty()) {
+    outcome_.left_out = left_out;
     outcome_.basis = basis_;
+    agreement_.reset();
+  }
+  // HEAD does not leave a spared branch, and does not go to a branch that was left out.
+  if (new_head_ && (spared_.contains(head_) ||
+                    (!ours_.contains(*new_head_) && !MovedBy(results).contains(*new_head_)))) {
+    new_head_.reset();
   }
   return Ok();
+}
+
+// Drops the moves that would lose what others have set, and describes them.
+Result<std::string> Puller::Spare(ScratchResults& results) {
+  std::set<std::string> changed;
+  for (const RefMove& move : results.moves()) {
+    if (ours_.contains(move.name)) {
+      changed.insert(move.name);
+    }
+  }
+  const std::set<std::string> foreign = QUORATE_TRY(FindForeign(std::move(changed)));
+  std::vector<std::string> rewound;
+  std::vector<std::string> deleted;
+  for (const RefMove& move : results.moves()) {
+    if (foreign.contains(move.name) && (move.value.IsZero() || QUORATE_TRY(DropsCommits(move)))) {
+      (move.value.IsZero() ? deleted : rewound).push_back(move.name);
+      spared_.insert(move.name);
+    }
+  }
+  DropWithColliding(results, spared_);
+  return DescribeSpared(rewound, deleted);
+}
+
+// The snapshot may be newer than `ours_`. A move whose reference has changed since then fails in Commit().
+Result<std::set<std::string>> Puller::FindForeign(std::set<std::string> names) {
+  const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
+  return FindForeignRefs(snapshot, repository_->id(), run_.node().access(), run_.mirror(),
+                         std::move(names));
 }
 
 // Merging deletes branches, so some do not count while the default branch keeps its commits.
 Result<bool> Puller::LosesTooMuch(const std::vector<RefMove>& moves) {
   constexpr std::size_t kMergedMax = 10;
+  const std::size_t followed = ours_.size() - spared_.size();
   std::size_t deleted = 0;
-  std::set<std::string> branches;
+  std::size_t branches = 0;
   for (const RefMove& move : moves) {
     deleted += move.value.IsZero() ? 1U : 0U;
-    if (move.value.IsZero() && move.name.starts_with("refs/heads/")) {
-      branches.insert(move.name);
-    }
+    branches += move.value.IsZero() && move.name.starts_with("refs/heads/") ? 1U : 0U;
   }
-  if (2 * deleted <= ours_.size()) {
+  if (2 * deleted <= followed) {
     return false;
   }
-  if (2 * (deleted - std::min(branches.size(), kMergedMax)) > ours_.size() ||
-      !ours_.contains(head_)) {
+  if (2 * (deleted - std::min(branches, kMergedMax)) > followed || !ours_.contains(head_) ||
+      spared_.contains(head_)) {
     return true;
   }
   const auto head = std::ranges::find(moves, head_, &RefMove::name);
-  if (head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)))) {
-    return true;
-  }
-  // The source may never have had a branch that was pushed before the mirror covered it.
-  const std::string tip = head != moves.end() ? head->value.ToHex() : ValueIn(ours_, head_);
-  for (const std::string& branch : QUORATE_TRY(FindPushedHere(std::move(branches)))) {
-    if (!QUORATE_TRY(IsAncestor(ValueIn(ours_, branch), tip))) {
-      return true;
-    }
-  }
-  return false;
-}
-
-// Returns those whose last change came from neither a mirror nor an import.
-Result<std::set<std::string>> Puller::FindPushedHere(std::set<std::string> branches) {
-  const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
-  std::vector<txn::RefEvent> last_changes;
-  QUORATE_TRY(snapshot.ForEachEvent(repository_->id(), [&](const txn::RefEvent& event) {
-    if (branches.erase(event.name) > 0 && !event.actor.starts_with("mirror/")) {
-      last_changes.push_back(event);
-    }
-    return !branches.empty();
-  }));
-  for (const txn::RefEvent& event : last_changes) {
-    if (!git::IsImport(QUORATE_TRY(snapshot.PushOptionsOf(repository_->id(), event.lsn)))) {
-      branches.insert(event.name);
-    }
-  }
-  return branches;
+  return head != moves.end() && (head->value.IsZero() || QUORATE_TRY(DropsCommits(*head)));
 }
 
 // Drops the moves that a rule forbids, and describes them.
@@ -317,9 +361,7 @@ Result<std::string> Puller::HoldBack(ScratchResults& results) {
       reasons.insert(std::move(refusal));
     }
   }
-  results.DropMoves([&held](const RefMove& move) {
-    return held.contains(move.name) || CollidesWithAny(held, move.name);
-  });
+  DropWithColliding(results, held);
   if (held.empty()) {
     return std::string();
   }
@@ -431,6 +473,17 @@ Status Puller::Commit(const ScratchResults& results) {
   return imported ? Ok() : WithAdviceOnFlaws(imported.error(), repository_->name());
 }
 
+Status Puller::CommitWithAgreement(const ScratchResults& results) {
+  QUORATE_TRY(spared_.empty() ? Ok() : PinAgreement(*repository_, run_.mirror()));
+  QUORATE_TRY(Commit(results));
+  return agreement_ ? WriteAgreement(*repository_, run_.mirror(), *agreement_) : Ok();
+}
+
+Result<bool> HasNoNews(Run& run, const Listing& theirs, const service::RepositoryView& stored) {
+  return !NewHeadOf(theirs, stored) && QUORATE_TRY(run.ListOwn(stored)) == theirs.refs &&
+         !QUORATE_TRY(NeedsAgreement(run.mirror(), theirs, stored));
+}
+
 }  // namespace
 
 Result<Outcome> Pull(Run& run) {
@@ -438,8 +491,8 @@ Result<Outcome> Pull(Run& run) {
   if (const Result<service::RepositoryView> stored = run.ReadStored();
       stored && run.RecallMissing(*stored) && !run.searches_all()) {
     Outcome known = run.Repeat(theirs, *stored);
-    if (!known.left_out.empty() ||
-        (!NewHeadOf(theirs, *stored) && QUORATE_TRY(run.ListOwn(*stored)) == theirs.refs)) {
+    if (!known.left_out.empty() || QUORATE_TRY(HasNoNews(run, theirs, *stored))) {
+      NoteUncopiedFiles(run, run.missing(), known);
       known.ref_warning = WarnOfUnmatched(run.mirror(), theirs.refs);
       return known;
     }

@@ -117,8 +117,9 @@ test_expect_success 'a pattern that matches nothing is a warning in both directi
 
 test_expect_success 'a symbolic branch of the target is left out' '
   git -C "$source_git" symbolic-ref refs/heads/alias refs/heads/trunk && to_server trunk~:refs/heads/alias &&
-  q mirror sync tool back --force >said && grep "not sent: refs/heads/alias" said &&
-  same "$(git -C "$source_git" rev-parse alias)" "$(git -C w rev-parse trunk)"'
+  fails_with "not sent: refs/heads/alias" q mirror sync tool back --force &&
+  same "$(git -C "$source_git" rev-parse alias)" "$(git -C w rev-parse trunk)" &&
+  to_server trunk:alias && q mirror sync tool back && to_server :alias'
 
 test_expect_success 'a new name waits for the protected branch that it collides with' '
   to ../old/slow.git trunk:x trunk:y/1 && q mirror sync slow old && q repo protect slow x && q repo protect slow y/1 &&
@@ -163,13 +164,30 @@ test_expect_success 'the administrator of a repository needs a listed host, and 
   other mirror add second unseen --to "$old/art.git" && as_bob() { QUORATE_TOKEN=$(<bob) url=${url_of[other]} q "$@"; } &&
   fails_with "only an administrator" as_bob mirror add art out --to "$old/art.git" && same "$(as_bob mirror list --json | lfs_member mirrors)" "[]"'
 
+test_expect_success 'in a restored copy a new mirror owns what the former one has pulled' '
+  restores() { q repo restore third --as third-copy && equal third-copy "$url/third.git"; } &&
+  is_archived() { q cluster status | grep --ignore-case "up to date"; } && eventually is_archived && restores &&
+  git init --quiet anew && test_commit anew one && ln -s "$PWD/anew/.git" old/anew.git &&
+  q mirror add third-copy again --every 1d --from "$old/anew.git" && q mirror sync third-copy again && equal third-copy anew'
+
+test_expect_success 'a base in the archive keeps apart what a mirror has synced and what was pushed' '
+  git init --quiet based && test_commit based one && git -C based branch found && ln -s "$PWD/based/.git" old/based.git &&
+  git -C based push --quiet "$url/based.git" main found main:refs/notes/mine && test_commit based two &&
+  q mirror add based old --every 1d --from "$old/based.git" && q mirror sync based old && q repo archive based'
+
 test_expect_success 'a hanging source delays no other mirror, and no stop' '
   pulls hangs "$old/hangs/tool.git" && eventually test -e old/hanging && q mirror sync tool back && stop_server'
 
 test_expect_success 'a restored server pauses its mirrors, and then rewinds nothing' '
+  rm "$(dirname "$work"/archive/repositories/*/*.base)"/00000000000000000000-*.changes &&
   "$QUORATE" restore "$work/archive" --data "$work/data-restored" && test_commit w later && to_source trunk &&
   head -n 2 "$work/config" >restored.toml && founder=restored start_member restored --config restored.toml &&
   is tool paused && is art paused && fails_with refs/heads/trunk q mirror sync tool back && is art paused &&
   same "$(git -C "$source_git" rev-parse trunk)" "$(git -C w rev-parse trunk)" && q mirror sync art old && is art ok'
+
+test_expect_success 'a restored pull mirror still owns what it has synced, and nothing else' '
+  q repo log based | grep quorate/base && git -C based commit --quiet --amend --message again && git -C based branch -D found &&
+  q mirror sync based old && same "$(git ls-remote --heads "$url/based.git")" "$(git ls-remote --heads based)" &&
+  q mirror set based old --refs "refs/*" && fails_with "deletes refs/notes/mine" q mirror sync based old'
 
 test_done

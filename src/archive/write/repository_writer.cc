@@ -16,6 +16,7 @@
 #include "archive/write/pack_plan.h"
 #include "base/digest.h"
 #include "cluster/common/versions.h"
+#include "txn/actors.h"
 #include "txn/changes.h"
 #include "txn/lfs_records.h"
 
@@ -192,6 +193,7 @@ Status RepositoryWriter::WriteBase(const Tip& tip) const {
   if (!state || !info) {
     return Error(Code::kNotFound, "the repository was deleted");
   }
+  state->actor = txn::kActorOfBases;
   state->moves.push_back({.name = "HEAD", .before = std::nullopt, .after = info->head});
   QUORATE_TRY(snapshot.ForEachRef(deps_.stored.id, "", [&state](const txn::Ref& ref) {
     state->moves.push_back({.name = ref.name, .before = std::nullopt, .after = ref.value});

@@ -26,8 +26,9 @@ void AddMirrorSettings(CLI::App& command, MirrorArguments& arguments) {
                   "For HTTP: a file with USER:PASSWORD or a token; - reads standard input.")
       ->type_name("FILE");
   command
-      .add_option("--host-key", arguments.host_key,
-                  "For SSH: the public key of the other server, or a file with it.")
+      .add_option(
+          "--host-key", arguments.host_key,
+          "For SSH: the public key of the other server, or a file with it, such as known_hosts.")
       ->type_name("KEY");
   command
       .add_option("--private-key", arguments.private_key,
@@ -105,10 +106,12 @@ void AddMirrorCommands(CommandLine& line) {
       "A repository, 'group/' for all below it, or '*' for everything, which is the default.");
   AddOptionsOfNewMirror(*add, arguments);
   AddOptionsOfMirrorChange(*set, arguments);
-  sync->add_flag("--force", arguments.force,
-                 "Pull: follow a source that has lost its references. Push: overwrite or delete "
-                 "what others have put at the target.");
-  sync->add_flag("--strict", arguments.strict, "Also fail if LFS files are missing or left out.");
+  sync->add_flag(
+      "--force", arguments.force,
+      "Pull: overwrite or delete what was pushed here, and follow a source that has lost its "
+      "references. Push: overwrite or delete what others have put at the target.");
+  sync->add_flag("--strict", arguments.strict,
+                 "Also fail if the sender lacks LFS files, or --no-lfs leaves some out.");
   for (CLI::App* command : {add, set, list, sync, remove}) {
     command->add_flag("--json", arguments.json, "Print JSON.");
   }

@@ -84,7 +84,7 @@ function mirrorRisks(name, caller, mirror, body) {
   const losesKey = moves && mirror.public_key && !body.private_key && !(isSshUrl(url) && caller.administrator);
   return [
     direction === 'pull' && (body.url || body.refs) &&
-        `The mirror rewinds and deletes references of ${name} until they equal those of ${url}.`,
+        `The mirror rewinds and deletes references of ${name} to follow ${url}, except those that were pushed here.`,
     direction === 'push' && moves &&
         `The mirror takes ${url} for its former target, and may rewind and delete references there.`,
     losesKey && 'Its stored private key is discarded.',

@@ -40,7 +40,8 @@ function mirrorControls(mirror) {
       confirmation(`The mirror ${name} is yours.`, await ask(mirrorPath(mirror), {method: 'PATCH', body: {}}));
   const adoption = {question: `Resume the mirror ${name} as yours? It pushes to ${mirror.url}.`};
   // Force does not help a pull whose references are protected here.
-  const needsForce = state === 'stopped' || (state === 'partial' && direction === 'push');
+  const needsForce =
+      state === 'stopped' || (state === 'partial' && (direction === 'push' || reason?.includes('--force')));
   return [
     awaitsAdoption(mirror) ? changeButton('Adopt', name, adoption, adopt) :
                              state !== 'stopped' && changeButton('Sync now', name, {}, () => syncMirror(mirror, false)),

@@ -1,0 +1,148 @@
+#include "mirror/own_refs.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include "base/bytes.h"
+#include "git/config/import_marks.h"
+#include "txn/actors.h"
+#include "txn/blocking.h"
+#include "txn/run_transaction.h"
+
+namespace quorate::mirror {
+namespace {
+
+constexpr std::string_view kAgreementVariable = "quorate.mirror";
+
+std::string ActorOfMirror(const access::Mirror& mirror) {
+  return "mirror/" + mirror.name;
+}
+
+std::string EncodeAgreement(const Agreement& agreement) {
+  return fmt::format("{:016x} {}{}{}", agreement.mirror,
+                     agreement.transaction.empty() ? "-" : agreement.transaction,
+                     agreement.refs.empty() ? "" : " ", fmt::join(agreement.refs, " "));
+}
+
+// An administrator can edit the variable. A malformed value covers no reference.
+Result<std::optional<Agreement>> FindStoredAgreement(const txn::Snapshot& snapshot,
+                                                     RepositoryId repository) {
+  const auto values = QUORATE_TRY(snapshot.FindConfig(repository, kAgreementVariable));
+  if (values.empty()) {
+    return std::optional<Agreement>();
+  }
+  Agreement agreement;
+  std::istringstream words(values.back());
+  words >> std::hex >> agreement.mirror >> agreement.transaction;
+  for (std::string pattern; words >> pattern;) {
+    agreement.refs.push_back(pattern);
+  }
+  return std::optional(std::move(agreement));
+}
+
+// The stored agreement, or else the one that the last pull of release 0.4 implies.
+Result<Agreement> FindAgreement(const txn::Snapshot& snapshot, RepositoryId repository,
+                                const access::Mirror& mirror) {
+  if (std::optional<Agreement> stored = QUORATE_TRY(FindStoredAgreement(snapshot, repository))) {
+    return *std::move(stored);
+  }
+  Agreement implied;
+  const std::string actor = ActorOfMirror(mirror);
+  QUORATE_TRY(snapshot.ForEachEvent(repository, [&](const txn::RefEvent& event) {
+    if (event.actor == actor) {
+      implied = {.transaction = HexEncode(event.transaction_id), .refs = mirror.refs};
+    }
+    return event.actor != actor;
+  }));
+  return implied;
+}
+
+// The actors of a user named "mirror" look like those of mirrors.
+bool IsActorOfAnyMirror(const std::string& actor, const access::AccessTable& table,
+                        const access::Mirror& mirror) {
+  return actor == ActorOfMirror(mirror) ||
+         (actor.starts_with("mirror/") && !table.FindUser("mirror"));
+}
+
+}  // namespace
+
+Result<Agreement> ReadAgreement(const txn::Snapshot& snapshot, RepositoryId repository) {
+  return QUORATE_TRY(FindStoredAgreement(snapshot, repository)).value_or(Agreement());
+}
+
+Result<Agreement> AgreementAfterRun(const txn::Snapshot& snapshot, RepositoryId repository,
+                                    const access::Mirror& mirror) {
+  const std::vector<txn::RefEvent> newest = QUORATE_TRY(snapshot.History(repository, "", 1));
+  return Agreement{.mirror = mirror.id,
+                   .transaction = newest.empty() ? "" : HexEncode(newest.front().transaction_id),
+                   .refs = mirror.refs};
+}
+
+Status WriteAgreement(cluster::Repository& repository, const access::Mirror& mirror,
+                      const Agreement& agreement) {
+  const auto stage = [&](txn::Transaction& transaction) {
+    return transaction.StageConfig(repository.id(), kAgreementVariable, std::nullopt,
+                                   {EncodeAgreement(agreement)});
+  };
+  return txn::StatusOf(
+      txn::RunTransaction(repository.transactions(), {.actor = ActorOfMirror(mirror)}, stage));
+}
+
+Status PinAgreement(cluster::Repository& repository, const access::Mirror& mirror) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  if (QUORATE_TRY(FindStoredAgreement(snapshot, repository.id()))) {
+    return Ok();
+  }
+  return WriteAgreement(repository, mirror,
+                        QUORATE_TRY(FindAgreement(snapshot, repository.id(), mirror)));
+}
+
+Status DetachAgreement(cluster::Repository& repository, const access::Mirror& before) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  Agreement agreement = QUORATE_TRY(FindAgreement(snapshot, repository.id(), before));
+  if (std::exchange(agreement.mirror, 0) == 0 && agreement.transaction.empty()) {
+    return Ok();
+  }
+  return WriteAgreement(repository, before, agreement);
+}
+
+Result<std::set<std::string>> FindForeignRefs(const txn::Snapshot& snapshot,
+                                              RepositoryId repository,
+                                              const access::AccessTable& table,
+                                              const access::Mirror& mirror,
+                                              std::set<std::string> names) {
+  if (names.empty()) {
+    return names;
+  }
+  const Agreement agreement = QUORATE_TRY(FindAgreement(snapshot, repository, mirror));
+  const access::Mirror agreed{.refs = agreement.refs};
+  bool has_reached_agreement = false;
+  std::map<Lsn, std::set<std::string>> set_by_others;
+  QUORATE_TRY(snapshot.ForEachEvent(repository, [&](const txn::RefEvent& event) {
+    // A base that is newer than the agreement has no pushes to its references, if the same mirror still runs.
+    if (!has_reached_agreement &&
+        (HexEncode(event.transaction_id) == agreement.transaction ||
+         (event.actor == txn::kActorOfBases && agreement.mirror == mirror.id))) {
+      has_reached_agreement = true;
+      std::erase_if(names, [&agreed](const std::string& name) { return agreed.Covers(name); });
+    }
+    if (names.erase(event.name) > 0 && !IsActorOfAnyMirror(event.actor, table, mirror)) {
+      set_by_others[event.lsn].insert(event.name);
+    }
+    return !names.empty();
+  }));
+  for (auto& [lsn, of_entry] : set_by_others) {
+    if (!git::IsImport(QUORATE_TRY(snapshot.PushOptionsOf(repository, lsn)))) {
+      names.merge(of_entry);
+    }
+  }
+  return names;
+}
+
+}  // namespace quorate::mirror

@@ -214,18 +214,19 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
     request["prune_seconds"] = QUORATE_TRY(ParseTimeSpan(prune)).count();
   }
   const Json result = QUORATE_TRY(RunJob(client, name, "gc", json, request.dump()));
+  Status pruned =
+      result.value("prune_error", Json()).is_string()
+          ? Status(Error(Code::kUnavailable, "could not prune: " + Text(result, "prune_error")))
+          : Ok();
   if (json) {
     PrintJson(result);
-    return Ok();
+    return pruned;
   }
   if (result.value("objects_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that were unreachable\n", Count(result, "objects_removed", "object"));
   }
   if (result.value("lfs_files_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that nothing pointed to\n", Count(result, "lfs_files_removed", "LFS file"));
-  }
-  if (result.value("prune_error", Json()).is_string()) {
-    Print("could not prune: {}\n", Text(result, "prune_error"));
   }
   if (result.value("clock_doubt", Json()).is_string()) {
     Print("{}; --prune now needs no clock\n", Text(result, "clock_doubt"));
@@ -241,7 +242,7 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
     Print("joined {} with {}\n", Count(result, "packs_joined", "pack"),
           Count(result, "objects", "object"));
   }
-  return Ok();
+  return pruned;
 }
 
 Status RepoFsck(ApiClient& client, const std::string& name, bool json) {

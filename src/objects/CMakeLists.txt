@@ -105,6 +105,7 @@ quorate_module(objects
     stored_packs.h
     store_source.h
     stored_object.h
+    unsettled_files.h
     repack.h
   SOURCES
     damage_watch.cc
@@ -175,6 +176,7 @@ quorate_module(objects
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
     internal/repack/repacker_dropped.cc
+    internal/repack/repacker_family.cc
     internal/repack/repacker_indexes.cc
     internal/repack/repacker_join.cc
     internal/store_context.cc
@@ -194,6 +196,7 @@ quorate_module(objects
     reached_objects.cc
     shadow_store.cc
     stored_packs.cc
+    unsettled_files.cc
     store_source.cc
   TESTS
     both_checks_test.cc

@@ -33,6 +33,8 @@ struct RepackRequest {
   std::vector<git::ObjectId> tips{};
   // Objects that were dropped leave packs that other stores share, too. With `everything`, no pack stays shared.
   bool unshares = false;
+  // If there are any, `unshares` applies only to the packs that have one of these among their dropped objects.
+  std::vector<git::ObjectId> purged{};
   // A pack that loses dropped objects also loses those that an intact shared pack has. Reads all shared packs.
   bool omits_shared = false;
   // Joins all packs into one, however large they are, except those that other stores share.
@@ -43,7 +45,7 @@ struct RepackRequest {
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   // The same for erasing removed objects, which frees space afterwards. No new pack grows beyond it. 0: `bytes_max`.
   std::uint64_t bytes_max_in_need = 0;
-  // The roots of related stores on this node, the closest first. Their derived indexes are linked if they fit.
+  // The roots of related stores on this node, the closest first. Their packs and derived indexes are linked if they fit.
   std::vector<std::string> relatives{};
   // Ends the work early: Repack() fails with kCancelled, and no harm is done.
   std::stop_token cancelled{};

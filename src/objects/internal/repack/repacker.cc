@@ -167,6 +167,29 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
   const Lsn newest_drop = context_.dropped.newest();
   const std::vector<PackFile> with_dropped = QUORATE_TRY(FindDropped(packs, request));
+  std::string joint;
+  if (auto replaced = QUORATE_TRY(ReplaceInFamily(with_dropped, request)); !replaced.empty()) {
+    packs = std::move(replaced);  // The next run takes the others.
+    report.packs_joined = packs.size();
+    report.objects = TotalObjects(packs);
+  } else {
+    joint = QUORATE_TRY(JoinChosen(with_dropped, request, packs, report));
+  }
+  QUORATE_TRY(WriteIndexes(packs, request));
+  QUORATE_TRY(graph_.Update(request, !with_dropped.empty()));
+  QUORATE_TRY(Retire(packs));
+  QUORATE_TRY(RemoveRetired());
+  QUORATE_TRY(ForgetDropped(newest_drop, request));
+  QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
+  QUORATE_TRY(graph_.CompleteFilters(request));
+  reviewed_objects_ = TotalObjects(QUORATE_TRY(List()));
+  return report;
+}
+
+// Joins some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the joint pack.
+Result<std::string> Repacker::JoinChosen(const std::vector<PackFile>& with_dropped,
+                                         const RepackRequest& request, std::vector<PackFile>& packs,
+                                         RepackReport& report) {
   const bool without_dropped = !with_dropped.empty();
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
@@ -199,15 +222,7 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   } else {
     packs.clear();
   }
-  QUORATE_TRY(WriteIndexes(packs, request));
-  QUORATE_TRY(graph_.Update(request, without_dropped));
-  QUORATE_TRY(Retire(packs));
-  QUORATE_TRY(RemoveRetired());
-  QUORATE_TRY(ForgetDropped(newest_drop, request));
-  QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
-  QUORATE_TRY(graph_.CompleteFilters(request));
-  reviewed_objects_ = TotalObjects(QUORATE_TRY(List()));
-  return report;
+  return joint;
 }
 
 // Of a run that was killed. Nothing else writes into these directories under such names.

@@ -68,6 +68,9 @@ class Repacker {
 
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
+  Result<std::string> JoinChosen(const std::vector<PackFile>& with_dropped,
+                                 const RepackRequest& request, std::vector<PackFile>& packs,
+                                 RepackReport& report);
   bool RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const;
   std::vector<PackFile> ChooseJoin(const std::vector<PackFile>& all,
                                    std::vector<PackFile> removable, bool is_thrifty) const;
@@ -81,6 +84,14 @@ class Repacker {
   enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                            JoinFor purpose);
+  Result<std::string> VerifyIndexOf(const PackFile& pack);
+  Result<std::string> PublishJoined(const std::string& checksum,
+                                    const std::vector<std::string>& old,
+                                    const std::string& omitted);
+  Result<std::vector<PackFile>> ReplaceInFamily(const std::vector<PackFile>& with_dropped,
+                                                const RepackRequest& request);
+  Result<std::string> LinkFromRelatives(const std::string& index, const std::string& erased,
+                                        const RepackRequest& request);
   Result<std::string> JoinWithout(const std::vector<PackFile>& packs, const std::string& omitted,
                                   const RepackRequest& request);
   Result<std::optional<std::string>> JoinWithSearch(const std::vector<PackFile>& packs,
@@ -94,6 +105,9 @@ class Repacker {
   Result<std::vector<PackFile>> ChooseErasable(const std::vector<PackFile>& with_dropped,
                                                const RepackRequest& request);
   Result<std::vector<git::ObjectId>> FindAlsoShared(const std::vector<PackFile>& packs);
+  std::string NamesToUnshare(const RepackRequest& request) const;
+  Result<bool> HasAnyOf(const PackFile& pack, const std::string& names);
+  Result<std::uint64_t> EstimateBytesWithout(const PackFile& pack, const std::string& omitted);
   std::string NamesOfDroppedAnd(std::vector<git::ObjectId> others) const;
   Result<std::string> NamesWithout(const std::vector<PackFile>& packs, std::string omitted);
   bool IsDropDurable(const RepackRequest& request) const;

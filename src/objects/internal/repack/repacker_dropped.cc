@@ -1,9 +1,12 @@
 // How the bytes of objects leave the packs, after an entry of the log has removed the objects.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <set>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -93,6 +96,14 @@ Result<std::uint64_t> CountLiveBytes(const StoreContext& context, const PackFile
   });
 }
 
+// The space that the pack needs if it is written again without `dropped`.
+Result<std::uint64_t> EstimateRewrite(const StoreContext& context, const PackFile& pack,
+                                      const NameSet& dropped) {
+  constexpr std::uint64_t kIndexBytesPerObject = 100;  // In its own index, and those of all packs.
+  const std::uint64_t live = pack.objects - QUORATE_TRY(CountDropped(context, pack, dropped));
+  return QUORATE_TRY(CountLiveBytes(context, pack, dropped)) + live * kIndexBytesPerObject;
+}
+
 // Writing a shared pack again frees nothing while another store keeps it. So little of it may be left, and a good part gone.
 Result<bool> IsWorthUnsharing(const StoreContext& context, const PackFile& pack,
                               const NameSet& dropped, std::uint64_t dropped_here) {
@@ -140,9 +151,10 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
   QUORATE_TRY(
       context_.inventory.Compare());  // An older list may name objects that were pushed again.
   const NameSet dropped(context_.format, context_.dropped.Names());
+  const NameSet unshared(context_.format, NamesToUnshare(request));
   for (const PackFile& pack : packs) {
     const std::uint64_t common = QUORATE_TRY(CountDropped(context_, pack, dropped));
-    const bool shared = !request.unshares && pack.is_shared;
+    const bool shared = pack.is_shared && QUORATE_TRY(CountDropped(context_, pack, unshared)) == 0;
     if (common > 0 && (!shared || QUORATE_TRY(IsWorthUnsharing(context_, pack, dropped, common)))) {
       found.push_back(pack);
     }
@@ -150,16 +162,36 @@ Result<std::vector<PackFile>> Repacker::FindDropped(const std::vector<PackFile>&
   return found;
 }
 
+// The dropped objects that must also leave shared packs. Raw, and in order.
+std::string Repacker::NamesToUnshare(const RepackRequest& request) const {
+  if (!request.unshares || request.purged.empty()) {
+    return request.unshares ? context_.dropped.Names() : std::string();
+  }
+  std::set<std::string_view> sorted;
+  for (const git::ObjectId& id : request.purged) {
+    if (id.format() == context_.format && context_.dropped.Contains(id)) {
+      sorted.insert(id.raw());
+    }
+  }
+  return fmt::to_string(fmt::join(sorted, ""));
+}
+
+Result<bool> Repacker::HasAnyOf(const PackFile& pack, const std::string& names) {
+  return QUORATE_TRY(CountDropped(context_, pack, NameSet(context_.format, names))) > 0;
+}
+
+Result<std::uint64_t> Repacker::EstimateBytesWithout(const PackFile& pack,
+                                                     const std::string& omitted) {
+  return EstimateRewrite(context_, pack, NameSet(context_.format, omitted));
+}
+
 // For a disk without room for all. Those that need least come first, and free space for the others in the next run.
 Result<std::vector<PackFile>> Repacker::ChooseErasable(const std::vector<PackFile>& with_dropped,
                                                        const RepackRequest& request) {
-  constexpr std::uint64_t kIndexBytesPerObject = 100;  // In its own index, and those of all packs.
   const NameSet dropped(context_.format, context_.dropped.Names());
   std::multimap<std::uint64_t, const PackFile*> by_need;
   for (const PackFile& pack : with_dropped) {
-    const std::uint64_t live = pack.objects - QUORATE_TRY(CountDropped(context_, pack, dropped));
-    by_need.emplace(
-        QUORATE_TRY(CountLiveBytes(context_, pack, dropped)) + live * kIndexBytesPerObject, &pack);
+    by_need.emplace(QUORATE_TRY(EstimateRewrite(context_, pack, dropped)), &pack);
   }
   std::vector<PackFile> chosen;
   std::uint64_t used = 0;

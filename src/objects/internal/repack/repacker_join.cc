@@ -74,11 +74,9 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
 Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                                    JoinFor purpose) {
   std::vector<std::string> old;
+  old.reserve(packs.size());
   for (const PackFile& pack : packs) {
-    old.push_back(context_.packs() + "/" + pack.name + ".idx");
-    // The names of the objects come from the index, and their bytes are verified by it.
-    QUORATE_TRY(
-        context_.damage.Reported(VerifyChecksum(context_.files, context_.format, old.back())));
+    old.push_back(QUORATE_TRY(VerifyIndexOf(pack)));
   }
   std::string omitted;
   std::optional<std::string> written;
@@ -95,9 +93,23 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   if (!written) {
     return packs.front().name;
   }
-  const std::string scratch = ScratchPath("-" + *written);
+  return PublishJoined(*written, old, omitted);
+}
+
+// The names of the objects come from the index, and their bytes are verified by it. Returns its path.
+Result<std::string> Repacker::VerifyIndexOf(const PackFile& pack) {
+  std::string path = context_.packs() + "/" + pack.name + ".idx";
+  QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, path)));
+  return path;
+}
+
+// Publishes a scratch pack if it has all objects of the `old` indexes but `omitted`. Returns its name.
+Result<std::string> Repacker::PublishJoined(const std::string& checksum,
+                                            const std::vector<std::string>& old,
+                                            const std::string& omitted) {
+  const std::string scratch = ScratchPath("-" + checksum);
   QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + ".idx", old, omitted));
-  const std::string name = "pack-" + *written;
+  const std::string name = "pack-" + checksum;
   QUORATE_FAULT("git.upkeep_joined");
   QUORATE_TRY(Publish(scratch, name));
   return name;

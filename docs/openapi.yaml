@@ -845,6 +845,39 @@ paths:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/CheckResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/purge/check:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: checkPurge
+      tags: [repositories]
+      summary: Find the ids for which the repository needs a purge
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/purged:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: showPurgeList
+      tags: [repositories]
+      summary: List the purged ids that the repository refuses
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/purged/lift:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: liftPurge
+      tags: [repositories]
+      summary: Accept purged ids again
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/purge:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
@@ -2012,13 +2045,19 @@ components:
         replicas:
           type: array
           items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean}, not_checked: {type: string}}}
+    ObjectIds:
+      type: object
+      required: [objects]
+      properties:
+        objects: {type: array, items: {type: string}, description: Full ids of objects or LFS files}
     PurgeResult:
       type: object
       properties:
         objects: {type: integer}
         lfs_files: {type: integer}
         missed_nodes: {type: array, items: {type: integer}}
-        forks: {type: array, items: {type: string}}
+        remembered: {type: boolean, description: Whether the cluster version allows purge lists}
+        forks: {type: array, items: {type: string}, description: The members of the family that the caller may read}
         hidden_forks: {type: integer}
         set_aside: {type: array, items: {type: object, properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
         other_set_aside: {type: integer}

@@ -3,7 +3,7 @@
 # tools/test runs these scripts, one for each feature. The other quick ones get the label "extended", for tools/test --all.
 set(one_for_each_feature
   push_and_clone fetch protocols shared_clones concurrency outcome ssh https
-  admin config follow rename forks import quotas prefix_rules fairness
+  admin config follow rename forks purge import quotas prefix_rules fairness
   access oidc sign_in
   browse downloads json_writes page
   lfs lfs_locks lfs_pointers hooks webhooks mirrors gitlab_traffic
@@ -84,6 +84,7 @@ quorate_e2e(damaged_replica SCRIPT damaged_replica.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(damaged_reads SCRIPT damaged_reads.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(busy_removal SCRIPT busy_removal.sh LABEL slow TIMEOUT 600)
 quorate_e2e(forks SCRIPT forks.sh LABEL e2e TIMEOUT 600)
+quorate_e2e(purge SCRIPT purge.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(busy_forks SCRIPT busy_forks.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(lfs_locks SCRIPT lfs_locks.sh LABEL e2e TIMEOUT 600)
 quorate_e2e(downloads SCRIPT downloads.sh LABEL e2e TIMEOUT 600)
@@ -134,7 +135,7 @@ set_tests_properties(e2e.gitlab_go_client PROPERTIES SKIP_RETURN_CODE 77)
 foreach(name push_and_clone fetch names concurrency access forks)
   quorate_e2e(${name}_on_three_nodes SCRIPT ${name}.sh NODES 3 LABEL ${slow_unless_sanitized} TIMEOUT 600)
 endforeach()
-foreach(name admin backup bad_input browse clients config crash documents follow hooks json_writes lfs_locks oidc old_histories outcome page protocols shared_clones webhooks)
+foreach(name admin backup bad_input browse clients config crash documents follow hooks json_writes lfs_locks oidc old_histories outcome page protocols purge shared_clones webhooks)
   quorate_e2e(${name}_on_three_nodes SCRIPT ${name}.sh NODES 3 LABEL slow TIMEOUT 1200)
 endforeach()
 quorate_e2e(ssh_on_three_nodes SCRIPT ssh.sh ARGUMENTS 200 NODES 3 LABEL slow TIMEOUT 1200)

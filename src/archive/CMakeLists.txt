@@ -13,6 +13,7 @@ quorate_module(archive COLD
     format/lfs_copies.h
     format/manifest_times.h
     format/partition_keys.h
+    format/purge_records.h
     format/removals.h
     format/repository_files.h
     format/roster.h
@@ -27,6 +28,7 @@ quorate_module(archive COLD
     restore/check_files.h
     restore/hook_positions.h
     restore/lfs_restore.h
+    restore/purge_list_restore.h
     restore/rehearser.h
     restore/replay.h
     restore/restore.h
@@ -66,6 +68,7 @@ quorate_module(archive COLD
     format/lfs_copies.cc
     format/manifest_times.cc
     format/partition_keys.cc
+    format/purge_records.cc
     format/removals.cc
     format/repository_files.cc
     format/roster.cc
@@ -80,6 +83,7 @@ quorate_module(archive COLD
     restore/check_files.cc
     restore/hook_positions.cc
     restore/lfs_restore.cc
+    restore/purge_list_restore.cc
     restore/rehearser.cc
     restore/replay.cc
     restore/restore.cc

@@ -67,6 +67,7 @@ quorate_module(cli UNOPTIMIZED
     repo/config_requests.h
     repo/consumer_commands.h
     repo/protect_commands.h
+    repo/purge_commands.h
     repo/quota_command_line.h
     repo/quota_commands.h
     repo/rename_command.h
@@ -130,6 +131,7 @@ quorate_module(cli UNOPTIMIZED
     repo/config_requests.cc
     repo/consumer_commands.cc
     repo/protect_commands.cc
+    repo/purge_commands.cc
     repo/quota_command_line.cc
     repo/quota_commands.cc
     repo/rename_command.cc

@@ -95,6 +95,25 @@ TEST_F(CommandsTest, AnItemOfASummaryCountsForAllItsPartitions) {
   EXPECT_THAT(printed_, HasSubstr("900 of 901 partitions are short"));
 }
 
+TEST_F(CommandsTest, GcFailsIfItCouldNotPrune) {
+  const env::HttpReply reply = {R"({"result":{"packs_joined":2,"prune_error":"no witness"}})"
+                                "\n"};
+  EXPECT_EQ(Call({"repo", "gc", "a"}, {reply}), 1);
+  EXPECT_THAT(printed_, HasSubstr("joined 2 packs"));
+  EXPECT_THAT(printed_, HasSubstr("could not prune: no witness"));
+  EXPECT_EQ(Call({"repo", "gc", "a", "--json"}, {reply}), 1);
+}
+
+TEST_F(CommandsTest, APurgeNamesARelativeThatDoesNotAnswer) {
+  const env::HttpReply purged = {R"({"result":{"forks":["b","c"]}})"
+                                 "\n"};
+  const env::HttpReply failure = {R"({"error":{"code":"conflict","message":"restoring"}})", 409};
+  EXPECT_EQ(Call({"repo", "purge", "a", "1"}, {purged, failure, {R"({"objects":[]})"}}), 0);
+  EXPECT_THAT(printed_, HasSubstr("their own purge: b."));
+  EXPECT_EQ(Call({"repo", "purge", "a", "1", "--family"}, {purged, failure, purged}), 1);
+  EXPECT_THAT(requests_.back(), HasSubstr("POST /api/v1/repositories/c.git/purge "));
+}
+
 // Replaces each @ with an escape, a line end, a C1 control and a letter that is not ASCII.
 std::string WithControls(const std::string& json) {
   std::string text;

@@ -59,6 +59,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
     housekeeping/missed_purges.h
+    housekeeping/remember_purged.h
     housekeeping/new_forks.h
     housekeeping/object_tasks.h
     housekeeping/upkeep_due.h
@@ -111,6 +112,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_registry.h
     partition/partition_times.h
     partition/reached_lfs_files.h
+    partition/unsettled_copies.h
     partition/removal_witness.h
     placement/arrival.h
     placement/balance_plan.h
@@ -226,6 +228,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
     housekeeping/missed_purges.cc
+    housekeeping/remember_purged.cc
     housekeeping/new_forks.cc
     housekeeping/object_tasks.cc
     housekeeping/upkeep_due.cc
@@ -282,6 +285,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_group.cc
     partition/partition_lfs.cc
     partition/partition_prune.cc
+    partition/unsettled_copies.cc
     partition/partition_quiescence.cc
     partition/partition_storage.cc
     partition/partition_usage.cc

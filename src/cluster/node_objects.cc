@@ -13,11 +13,13 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/housekeeping/fork_lfs_files.h"
+#include "cluster/housekeeping/remember_purged.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/repositories/open_repository.h"
 #include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "txn/blocking.h"
+#include "txn/purge_list.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::cluster {
@@ -125,6 +127,8 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
       [&](FindDone done) { repositories_->Create(std::move(create), std::move(done)); }));
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(transaction.StageObjectOrigin(fork->id(), origin->partition(), snapshot.lsn()));
+    const std::vector<git::ObjectId> purged = QUORATE_TRY(txn::ReadPurgeList(snapshot));
+    QUORATE_TRY(txn::StagePurgeList(transaction, {purged.begin(), purged.end()}));
     return options.stage_refs(snapshot, fork, transaction);
   };
   const auto fill = [&]() -> Status {
@@ -286,6 +290,10 @@ Result<PurgeReport> Node::Impl::Purge(Repository& repository,
     }
   }
   PurgeReport report{.removed = QUORATE_TRY(Prune(repository, options)), .missed = {}};
+  if (report.removed.still_reached.empty() && version_.in_use() >= kVersionOfPurgedIds &&
+      !QUORATE_TRY(RememberPurged(repository, objects, options.cancelled))) {
+    report.removed = QUORATE_TRY(Prune(repository, options));  // No write brings them a third time.
+  }
   if (report.removed.still_reached.empty()) {
     // Also if there was nothing to remove: an earlier call may have been cut off, or have missed a node.
     const Lsn entry = repository.transactions().status().applied;

@@ -33,6 +33,7 @@ quorate_module(http
     api/mirror_api.h
     api/named_entry.h
     api/provider_api.h
+    api/purge_api.h
     api/quota_api.h
     api/repositories_api.h
     api/script_api.h
@@ -117,6 +118,7 @@ quorate_module(http
     api/mirror_api.cc
     api/named_entry.cc
     api/provider_api.cc
+    api/purge_api.cc
     api/quota_api.cc
     api/repositories_api.cc
     api/script_api.cc

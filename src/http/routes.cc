@@ -13,6 +13,7 @@
 #include "http/api/lfs_api.h"
 #include "http/api/mirror_api.h"
 #include "http/api/provider_api.h"
+#include "http/api/purge_api.h"
 #include "http/api/quota_api.h"
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
@@ -95,6 +96,9 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/without-pointers", kRead, kAtCurrentReplica, &ShowLfsFilesWithoutPointers},
     {"GET",    "/api/v1/repositories/{repository}.git/import", kPush, kAtCurrentReplica, &ShowImport, kNoBody, 200, "first"},
     {"PUT",    "/api/v1/repositories/{repository}.git/import", kPush, kAtReplica, &ChangeImport, kJson},
+    {"POST",   "/api/v1/repositories/{repository}.git/purge/check", kRead, kAtCurrentReplica, &PostPurgeCheck, kJson},
+    {"GET",    "/api/v1/repositories/{repository}.git/purged", kMaintain, kAtCurrentReplica, &ShowPurgeList},
+    {"POST",   "/api/v1/repositories/{repository}.git/purged/lift", kMaintain, kAtReplica, &PostPurgeLift, kJson},
     {"POST",   "/api/v1/imports", kCreate, kAnywhere, &PostImport, kJson, 201},
 
     {"GET",    "/api/v1/repositories", kListRepositories, kAnywhere, &ListRepositories, kNoBody, 200, "after limit"},

@@ -91,6 +91,9 @@ std::map<std::string, Expectation> Expectations() {
       {"PATCH ", "DELETE ", "PATCH /config", "PUT /config/{variable}", "POST /gc", "POST /fsck",
        "POST /purge", "POST /rename"},
       R"({"unknown":0})");
+  add(Need::kRead, one, {"POST .git/purge/check"}, R"({"unknown":0})");
+  add(Need::kAdmin, one, {"GET .git/purged"});
+  add(Need::kAdmin, one, {"POST .git/purged/lift"}, R"({"unknown":0})");
   add(Need::kAdmin, api, {"GET webhooks?repository={repository}"});
   add(Need::kAdminButNoJob, api, {"PUT grants"},
       R"({"subject":"reader","level":"read","scope":"team/"})");

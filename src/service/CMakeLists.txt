@@ -20,6 +20,7 @@ quorate_module(service
     commands/import_bundle.h
     commands/import_state.h
     commands/move_refs.h
+    commands/purge.h
     commands/rename.h
     commands/repository_commands.h
     commands/restoration.h
@@ -138,6 +139,7 @@ quorate_module(service
     commands/import_bundle.cc
     commands/import_state.cc
     commands/move_refs.cc
+    commands/purge.cc
     commands/rename.cc
     commands/repository_commands.cc
     commands/restoration.cc

@@ -9,6 +9,7 @@
 #include "base/injected_bug.h"
 #include "env/wait.h"
 #include "txn/lfs_records.h"
+#include "txn/purge_list.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::txn {
@@ -53,6 +54,10 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
         return changed;
       }
     }
+    QUORATE_TRY(transaction.DeclareKeyRead(kPurgeListKey));
+    for (const auto& file : files) {
+      QUORATE_TRY(CheckBringsNoPurged(transaction.snapshot(), file->record().digest));
+    }
     for (const auto& file : files) {
       staged.push_back(file->record().digest);
     }
@@ -61,9 +66,12 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
     }
     return Ok();
   };
-  return StatusOf(RunTransaction(
-      transactions,
-      {.actor = std::move(actor), .is_tentative = is_tentative, .awaits_apply = false}, stage));
+  return StatusOf(RunTransaction(transactions,
+                                 {.actor = std::move(actor),
+                                  .isolation = Isolation::kSerializable,
+                                  .is_tentative = is_tentative,
+                                  .awaits_apply = false},
+                                 stage));
 }
 
 }  // namespace quorate::txn

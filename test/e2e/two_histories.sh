@@ -69,7 +69,8 @@ clones() { rm -rf copy && git clone --quiet "$(folder_of "$1")" copy && git -C c
 
 test_expect_success 'the status and a purge name what is set aside, and Git reads it' '
   eventually clones shared left && rm -rf pushed && git clone --quiet right pushed && git -C pushed reset --quiet --hard HEAD^ && eventually clones right pushed &&
-  eventually on 2 repo purge shared "$(git -C left rev-parse main:left)" >said && grep "node 2 has set aside .* in $(folder_of shared)," said'
+  eventually on 2 repo purge shared "$(git -C left rev-parse main:left)" >said && grep "node 2 has set aside .* in $(folder_of shared)," said &&
+  on 2 repo purged lift shared "$(git -C left rev-parse main:left)"'
 
 saves() { rm -rf saved && git clone --quiet --mirror "$1" saved && git -C saved lfs fetch --all; }
 has_file() { cmp left/left.bin "$(find "$1" -name "$(lfs_id left/left.bin)")"; }

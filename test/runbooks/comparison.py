@@ -84,6 +84,8 @@ def compare_repository(cluster, repository):
             need_same({ref["ref"]: ref["id"] for ref in found["refs"]}, repository.refs, f"the references of {name} on {node.name}")
     node = cluster.nodes[-1]  # The one that a runbook has started last.
     compare_content(repository, node.url(repository.name))
+    if repository.purged:
+        need_same(set(node.api(f"/repositories/{repository.name}.git/purged")["objects"]), repository.purged, f"the purge list of {repository.name}")
     for oid in repository.forbidden_lfs_files:
         status = clients.http(node, "GET", f"/{repository.name}.git/info/lfs/objects/{oid}").status
         need(status == 404, f"{node.name} answers {status} for the LFS file {oid} of {repository.name}")

@@ -139,7 +139,7 @@ def export_and_import(company):
     cluster.found()
     cluster.follow("exporting", "quorate repo import /srv/rescue", {"/srv/rescue": company.random.choice([of_archive, of_nodes])})
     for repository in company.repositories.values():
-        repository.former_names = []
+        repository.former_names, repository.purged = [], set()
     company.configure()
 
 
@@ -179,5 +179,6 @@ def purge_from(cluster, repository, says=""):
             cluster.follow("purging", "quorate repo purge team/tool $(cat ../ids)", name, says=expected, cwd=clone)
         repository.forbidden |= {blob, *repository.refs.values()}
         repository.forbidden_lfs_files.add(lfs_id)
+        repository.purged |= {blob, lfs_id}
         repository.refs, repository.lfs_files = references(clone), {}
         git(repository.folder, "fetch", clone, *repository.refs)

@@ -24,6 +24,7 @@ class Repository:
         self.head, self.refs, self.former_names = MAIN, {}, []
         self.lfs_files = {}  # The reference that brought each id.
         self.forbidden, self.forbidden_lfs_files = set(), set()  # Purged, or hidden in the origin of a fork.
+        self.purged = set()  # The ids that the repository must refuse.
         self.create_empty(self.folder)
 
     def create_empty(self, folder):

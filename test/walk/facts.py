@@ -45,6 +45,10 @@ def side_commit(case):
     return ["side commit"] if get(case, "/repositories/$repository.git/commits?rev=$side") else []
 
 
+def purged(case):
+    return ["purged id"] * len(get(case, "/repositories/$repository.git/purged")["objects"])
+
+
 def deliveries(case):
     for webhook in get(case, "/webhooks?repository=$repository")["webhooks"]:
         yield from ["waiting push"] * webhook["waiting"] + ["skipped event"] * webhook["refused"]

@@ -159,6 +159,8 @@ SET_MIRROR = route(f"PATCH {API}/mirrors/{{mirror}}{OF_REPOSITORY}", {"every_sec
 SYNC = route(f"POST {API}/mirrors/{{mirror}}/sync{OF_REPOSITORY}", {})
 SET_RULE = route(f"PATCH {API}/rules", {"config": [{"name": "pushRule.signed", "values": ["true"]}]}, "scope=$id/")
 SET_QUOTA = route(f"PUT {API}/quotas", {"repositories": 7}, "scope=$id/")
+ABSENT_ID = "1" * 40
+PURGE_ABSENT = route(f"POST {REPOSITORY}/purge", {"objects": [ABSENT_ID]})
 DRAIN_SPARE = route(f"POST {NODE}/drain", node=str(SPARE))
 
 AGREES = {"loser": Loser.MAY_AGREE}
@@ -244,6 +246,9 @@ REPOSITORIES = [
     write(f"DELETE {REPOSITORY}/consumers/{{consumer}}", ["-consumer"], prepare=[ADD_CONSUMER], observe=[facts.consumers]),
     write(f"POST {REPOSITORY}/gc", ["-side commit"], {"prune_seconds": 0, "without_archive": True}, **REMOVES_SIDE),
     write(f"POST {REPOSITORY}/purge", ["-side commit"], {"objects": ["$side_file"]}, **REMOVES_SIDE),
+    read(f"POST {REPOSITORY}.git/purge/check", "$readme", {"objects": ["$readme"]}),
+    read(f"GET {REPOSITORY}.git/purged", ABSENT_ID, early=[PURGE_ABSENT]),
+    write(f"POST {REPOSITORY}.git/purged/lift", ["-purged id"], {"objects": [ABSENT_ID]}, early=[PURGE_ABSENT], observe=[facts.purged], **AGREES),
     read(f"POST {REPOSITORY}/fsck", '"damages":0', {}, is_job=True),
     read(f"POST {REPOSITORY}/archive", '"lsn"', {}, is_job=True),
     write(f"POST {REPOSITORY}/fork", COPIES, {"name": "$new"}, at=At.CATALOG),

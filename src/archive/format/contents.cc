@@ -10,6 +10,7 @@
 
 #include "access/records.h"
 #include "archive/format/partition_keys.h"
+#include "archive/format/purge_records.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/roster.h"
 #include "archive/format/timelines.h"
@@ -325,6 +326,7 @@ Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unl
     AddPurgedLfsFiles(server.records, *dating, archived);
     AddPurgedLfsFiles(newest, *dating, archived);
   }
+  AddPurgeListsAndFamilies(server.records, newest, contents.repositories);
   return contents;
 }
 

@@ -49,7 +49,9 @@ struct ArchivedRepository {
   std::optional<ArchivedPosition> position{};  // The archive must have at least this.
   std::vector<git::ObjectId> purged{};         // Also later than the moment.
   std::map<Sha256Digest, std::int64_t>
-      purged_lfs_files{};            // The same, with the time of the last purge.
+      purged_lfs_files{};             // The same, with the time of the last purge.
+  std::set<git::ObjectId> refused{};  // The newest purge list, with those of its origins.
+  PartitionId family{};  // The first repository from which it was forked or restored, or itself.
   std::optional<Contest> contest{};  // The last one that the manifests know.
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "archive/format/awaited.h"
+#include "archive/format/purge_records.h"
 #include "archive/format/server_records.h"
 #include "archive/format/trial_records.h"
 #include "archive/write/positions.h"
@@ -17,7 +18,8 @@ std::optional<PartitionId> PartitionOfKey(std::string_view key, std::string_view
     const Result<cluster::CatalogRecord> record = cluster::CatalogRecord::Decode(value);
     return record ? std::optional(record->partition) : std::nullopt;
   }
-  for (const std::string_view prefix : {kPositionKeys, kRehearsalKeys, kAwaitedKeys, kPurgeKeys}) {
+  for (const std::string_view prefix :
+       {kPositionKeys, kRehearsalKeys, kAwaitedKeys, kPurgeKeys, kPurgeListKeys}) {
     if (key.starts_with(prefix)) {
       key.remove_prefix(prefix.size());
       const auto number = ParseNumber<std::uint64_t>(key.substr(0, key.find('/')));

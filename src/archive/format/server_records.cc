@@ -10,6 +10,7 @@
 
 #include "access/mirrors.h"
 #include "access/records.h"
+#include "archive/format/purge_records.h"
 
 namespace quorate::archive {
 namespace {
@@ -63,6 +64,9 @@ int FormatOfRecord(std::string_view key, std::string_view value) {
     return mirrors && std::ranges::any_of(*mirrors, &access::Mirror::has_later_settings)
                ? kFormatWithRemoteAccess
                : kManifestFormat;
+  }
+  if (key.starts_with(kPurgeListKeys) || key.starts_with(kCopyKeys)) {
+    return kFormatWithRunningTime;
   }
   return key.starts_with("rules/") ? kFormatWithRules : kManifestFormat;
 }

@@ -17,6 +17,7 @@
 #include "archive/format/timelines.h"
 #include "archive/format/words.h"
 #include "archive/restore/lfs_restore.h"
+#include "archive/restore/purge_list_restore.h"
 #include "archive/restore/replay.h"
 #include "archive/storage/bucket.h"
 #include "archive/write/positions.h"
@@ -197,6 +198,9 @@ class Restorer {
     QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, "1") : Ok());
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
     QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
+    if (!options_.keeps_all_objects && !options_.is_trial) {
+      QUORATE_TRY(RestorePurgeList(archived_, node_, repository_, options_.origin));
+    }
     // The later time makes a new base due, after which the archived bytes expire.
     QUORATE_TRY(RecordPurges(/*has_all_files=*/true));
     QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, std::nullopt) : Ok());

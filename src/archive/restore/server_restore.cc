@@ -13,6 +13,7 @@
 #include "access/mirrors.h"
 #include "access/ownership.h"
 #include "access/records.h"
+#include "archive/format/purge_records.h"
 #include "archive/restore/hook_positions.h"
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
@@ -131,7 +132,7 @@ class ServerRestorer {
         done_.insert(left.extract(archived->partition));
       }
     }
-    return Ok();
+    return use_ ? Ok() : RecordRestoredFamilies(node_, contents.repositories);
   }
 
  private:

@@ -10,6 +10,7 @@
 #include "cli/repo/config_commands.h"
 #include "cli/repo/consumer_commands.h"
 #include "cli/repo/protect_commands.h"
+#include "cli/repo/purge_commands.h"
 #include "cli/repo/rename_command.h"
 #include "cli/repo/storage_commands.h"
 #include "git/config/repository_config.h"
@@ -28,7 +29,6 @@ struct RepoArguments {
   std::string default_branch;
   std::string description;
   std::string prune;
-  std::vector<std::string> objects;
   std::string fork;
   bool force = false;
   bool without_archive = false;
@@ -211,11 +211,6 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
   CLI::App* renew = line.AddClientCommand(
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });
-  CLI::App* purge = line.AddClientCommand(
-      repo, "purge", "Erase objects from every node, for example a leaked password.",
-      [&arguments](ApiClient& c) {
-        return RepoPurge(c, arguments.name, arguments.objects, arguments.json);
-      });
   const auto make_fork = [&arguments](ApiClient& c) {
     return RepoFork(c, arguments.name, arguments.fork);
   };
@@ -229,12 +224,39 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       "Check the objects on all nodes, and repair damaged replicas from intact ones. Fails unless "
       "every replica was checked and is whole.",
       [&arguments](ApiClient& c) { return RepoFsck(c, arguments.name, arguments.json); });
-  for (CLI::App* command : {gc, fsck, purge, renew}) {
+  for (CLI::App* command : {gc, fsck, renew}) {
     command->add_option("NAME", arguments.name)->required();
     command->add_flag("--json", arguments.json, "Print only the result, as JSON.");
   }
-  purge->add_option("OBJECT", arguments.objects, "Full ids of blobs, trees, commits or LFS files.")
-      ->required();
+}
+
+void AddRepoPurge(CommandLine& line, CLI::App& repo) {
+  auto& arguments = line.NewArguments<PurgeArguments>();
+  CLI::App* purge = line.AddClientCommand(
+      repo, "purge",
+      "Erase objects from every node, for example a leaked password, and refuse them from now on.",
+      [&arguments](ApiClient& c) { return RepoPurge(c, arguments); });
+  purge->add_flag(
+      "--family", arguments.family,
+      "Also purge its forks, origins and restored copies. Needs admin on each, moves no "
+      "reference, and fails while one keeps an object.");
+  CLI::App* purged = AddGroup(repo, "purged", "Manage the purged ids that a repository refuses.");
+  CLI::App* list = line.AddClientCommand(
+      *purged, "list", "List the ids of the objects and LFS files that no write may bring back.",
+      [&arguments](ApiClient& c) { return RepoPurgedList(c, arguments); });
+  CLI::App* lift =
+      line.AddClientCommand(*purged, "lift", "Accept purged objects or LFS files again.",
+                            [&arguments](ApiClient& c) { return RepoPurgedLift(c, arguments); });
+  for (CLI::App* command : {purge, list, lift}) {
+    command->add_option("NAME", arguments.name)->required();
+  }
+  for (CLI::App* command : {purge, lift}) {
+    command
+        ->add_option("OBJECT", arguments.objects, "Full ids of blobs, trees, commits or LFS files.")
+        ->required();
+  }
+  purge->add_flag("--json", arguments.json, "Print only the result, as JSON.");
+  list->add_flag("--json", arguments.json, "Print JSON.");
 }
 
 void AddRepoRestore(CommandLine& line, CLI::App& repo) {
@@ -375,6 +397,7 @@ void AddRepoCommands(CommandLine& line) {
   AddRepoDelete(line, *repo);
   AddRepoLog(line, *repo);
   AddRepoStorage(line, *repo);
+  AddRepoPurge(line, *repo);
   AddRepoRestore(line, *repo);
   AddRepoProtect(line, *repo);
   AddRepoTransaction(line, *repo);

@@ -26,20 +26,6 @@ std::string Count(const Json& result, const char* member, std::string_view thing
   return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
 }
 
-void PrintPurged(const Json& result, const std::string& name) {
-  const bool objects = result.value("objects", std::uint64_t{0}) > 0;
-  const bool files = result.value("lfs_files", std::uint64_t{0}) > 0;
-  if (objects) {
-    Print("removed {}\n", Count(result, "objects", "object"));
-  }
-  if (files) {
-    Print("removed {}\n", Count(result, "lfs_files", "LFS file"));
-  }
-  if (!objects && !files) {
-    Print("{} has no such object. If you did not remove it before, check the id\n", name);
-  }
-}
-
 // Pointers without a file are no damage of the server: their files may never have been sent.
 void PrintLfsCheck(const Json& result, const std::string& name) {
   for (const Json& repaired : result.value("mended", Json::array())) {
@@ -95,62 +81,6 @@ std::string AdviseOnDamage(const CheckedNodes& nodes) {
       nodes.unchecked.empty() ? "" : "A replica that was not checked may be intact. ");
 }
 
-void PrintSetAside(const Json& result) {
-  for (const Json& one : result.value("set_aside", Json::array())) {
-    const auto node = one.value("node", std::uint64_t{0});
-    Print("node {} has set aside a former replica in {}, which may have a copy. {}\n", node,
-          one.value("path", ""),
-          fmt::format(one.value("unchosen", false)
-                          ? fmt::runtime("`quorate cluster discard {}` deletes it")
-                          : fmt::runtime("The node deletes it when all replicas serve, unless the "
-                                         "status then asks for `quorate cluster discard {}`"),
-                      node));
-  }
-  if (const auto others = result.value("other_set_aside", std::uint64_t{0}); others > 0) {
-    Print(
-        "replicas of other repositories that a recovery has set aside, and that may have a copy: "
-        "{}. `quorate cluster status` names them, and `quorate cluster discard` deletes them\n",
-        others);
-  }
-}
-
-// Where purged objects may still be.
-void PrintOtherCopies(const Json& result) {
-  PrintSetAside(result);
-  const auto forks = result.value("forks", std::vector<std::string>());
-  const auto hidden = result.value("hidden_forks", std::uint64_t{0});
-  if (!forks.empty()) {
-    Print("related forks, which need their own purge: {}\n", fmt::join(forks, ", "));
-  }
-  if (hidden > 0) {
-    Print("related forks that you may not read: {}. Ask an administrator to purge them\n", hidden);
-  }
-  const auto archive = result.find("archive");
-  if (archive == result.end()) {
-    return;
-  }
-  const Json expires = archive->value("expires_unix", Json());
-  Print("the archive may have a copy, which {}. {}\n",
-        expires.is_number()
-            ? fmt::format("expires by {} UTC", TimeText(expires.get<std::int64_t>()))
-            : "never expires, because [backup] keep is not in use",
-        archive->value("purged_on_restore", false) ? "A restore repeats this purge"
-                                                   : "After a restore, repeat this purge");
-  // An earlier release does not send the member.
-  const Json keeps_versions = archive->value("keeps_versions", Json(false));
-  if (!keeps_versions.is_boolean()) {
-    Print(
-        "could not find out whether the bucket keeps older versions; the server's log has the "
-        "reason. If it has versioning or object lock, "
-        "the copy stays after its expiry, until a lifecycle rule for noncurrent versions removes "
-        "it\n");
-  } else if (keeps_versions.get<bool>()) {
-    Print(
-        "the bucket keeps older versions, so the copy stays after its expiry, until a lifecycle "
-        "rule for noncurrent versions removes it. Object lock can delay that\n");
-  }
-}
-
 }  // namespace
 
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
@@ -160,40 +90,6 @@ Status RepoFork(ApiClient& client, const std::string& name, const std::string& f
   Print("{} has what {} has\n", fork, name);
   PrintWarning(answer);
   return Ok();
-}
-
-Status RepoPurge(ApiClient& client, const std::string& name,
-                 const std::vector<std::string>& objects, bool json) {
-  const Json request = {{"objects", objects}};
-  const Json result = QUORATE_TRY(RunJob(client, name, "purge", json, request.dump()));
-  if (json) {
-    PrintJson(result);
-  }
-  const Json reached = result.value("reached", Json::array());
-  for (const Json& one : reached) {
-    if (!json) {
-      Print("{} is needed by {}\n", one.value("object", ""),
-            fmt::join(one.value("references", std::vector<std::string>()), ", "));
-    }
-  }
-  if (!reached.empty()) {
-    return Error(Code::kConflict,
-                 "nothing was removed: first delete these references, or move them to a history "
-                 "without the objects");
-  }
-  if (!json) {
-    PrintPurged(result, name);
-    PrintOtherCopies(result);
-  }
-  const auto missed = result.value("missed_nodes", std::vector<std::uint64_t>());
-  return missed.empty()
-             ? Ok()
-             : Status(Error(
-                   Code::kUnavailable,
-                   fmt::format(
-                       "these nodes may still have the bytes: {}. Repeat the "
-                       "command when they are back. If they run, the server's log has the reason",
-                       fmt::join(missed, ", "))));
 }
 
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,

@@ -1,10 +1,9 @@
-// The commands `quorate repo gc`, `fsck`, `purge` and `fork`. They print the progress of a job on the
+// The commands `quorate repo gc`, `fsck` and `fork`. They print the progress of a job on the
 // server, which ends when the command is interrupted.
 #pragma once
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "base/result.h"
 #include "cli/common/api_client.h"
@@ -15,8 +14,6 @@ namespace quorate::cli {
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
               bool without_archive, bool unshare, bool lfs_without_pointers, bool json);
 Status RepoArchive(ApiClient& client, const std::string& name, bool json);
-Status RepoPurge(ApiClient& client, const std::string& name,
-                 const std::vector<std::string>& objects, bool json);
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork);
 // Damage is an error, too.
 Status RepoFsck(ApiClient& client, const std::string& name, bool json);

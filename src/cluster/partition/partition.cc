@@ -19,6 +19,7 @@
 #include "log/local_log.h"
 #include "objects/lfs_store.h"
 #include "raft/replica.h"
+#include "txn/purge_list.h"
 
 namespace quorate::cluster {
 namespace {
@@ -386,6 +387,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       options.on_step(line);
     }
   };
+  const bool shares_nothing = options.unshares && options.everything;
   objects::RepackRequest request{
       .durable = std::min(durable, in_no_log),
       .durable_here = durable,
@@ -394,10 +396,13 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .everything = options.everything,
       .is_thrifty = options.is_thrifty,
       .bytes_max = options_.spare_bytes ? options_.spare_bytes() : env::FreeSpace::kNoLimit,
-      .relatives = options.unshares ? std::vector<std::string>() : options_.list_relatives(),
+      .relatives = shares_nothing ? std::vector<std::string>() : options_.list_relatives(),
       .cancelled = cancelled.get_token(),
       .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());
+  if (options.unshares && !shares_nothing) {
+    request.purged = QUORATE_TRY(txn::ReadPurgeList(QUORATE_TRY(transactions_->LocalSnapshot())));
+  }
   const objects::RepackReport report =
       QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
   if (report.packs_joined > 0) {

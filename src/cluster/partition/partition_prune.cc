@@ -19,10 +19,12 @@
 #include "cluster/partition/lfs_prune.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/removal_witness.h"
+#include "cluster/partition/unsettled_copies.h"
 #include "env/wait.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
+#include "txn/purge_list.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::cluster {
@@ -128,6 +130,29 @@ Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancell
     std::erase(report.still_reached, blob);
   }
   return Ok();
+}
+
+// A shared pack may keep dropped objects that are not on the purge list, such as those that only the origin has. Without
+// a list, all count as purged.
+Result<bool> HasBytesToErase(Partition& partition, Erasure erasure) {
+  objects::ObjectStore& store = partition.objects();
+  if (!store.has_dropped()) {
+    return false;
+  }
+  if (erasure == Erasure::kOwnPacks) {
+    return store.HasDroppedInOwnPacks();
+  }
+  std::vector<git::ObjectId> purged =
+      QUORATE_TRY(txn::ReadPurgeList(QUORATE_TRY(partition.transactions().LocalSnapshot())));
+  if (purged.empty()) {
+    return true;
+  }
+  std::erase_if(purged, [&store](const git::ObjectId& id) {
+    return id.format() != store.format() || !store.IsDropped(id);
+  });
+  // A relative may link a pack, or let go of it, between two of these looks.
+  return QUORATE_TRY(store.SharesAnyOf(purged)) || QUORATE_TRY(store.HasDroppedInOwnPacks()) ||
+         QUORATE_TRY(store.SharesAnyOf(purged));
 }
 
 }  // namespace
@@ -359,9 +384,7 @@ Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {
         {.unshares = erasure == Erasure::kAllPacks, .omits_shared = erasure == Erasure::kOwnPacks});
     QUORATE_TRY(SweepLfsFiles());
     const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
-    const bool has_bytes =
-        objects_->has_dropped() &&
-        (erasure == Erasure::kAllPacks || QUORATE_TRY(objects_->HasDroppedInOwnPacks()));
+    const bool has_bytes = QUORATE_TRY(HasBytesToErase(*this, erasure));
     // LFS files go without a repack, so a full disk does not keep them.
     const bool packs_are_clean =
         !has_bytes && (swept || swept.error().code() == Code::kResourceExhausted);
@@ -373,8 +396,8 @@ Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {
     }
     QUORATE_TRY(wait());
   }
-  QUORATE_TRY(objects_->DropRefusedPacks(transactions_->status().applied));
-  objects_->lfs().DiscardUnfinished();
+  // First, because a push that is stuck holds a snapshot, for which the next step would wait much longer.
+  QUORATE_TRY(EraseUnsettledCopies(*this, env_.files, end_repack_.get_token()));
   return stores_->store->EraseDeleted(kv::Family::kLog, wait);
 }
 

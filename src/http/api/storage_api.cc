@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <chrono>
 #include <cstdint>
 #include <limits>
@@ -15,9 +14,11 @@
 
 #include "base/codes.h"
 #include "cluster/cluster_admin.h"
+#include "cluster/common/versions.h"
+#include "http/api/purge_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/archive_commands.h"
-#include "service/commands/fork.h"
+#include "service/commands/purge.h"
 #include "service/commands/restoration.h"
 #include "service/fetch/fetch_views.h"
 #include "service/letter_case.h"
@@ -36,25 +37,6 @@ std::string_view NeedName(objects::RepackNeed need) {
       return "soon";
   }
   return "none";
-}
-
-Result<std::vector<git::ObjectId>> IdsOf(cluster::Repository& repository,
-                                         const std::vector<std::string>& names) {
-  std::vector<git::ObjectId> ids;
-  for (const std::string& name : names) {
-    // An LFS id has the form of a SHA-256 object id. A pointer shows it after "sha256:".
-    std::string hex = name.starts_with("sha256:") ? name.substr(name.find(':') + 1) : name;
-    std::ranges::transform(hex, hex.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    auto id = git::ObjectId::FromHex(repository.format(), hex);
-    id = id ? id : git::ObjectId::FromHex(git::ObjectFormat::kSha256, hex);
-    if (!id) {
-      return Error(Code::kInvalidArgument,
-                   "'" + name + "' is not a full object id, nor the id of an LFS file");
-    }
-    ids.push_back(*id);
-  }
-  return ids;
 }
 
 // Says which references keep an object from being removed.
@@ -77,7 +59,7 @@ Result<Json> ReachedJson(const service::Services& services, cluster::Repository&
   return list;
 }
 
-// A fork may have the objects, too. The caller hears only how many there are of those that it may not read.
+// A fork or a restored copy may have the objects, too. The caller hears only how many there are of those that it may not read.
 Status AddRelatives(const Request& request, Json& json) {
   std::vector<std::string> names =
       QUORATE_TRY(service::ListRelatives(request.node(), request.repository->partition()));
@@ -106,20 +88,21 @@ void AddSetAside(const Request& request, Json& json) {
   json["other_set_aside"] = others;
 }
 
-Result<Json> Purge(const Request& request, const std::vector<std::string>& names,
+Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& ids,
                    const JobHandle& job) {
   const service::Services& services = request.services;
   cluster::Repository& repository = *request.repository;
-  const std::vector<git::ObjectId> ids = QUORATE_TRY(IdsOf(repository, names));
+  const bool remembers = request.node().version_in_use() >= cluster::kVersionOfPurgedIds;
   const cluster::PurgeReport report =
-      QUORATE_TRY(services.deps.node.Purge(repository, ids, job.cancelled, job.on_step));
+      QUORATE_TRY(service::Purge(services, repository, ids, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
     Json reached = QUORATE_TRY(ReachedJson(services, repository, report.removed));
     return Json{{"reached", std::move(reached)}};
   }
   Json json = {{"objects", report.removed.objects},
                {"lfs_files", report.removed.lfs_files},
-               {"missed_nodes", IdsJson(report.missed)}};
+               {"missed_nodes", IdsJson(report.missed)},
+               {"remembered", remembers}};
   // Also if nothing was removed: the archive may have what pruning or an earlier call has removed here.
   if (const auto copies =
           QUORATE_TRY(service::ArchivePurge(services, repository, ids, job.cancelled))) {
@@ -320,11 +303,7 @@ Json StorageJson(const cluster::StorageDescription& storage) {
 }
 
 Result<Job> PurgeObjects(Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"objects"}));
-  const std::vector<std::string> objects = QUORATE_TRY(json.RequiredTexts("objects"));
-  if (objects.empty()) {
-    return Error(Code::kInvalidArgument, "\"objects\" must list object ids");
-  }
+  const std::vector<git::ObjectId> objects = QUORATE_TRY(ParsePurgeRequest(request));
   // The bytes are erased after the commit, so the job must go on if its outcome is unknown.
   const auto work = [&request, objects](const JobHandle& job) -> Result<Json> {
     Result<Json> purged = Purge(request, objects, job);

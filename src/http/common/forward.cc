@@ -57,7 +57,8 @@ bool IsNewerRead(Exchange& exchange) {
 bool OnlyReads(Exchange& exchange) {
   const std::string_view service = exchange.notes().service;
   return exchange.head().method() == "GET" || service == "git-upload-pack" ||
-         service == "git-upload-archive" || service == "lfs batch" || service == "lfs verify";
+         service == "git-upload-archive" || service == "lfs batch" || service == "lfs verify" ||
+         (service == "api" && exchange.head().target().ends_with(".git/purge/check"));
 }
 
 bool HasTransactionId(Exchange& exchange, bool is_write) {

@@ -122,16 +122,4 @@ Status Fork(const Services& services, const RequestContext& context,
                     .cancelled = choices.cancelled});
 }
 
-// Forks of an origin that was deleted are still related through its partition.
-Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
-  std::vector<std::string> names;
-  for (const PartitionId relative : node.ListFamily(partition)) {
-    if (auto name = node.FindName(relative); name && node.KnowsRepository(*name)) {
-      names.push_back(*std::move(name));
-    }
-  }
-  std::ranges::sort(names);
-  return names;
-}
-
 }  // namespace quorate::service

@@ -4,7 +4,6 @@
 
 #include <stop_token>
 #include <string>
-#include <vector>
 
 #include "base/result.h"
 #include "service/request_context.h"
@@ -23,8 +22,5 @@ struct ForkChoices {
 Status Fork(const Services& services, const RequestContext& context,
             const cluster::Repository& origin, const std::string& name,
             const ForkChoices& choices = {});
-
-// The other repositories that may have its objects because of forks: its origin, its forks, theirs, and so on.
-Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition);
 
 }  // namespace quorate::service

@@ -18,6 +18,7 @@
 #include "service/authorize.h"
 #include "service/push/push_validator.h"
 #include "service/read/repository_reader.h"
+#include "txn/purge_list.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::service {
@@ -54,6 +55,9 @@ class PlanStager {
     QUORATE_TRY(plan.head ? StageHead(*plan.head, transaction) : Ok());
     // Pruning and the archive rely on it that every pack moves a reference.
     if (needs_pack && pack_ != nullptr && pack_->record().objects > 0) {
+      QUORATE_TRY(transaction.DeclareKeyRead(txn::kPurgeListKey));
+      QUORATE_TRY(txn::CheckBringsNoPurged(transaction.snapshot(), *receiver_, repository_.format(),
+                                           pack_->record().objects));
       QUORATE_TRY(pack_->Persist());
       QUORATE_TRY(transaction.StagePack(repository_.id(), objects::NewPackOwner(*pack_)));
     }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "archive/format/purge_records.h"
 #include "archive/format/words.h"
 #include "archive/restore/hook_positions.h"
 #include "archive/write/positions.h"
@@ -121,6 +122,16 @@ bool TakesWaitingEvents(const cluster::Node& node, const archive::ArchivedReposi
   return !has_original && node.version_in_use() >= cluster::kVersionOfEventStarts;
 }
 
+// Another archive may be a former one of this cluster, or have the same partition ids for other repositories. 0: this
+// cluster does not have the repository.
+PartitionId FindLivePartition(const cluster::Node& node,
+                              const archive::ArchivedRepository& archived) {
+  const auto next = node.ListRepositoriesAfter(PartitionId{archived.partition.value - 1}, 1);
+  const bool is_same = !next.empty() && archived.identity.random != 0 &&
+                       next.front().identity.random == archived.identity.random;
+  return is_same ? next.front().partition : PartitionId{};
+}
+
 std::string IdentifySource(const archive::ArchiveFiles& files,
                            const archive::ArchivedRepository& archived,
                            const archive::Until& until) {
@@ -184,6 +195,10 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
     hooks = archive::ArchivedHooks(contents).PositionsIn(archived);
   }
   QUORATE_TRY(until.is_own_archive ? AddNewestPurges(services.deps.node, archived) : Ok());
+  QUORATE_TRY(until.is_own_archive ? archive::AddNewestPurgeList(services.deps.node, archived)
+                                   : Ok());
+  archived.family =
+      until.is_own_archive ? archived.family : FindLivePartition(services.deps.node, archived);
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
   const cluster::CreateRepositoryOptions options{.name = name,
                                                  .format = archived.format,
@@ -214,6 +229,13 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
                      : hooks::SkipChanges(table, *repository_, upto);
   };
   cluster::Node& node = services_.deps.node;
+  // First, so that a purge of the source names the copy while that is being filled.
+  if (archived_.family != PartitionId{}) {
+    if (Status related = archive::RecordCopy(node, repository_->partition(), archived_.family);
+        !related) {
+      return {.end = std::move(related)};
+    }
+  }
   const bool records_purges = !services_.options.archive.target.empty() &&
                               node.version_in_use() >= cluster::kVersionOfManifests;
   return archive::RestoreRepository(files_, archived_,

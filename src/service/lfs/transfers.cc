@@ -29,6 +29,7 @@
 #include "txn/blocking.h"
 #include "txn/commit_lfs_files.h"
 #include "txn/lfs_records.h"
+#include "txn/purge_list.h"
 
 namespace quorate::service {
 namespace {
@@ -130,6 +131,9 @@ class LfsIntake {
   Status WritePiece() {
     QUORATE_TRY(CheckQuota());
     if (receiver_ == nullptr) {
+      // The commit would refuse a purged file only after its bytes have reached the disks.
+      QUORATE_TRY(txn::CheckBringsNoPurged(QUORATE_TRY(repository_.transactions().LocalSnapshot()),
+                                           upload_.id));
       receiver_ = repository_.objects().lfs().NewReceiver(upload_.id, upload_.size);
     }
     QUORATE_TRY(space_->Ensure(piece_.size()));

@@ -14,6 +14,7 @@
 #include "service/push/import_push.h"
 #include "service/repository_settings.h"
 #include "txn/blocking.h"
+#include "txn/purge_list.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::service {
@@ -264,6 +265,7 @@ Result<std::optional<txn::Transaction>> Push::Stage(const Pusher& pusher) {
     QUORATE_TRY(transaction.DeclareRefRead(repository_->id(), ref));
   }
   QUORATE_TRY(transaction.DeclareObjectsRead());
+  QUORATE_TRY(transaction.DeclareKeyRead(txn::kPurgeListKey));
   QUORATE_TRY(lfs_reads_.Declare(transaction, pusher.is_tentative));
   QUORATE_TRY(StageRefs(transaction));
   if (staged_.empty()) {
@@ -460,6 +462,20 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   lfs_reads_ = validator.TakeLfsReads();
   read_refs_ = validator.read_refs();
   messages_ += validator.messages();
+  Status is_clean = pack_ == nullptr
+                        ? Ok()
+                        : txn::CheckBringsNoPurged(snapshot, *receiver_, repository_->format(),
+                                                   pack_->record().objects);
+  if (is_clean || is_clean.error().code() != Code::kInvalidArgument) {
+    return is_clean;
+  }
+  // One command that is committed would store the whole pack.
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    if (!request_.commands[i].deletes()) {
+      commands_[i] = {.refusal = is_clean.error().message()};
+    }
+  }
+  KeepDefaultBranch();
   return Ok();
 }
 

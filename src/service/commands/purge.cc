@@ -1,0 +1,122 @@
+#include "service/commands/purge.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "archive/format/purge_records.h"
+#include "archive/restore/restore.h"
+#include "cluster/housekeeping/remember_purged.h"
+#include "service/authorize.h"
+#include "service/commands/transact.h"
+#include "txn/blocking.h"
+#include "txn/purge_list.h"
+
+namespace quorate::service {
+namespace {
+
+bool MayReadOrigins(cluster::Node& node, const RequestContext& context, const std::string& fork) {
+  std::set<std::string> seen;
+  for (std::optional<std::string> origin = node.FindOrigin(fork);
+       origin && seen.insert(*origin).second; origin = node.FindOrigin(*origin)) {
+    if (!IsAuthorized(node.access(), context, Action::kRead, *origin)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// An object stays on the list of dropped ones until no pack has any of that list.
+Result<bool> HasUnreadableBytes(objects::ObjectStore& store, const git::ObjectId& id) {
+  return store.IsDropped(id) &&
+         (QUORATE_TRY(store.SharesAnyOf({id})) || QUORATE_TRY(store.HasDroppedInOwnPacks()));
+}
+
+Result<archive::PurgeListChanges> CompareWithPurgeList(cluster::Repository& repository,
+                                                       const std::vector<git::ObjectId>& ids) {
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+  archive::PurgeListChanges listed;
+  for (const git::ObjectId& id : ids) {
+    listed[id] = QUORATE_TRY(txn::IsOnPurgeList(snapshot, id));
+  }
+  return listed;
+}
+
+}  // namespace
+
+Result<cluster::PurgeReport> Purge(const Services& services, cluster::Repository& repository,
+                                   const std::vector<git::ObjectId>& ids,
+                                   const std::stop_token& cancelled,
+                                   const std::function<void(std::string_view)>& on_step) {
+  cluster::Node& node = services.deps.node;
+  cluster::PurgeReport report = QUORATE_TRY(node.Purge(repository, ids, cancelled, on_step));
+  if (report.removed.still_reached.empty()) {
+    // Also without an archive, because one may be set up later.
+    const archive::PurgeListChanges listed = QUORATE_TRY(CompareWithPurgeList(repository, ids));
+    QUORATE_TRY(archive::RecordPurgeList(node, repository.partition(), listed));
+  }
+  return report;
+}
+
+Status LiftPurge(const Services& services, const RequestContext& context,
+                 cluster::Repository& repository, const std::vector<git::ObjectId>& ids) {
+  cluster::Node& node = services.deps.node;
+  QUORATE_TRY(Authorize(node.access(), context, Action::kMaintain, repository.name()));
+  archive::PurgeListChanges changes = QUORATE_TRY(CompareWithPurgeList(repository, ids));
+  for (auto& [id, is_listed] : changes) {
+    if (!std::exchange(is_listed, false)) {
+      return Error(Code::kNotFound, fmt::format("{} does not refuse {}. `quorate repo purged list` "
+                                                "shows the ids that it refuses",
+                                                repository.name(), id.ToHex()));
+    }
+  }
+  // In this order, the command can be repeated after a failure of the second commit.
+  QUORATE_TRY(archive::RecordPurgeList(node, repository.partition(), changes));
+  const Result<txn::CommitOutcome> outcome =
+      Transact(services, context, Action::kMaintain, repository, [&ids](txn::Transaction& change) {
+        return txn::StagePurgeList(change, {}, {ids.begin(), ids.end()});
+      });
+  if (MayHaveChanged(outcome)) {
+    services.deps.logger.Info("purge lifted", {{"repository", std::string_view(repository.name())},
+                                               {"objects", changes.size()},
+                                               {"by", std::string_view(context.actor)}});
+  }
+  return txn::StatusOf(outcome);
+}
+
+Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
+  std::vector<std::string> names;
+  for (const PartitionId relative : QUORATE_TRY(archive::ListForksAndCopies(node, partition))) {
+    if (auto name = node.FindName(relative); name && node.KnowsRepository(*name)) {
+      names.push_back(*std::move(name));
+    }
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+Result<std::vector<git::ObjectId>> FindToPurge(const Services& services,
+                                               const RequestContext& context,
+                                               cluster::Repository& repository,
+                                               const txn::Snapshot& snapshot,
+                                               const std::vector<git::ObjectId>& ids) {
+  QUORATE_TRY(archive::CheckIsRestored(snapshot, repository.name()));
+  objects::ObjectStore& store = repository.objects();
+  const bool hides_origin = (store.has_inherited_objects() || store.has_dropped()) &&
+                            !MayReadOrigins(services.deps.node, context, repository.name());
+  std::vector<git::ObjectId> found;
+  for (const git::ObjectId& id : ids) {
+    const bool may_be_packed = id.format() == repository.format() &&
+                               (hides_origin ? !QUORATE_TRY(txn::IsOnPurgeList(snapshot, id))
+                                             : QUORATE_TRY(HasUnreadableBytes(store, id)));
+    if (may_be_packed || QUORATE_TRY(cluster::HasObjectOrLfsFile(repository, snapshot, id))) {
+      found.push_back(id);
+    }
+  }
+  return found;
+}
+
+}  // namespace quorate::service

@@ -21,10 +21,9 @@
 namespace quorate::access {
 namespace {
 
-constexpr std::size_t kStoredTokensMax =
-    2 * kTokensMax;                                 // With expired ones that cannot be removed yet.
-constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
-constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of each secret.
+constexpr std::size_t kStoredTokensMax = 2 * kTokensMax;  // With expired ones.
+constexpr std::size_t kSshKeysMax = 1000;                 // Of one user.
+constexpr std::size_t kWebhookTextBytesMax = 8192;        // Of the URL, and of each secret.
 constexpr std::int64_t kDaySeconds = 86'400;
 
 Key UserKey(std::string_view name) {
@@ -85,14 +84,14 @@ Result<std::vector<std::pair<std::string, Token>>> FindTokens(txn::Transaction& 
   return tokens;
 }
 
-// Removes tokens that had expired at `ended`, the earliest first, until one more fits. The others stay, so that their
-// users learn why they are refused.
-Status MakeRoom(txn::Transaction& transaction, std::int64_t ended,
+// Removes the tokens that expired first, until one more fits. No more than kTokensMax were valid before the clock went
+// wrong, so a clock that is ahead selects the same tokens as a right one.
+Status MakeRoom(txn::Transaction& transaction, std::int64_t now,
                 std::vector<std::pair<std::string, Token>>& tokens) {
-  std::ranges::sort(tokens, std::greater(), [ended](const auto& one) {
-    return HasExpired(one.second, ended) ? one.second.expires_unix : kExpiryMax;
+  std::ranges::sort(tokens, std::greater(), [now](const auto& one) {
+    return HasExpired(one.second, now) ? one.second.expires_unix : kExpiryMax;
   });
-  for (; tokens.size() >= kTokensMax && HasExpired(tokens.back().second, ended);
+  for (; tokens.size() >= kStoredTokensMax && HasExpired(tokens.back().second, now);
        tokens.pop_back()) {
     QUORATE_TRY(Remove(transaction, tokens.back().first));
   }
@@ -241,19 +240,12 @@ Status AccessChanges::RunSetting(std::string_view scope, const Stage& stage) {
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,
                                  std::string_view token) const {
   auto others = QUORATE_TRY(FindTokens(transaction, record.user));
-  QUORATE_TRY(MakeRoom(transaction, FindSurelyEnded(clock_), others));
+  QUORATE_TRY(MakeRoom(transaction, Now(), others));
   const auto is_valid = [now = Now()](const auto& one) { return !HasExpired(one.second, now); };
   const auto valid = static_cast<std::size_t>(std::ranges::count_if(others, is_valid));
   if (valid >= kTokensMax) {
     return Error(Code::kResourceExhausted,
                  fmt::format("{} has {} tokens. Revoke some", record.user, valid));
-  }
-  if (others.size() >= kStoredTokensMax) {
-    return Error(Code::kResourceExhausted,
-                 fmt::format("{} has {} tokens, and this node keeps the expired ones because {}. "
-                             "Revoke some, or try again later",
-                             record.user, others.size(),
-                             clock_.Doubt().value_or("they have expired only just now")));
   }
   for (const auto& [key, other] : others) {
     if (other.name == record.name) {

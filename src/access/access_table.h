@@ -119,7 +119,7 @@ class AccessTable {
 
   // The same for a browser, by the secret in its cookie. Does not call CheckCurrent().
   Result<Caller> AuthenticateSession(std::string_view secret);
-  // The keys to remove when `added` begins: some expired sessions, and those beyond kSessionsMax that end first.
+  // The keys to remove when `added` begins: the sessions that end first, beyond kSessionsMax and kExpiredSessionsKept.
   std::vector<std::string> SessionsDisplacedBy(const Session& added) const;
 
   // kUnauthenticated: the caller's credential or user is gone, or the server has got its first user.

@@ -171,16 +171,21 @@ Result<Caller> AccessTable::AuthenticateSession(std::string_view secret) {
 
 std::vector<std::string> AccessTable::SessionsDisplacedBy(const Session& added) const {
   constexpr std::size_t kExpiredAtOnce = 100;
-  const std::int64_t ended = FindSurelyEnded(wall_);
-  std::vector<std::string> keys;
+  const std::int64_t now = Now();
+  std::vector<std::pair<std::int64_t, std::string_view>> expired;
   std::multimap<std::int64_t, std::string> siblings;  // By expiry.
   const MutexLock lock(mutex_);
   for (const auto& [key, session] : sessions_) {
-    if (session.expires_unix <= ended && keys.size() < kExpiredAtOnce) {
-      keys.push_back(key);
-    } else if (session.user == added.user && session.token == added.token) {
+    if (session.user == added.user && session.token == added.token) {
       siblings.emplace(session.expires_unix, key);
+    } else if (session.expires_unix <= now) {
+      expired.emplace_back(session.expires_unix, key);
     }
+  }
+  std::ranges::sort(expired);
+  std::vector<std::string> keys;
+  while (keys.size() + kExpiredSessionsKept < expired.size() && keys.size() < kExpiredAtOnce) {
+    keys.emplace_back(expired[keys.size()].second);
   }
   for (; siblings.size() >= kSessionsMax; siblings.erase(siblings.begin())) {
     keys.push_back(siblings.begin()->second);

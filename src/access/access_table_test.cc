@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "access/expiry.h"
 #include "access/own_rights.h"
 #include "access/prefix_rules.h"
 #include "access/renaming.h"
@@ -134,9 +135,11 @@ TEST_F(AccessTableTest, ASessionEndsWithItsLifetime) {
   EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty());
   world_.env().Advance(std::chrono::seconds(60));
   EXPECT_FALSE(table_.AuthenticateSession("s"));
-  EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty())
-      << "the clock may be a little ahead";
-  world_.env().Advance(env::WallClock::kJumpMax);
+  for (std::size_t i = 0; i < kExpiredSessionsKept; ++i) {
+    EXPECT_TRUE(table_.SessionsDisplacedBy({.user = "bob"}).empty()) << "the clock may be ahead";
+    Set(KeyOfSession(std::to_string(i)), Encode(Session{.user = "ann", .expires_unix = now + 61}));
+  }
+  world_.env().Advance(std::chrono::seconds(1));
   EXPECT_THAT(table_.SessionsDisplacedBy({.user = "bob"}),
               ::testing::ElementsAre(KeyOfSession("s").Encode()));
 }

@@ -49,6 +49,7 @@ quorate_module(archive COLD
     write/fork_sharing.h
     write/identity.h
     write/lfs_expiry.h
+    write/manifest_ages.h
     write/lfs_writer.h
     write/listed_partitions.h
     write/manifest_keys.h
@@ -105,6 +106,7 @@ quorate_module(archive COLD
     write/fork_sharing.cc
     write/identity.cc
     write/lfs_expiry.cc
+    write/manifest_ages.cc
     write/lfs_writer.cc
     write/listed_partitions.cc
     write/manifest_keys.cc

@@ -90,6 +90,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/key_watch.h
     meta/node_table.h
     meta/other_spellings.h
+    meta/running_time.h
     meta/upgrade_finalizer.h
     meta_copier.h
     node.h
@@ -258,6 +259,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/key_watch.cc
     meta/node_table.cc
     meta/other_spellings.cc
+    meta/running_time.cc
     meta/upgrade_finalizer.cc
     meta_copier.cc
     node.cc

@@ -1,4 +1,4 @@
-// Wrong clocks remove nothing, and pruning reaches the groups that sleep.
+// The running time ignores wrong clocks and stops, and pruning reaches the groups that sleep.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/liveness/clock_watch.h"
+#include "cluster/meta/running_time.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
 #include "txn/testing/await_commit.h"
@@ -51,15 +52,53 @@ class ClusterClockTest : public ClusterTest {
     nodes_[index]->clock.ahead = ahead;
     Start(*nodes_[index]);
   }
-  Result<PruneReport> Prune(std::chrono::days grace) {
-    return nodes_[0]->node->Prune(*Open(*nodes_[0], "a"), {.grace = grace});
+  World& FindCatalogLeader() {
+    World* leader = nullptr;
+    EXPECT_TRUE(Eventually([&] {
+      for (const auto& node : nodes_) {
+        leader = node->node != nullptr && node->node->meta().status().leading ? node.get() : leader;
+      }
+      return leader != nullptr;
+    }));
+    leader->CountRunningTime();
+    return *leader;
+  }
+  static std::chrono::hours HoursRun(World& node) {
+    EXPECT_TRUE(Eventually([&] { return txn::AwaitSnapshot(node.node->meta()).has_value(); }));
+    return std::chrono::floor<std::chrono::hours>(node.node->running_time().Passed().value());
   }
   bool Advises(std::size_t index, const std::string& text) {
     const std::vector<std::string> advice = nodes_[index]->node->admin().DescribeCluster()->advice;
     return std::ranges::any_of(
         advice, [&](const std::string& one) { return one.find(text) != std::string::npos; });
   }
-  // It wakes no group.
+  // Then all nodes restart.
+  void RunFor(std::chrono::days time) {
+    FindCatalogLeader();
+    for (const auto& node : nodes_) {
+      node->PassTo(node->clock.passed.load() + time);
+    }
+    for (const auto& node : nodes_) {
+      EXPECT_EQ(HoursRun(*node), node->clock.passed.load());
+    }
+    for (const auto& node : nodes_) {
+      node->Close();
+    }
+    for (const auto& node : nodes_) {
+      Start(*node);
+    }
+  }
+  // These two wake no group.
+  int CountStamped() const {
+    int stamped = 0;
+    for (const auto& node : nodes_) {
+      for (const char* name : {"a", "b", "c"}) {
+        const Result<StoredRepository> stored = node->node->ReadStored(name);
+        stamped += stored && stored->snapshot.FindKey("prune/last").value() ? 1 : 0;
+      }
+    }
+    return stamped;
+  }
   int CountPacks() const {
     int packs = 0;
     for (const auto& node : nodes_) {
@@ -101,52 +140,54 @@ TEST(ClockWatchTest, NeitherHalfOfTheNodesIsRightAgainstTheOther) {
   EXPECT_EQ(JudgeClock({std::chrono::seconds(5)}), none);
 }
 
-TEST_F(ClusterClockTest, ASoleNodeRemovesNothingByAgeAfterAJumpOrALongStop) {
-  Start(0);
-  Abandon("a");
+TEST_F(ClusterClockTest, TheRunningTimeTicksByItselfAndAtAStop) {
+  World& node = Start(0);
+  node.CountRunningTime();
+  node.clock.passed = std::chrono::minutes(150);
+  ASSERT_TRUE(Eventually([&] { return HoursRun(node).count() == 2; }));
 
-  nodes_[0]->clock.ahead = std::chrono::days(365);
-  EXPECT_EQ(Prune(kGrace).value().objects, 0U);
-  EXPECT_TRUE(Advises(0, "removes no objects or backups by age, because its clock has jumped"));
-  EXPECT_TRUE(Eventually([&] { return nodes_[0]->metrics.Value("quorate_clock_doubted") == 1; }));
-  nodes_[0]->clock.ahead = std::chrono::days(0);
-  EXPECT_FALSE(Advises(0, "clock"));
-
-  Restart(0, std::chrono::days(40));
-  const PruneReport report = Prune(kGrace).value();
-  EXPECT_EQ(report.objects, 0U);
-  EXPECT_THAT(report.clock_doubt, testing::HasSubstr("it was stopped for"));
-  EXPECT_EQ(Prune({}).value().objects, 3U) << "that needs no clock";
+  node.clock.passed = std::chrono::minutes(190);
+  node.CountRunningTime();
+  EXPECT_EQ(HoursRun(node).count(), 2) << "no tick is due";
+  node.Close();
+  node.clock.ahead = node.clock.passed = std::chrono::days(365);
+  Start(node);
+  node.CountRunningTime();
+  EXPECT_EQ(HoursRun(node).count(), 3);
 }
 
-TEST_F(ClusterClockTest, ATornOrGarbledClockFileIsIgnoredAndReplaced) {
-  const std::string path = Start(0).options.data_directory + "/clock";
-  World& node = *nodes_[0];
-  const auto doubts_with = [&](const std::string& text) {
-    node.Close();
-    EXPECT_TRUE(node.files.WriteFile(path, text));
-    Start(node);
-    return node.wall.Warning().has_value();
-  };
-  EXPECT_TRUE(doubts_with("17 0 0 0 0\n")) << "a whole file of 1970";
-  for (const std::string& text :
-       std::vector<std::string>{"", "17", "17 0 0 1 1", "17 0 x 0 0\n", "-17 0 0 0 0\n",
-                                "99999999999999999999 0 0 0 0\n", std::string(30, '\0')}) {
-    EXPECT_FALSE(doubts_with(text)) << text;
+TEST_F(ClusterClockTest, TheNextLeaderContinuesTheRunningTime) {
+  Replicate("a");
+  World& first = FindCatalogLeader();
+  for (const auto& node : nodes_) {
+    node->PassTo(std::chrono::hours(5));
   }
+  first.Close();
+  World& second = FindCatalogLeader();
+  EXPECT_EQ(HoursRun(second).count(), 5);
 
-  Restart(0, std::chrono::days(40));
-  EXPECT_TRUE(Advises(0, "it was stopped for"));
+  for (const auto& node : nodes_) {
+    node->PassTo(std::chrono::hours(7));
+  }
+  EXPECT_EQ(HoursRun(second).count(), 7);
+}
+
+TEST_F(ClusterClockTest, NoStampIsBehindTheLeader) {
+  Replicate("a");
+  World& leader = FindCatalogLeader();
+  leader.PassTo(std::chrono::hours(5));
+  leader.clock.passed = std::chrono::hours(5) + std::chrono::minutes(59);
+  for (const auto& node : nodes_) {
+    EXPECT_GE(node->node->running_time().Stamp().value(), leader.clock.passed.load());
+  }
 }
 
 TEST_F(ClusterClockTest, ANodeThatStartsWithAWrongClockSaysSo) {
   Replicate("a");
   Restart(0, std::chrono::days(20));
-  EXPECT_TRUE(
-      Eventually([&] { return Advises(1, "Node 1 removes no objects or backups by age"); }));
-  EXPECT_FALSE(nodes_[0]->wall.Cutoff(kGrace));
+  EXPECT_TRUE(Eventually([&] { return Advises(1, "its clock is 20 days ahead of other nodes"); }));
   Restart(0, std::chrono::days(0));
-  EXPECT_TRUE(Eventually([&] { return nodes_[0]->wall.Cutoff(kGrace).has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return !Advises(1, "clock"); }));
 }
 
 TEST_F(ClusterClockTest, SleepingGroupsArePrunedAndRepackedOnAllNodes) {
@@ -161,13 +202,10 @@ TEST_F(ClusterClockTest, SleepingGroupsArePrunedAndRepackedOnAllNodes) {
   }
   ASSERT_TRUE(Eventually([&] { return CountPacks() == 9; }));
 
-  for (const auto& node : nodes_) {
-    node->Close();
-    node->clock.ahead = kGrace + std::chrono::days(2);
-  }
-  for (const auto& node : nodes_) {
-    Start(*node);
-  }
+  // A start brings the hourly round. The first one stamps the changes.
+  RunFor(std::chrono::days(1));
+  ASSERT_TRUE(Eventually([&] { return CountStamped() == 9; }));
+  RunFor(kGrace + std::chrono::days(2));
 
   EXPECT_TRUE(Eventually([&] { return CountPacks() == 0; })) << CountPacks();
   for (const auto& node : nodes_) {

@@ -290,7 +290,7 @@ void ClusterServices::RegisterCalls() {
   // A read replica offers no space for voters, and cannot confirm that objects may be pruned.
   if (!is_read_replica_) {
     capacity_.Register(rpc);
-    RegisterRemovalWitness(rpc, base_.registry, base_.env.wall);
+    RegisterRemovalWitness(rpc, base_.registry);
   }
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });

@@ -214,23 +214,6 @@ TEST_F(ClusterWitnessTest, AnotherReplicaRefusesAWrongPlan) {
   EXPECT_TRUE(Findings().disputed.empty());
 }
 
-TEST_F(ClusterWitnessTest, AWitnessUsesItsOwnClock) {
-  Begin(3);
-  const git::SmallPush unneeded = Push(*nodes_[0], "a", "unneeded").value();
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->wall.Doubt() && !nodes_[1]->wall.Doubt(); }));
-  // The others go back by less than a jump once the leader has read its clock.
-  const auto set_back = [this](std::string_view) {
-    nodes_[1]->clock.ahead = nodes_[2]->clock.ahead = -std::chrono::minutes(10);
-  };
-
-  const Result<PruneReport> report = Prune({.grace = std::chrono::days(10), .on_step = set_back});
-
-  ASSERT_FALSE(report);
-  EXPECT_THAT(report.error().message(), testing::HasSubstr("not be old enough by its clock"));
-  EXPECT_TRUE(Has(0, unneeded.blob));
-  EXPECT_TRUE(Findings().disputed.empty()) << "no data is in question";
-}
-
 TEST_F(ClusterWitnessTest, TheOnlyReplicaRefusesAWrongPlan) {
   Begin(1);
   git_.blind = true;

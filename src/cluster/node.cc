@@ -78,7 +78,7 @@ void Node::Impl::StartTasks() {
       housekeeping_->Poll(repositories_->OpenPartitions());
     }
   });
-  local_tasks_.Add("watch_clock", {std::chrono::seconds(1)}, [this] { return WatchClock(); });
+  local_tasks_.Add("watch_clock", {std::chrono::seconds(1)}, [this] { WatchClock(); });
   local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
   local_tasks_.Add("confirm_access", round, [this] {
     ConfirmAccess();
@@ -95,6 +95,8 @@ void Node::Impl::StartTasks() {
   });
   local_tasks_.Start();
 
+  meta_tasks_.Add("count_running_time", {.period = std::chrono::seconds(1), .first = {}},
+                  [this] { return running_time_->Poll(); });
   meta_tasks_.Add("raise_version", {.period = round.period, .first = {}},
                   [this] { return finalizer_->Poll(); });
   meta_tasks_.Add("note_token_uses", round, [this] {
@@ -129,7 +131,7 @@ void Node::Impl::StartTasks() {
   confirming_.Start();
   sweeping_.Add("find_prunable", round, [this] {
     released_packs_->Poll(*repositories_);
-    upkeep_sweep_->Continue(version_.in_use() >= kVersionOfRemovals);
+    upkeep_sweep_->Continue();
   });
   sweeping_.Add("share_lfs_files", round, [this] { return ShareLfsFiles(); });
   sweeping_.Start();
@@ -150,10 +152,16 @@ Status Node::Impl::ShareLfsFiles() {
   return failure;
 }
 
-Status Node::Impl::WatchClock() {
-  return clock_watch_->Poll(others_ == nullptr
-                                ? std::vector<std::chrono::microseconds>()
-                                : others_->services().health().table().ListClockDifferences());
+// A stop does not wait for a majority, because a failure only loses the time since the last tick.
+void Node::Impl::StoreRunningTime() {
+  const std::chrono::nanoseconds deadline = env_.clock.Monotonic() + std::chrono::seconds(1);
+  static_cast<void>(running_time_->Flush([&] { return env_.clock.Monotonic() > deadline; }));
+}
+
+void Node::Impl::WatchClock() {
+  clock_watch_.Poll(others_ == nullptr
+                        ? std::vector<std::chrono::microseconds>()
+                        : others_->services().health().table().ListClockDifferences());
 }
 
 void Node::Impl::UpdateAllMetrics() {
@@ -192,6 +200,9 @@ void Node::Impl::Stop() {
   if (scrubber_ != nullptr) {
     scrubber_->Cancel();
   }
+  if (running_time_ != nullptr) {
+    StoreRunningTime();
+  }
   if (others_ != nullptr) {
     others_->HandOver();
     others_->StopServing();
@@ -203,7 +214,6 @@ void Node::Impl::Stop() {
     syncer_->Stop();
     local_tasks_.Stop();
     scanning_.Stop();
-    static_cast<void>(clock_watch_->Save());  // Otherwise the reading is some minutes older.
     NoteOthersInMarks();
     MarkVolumes();
   }
@@ -353,6 +363,10 @@ Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, NodeEnv env) {
     return error;
   }
   return std::unique_ptr<Node>(new Node(std::move(impl)));
+}
+
+RunningTime& Node::running_time() {
+  return impl_->running_time();
 }
 
 const env::WallClock& Node::wall_clock() const {

@@ -46,6 +46,7 @@ namespace quorate::cluster {
 class ClusterAdmin;
 class KeyWatches;
 class Quotas;
+class RunningTime;
 
 class Node {
  public:
@@ -59,8 +60,10 @@ class Node {
   bool is_read_replica() const;
   std::string cluster_id() const;  // 16 bytes. A recovery makes a new one.
 
-  // The time of day, for every job that deletes or schedules.
+  // The time of day, for every job that dates or schedules.
   const env::WallClock& wall_clock() const;
+  // The counter by which data ages.
+  RunningTime& running_time();
 
   // The rules are in git/repository_name.h. kInvalidArgument says which one is broken.
   static Status CheckRepositoryName(std::string_view name);

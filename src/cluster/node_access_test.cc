@@ -28,10 +28,11 @@ class NodeAccessTest : public ::testing::Test {
     return table().LevelOf({.user = user}, repository);
   }
 
-  // Gives the user "build" as many tokens as it may have, in one transaction. Each expires a second after the one before.
-  std::vector<std::string> FillTokens(std::chrono::seconds lifetime) {
+  // Gives the user "build" tokens in one transaction. Each expires a second after the one before.
+  std::vector<std::string> FillTokens(std::chrono::seconds lifetime,
+                                      std::size_t count = access::kTokensMax) {
     EXPECT_TRUE(changes().CreateUser({.name = "build"}));
-    std::vector<std::string> tokens(access::kTokensMax);
+    std::vector<std::string> tokens(count);
     EXPECT_TRUE(changes().Run([&](txn::Transaction& transaction) -> Status {
       access::Token record{
           .user = "build", .name = {}, .expires_unix = world_.wall.NowSeconds() + lifetime.count()};
@@ -62,7 +63,8 @@ TEST(FirstUserTest, MustBeAnAdministratorWithAToken) {
 }
 
 TEST_F(NodeAccessTest, TheTokenThatExpiredFirstMakesRoom) {
-  const std::vector<std::string> tokens = FillTokens(-std::chrono::hours(2));
+  const std::vector<std::string> tokens =
+      FillTokens(-std::chrono::hours(2), 2 * access::kTokensMax);
   ASSERT_TRUE(changes().CreateToken({.user = "build", .name = "next"}));
   EXPECT_EQ(table().Authenticate(tokens[0]).error().message(),
             "the token is unknown or was revoked");
@@ -79,7 +81,9 @@ TEST_F(NodeAccessTest, AClockThatIsAheadEndsTokensAndSessionsButRemovesNone) {
   EXPECT_EQ(changes().CreateToken({.user = "build", .name = "next"}).error().code(),
             Code::kResourceExhausted);
 
+  world_.Close();
   world_.clock.ahead = std::chrono::days(100);
+  ASSERT_TRUE(world_.Open());
   EXPECT_FALSE(table().Authenticate(tokens[0]));
   EXPECT_FALSE(table().AuthenticateSession(secret));
   EXPECT_TRUE(changes().CreateToken({.user = "build", .name = "next"}));

@@ -15,6 +15,7 @@
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/housekeeping/remember_purged.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/partition/history_age.h"
 #include "cluster/repositories/open_repository.h"
 #include "env/wait.h"
 #include "git/object/lfs_pointer.h"
@@ -241,10 +242,11 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
         archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.
     options.archived = archive_.ArchivedUpTo(repository.partition());
   }
-  if (options.grace.count() > 0 && options.named.empty() && options.named_lfs_files.empty()) {
-    // A node that has just started compares its clock with the others in a moment.
-    env::RetryUntil({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(5)},
-                    [this] { return !env_.wall.Doubt() || env_.wall.Warning(); });
+  const bool counts_age =
+      options.grace.count() > 0 && options.named.empty() && options.named_lfs_files.empty();
+  if (counts_age) {
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
+    options.last_old = QUORATE_TRY(FindLastOld(snapshot, *running_time_, options.grace));
   }
   std::optional<ChosenLeaders::Hold> hold;
   if (others_ != nullptr) {
@@ -255,6 +257,11 @@ Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions optio
     if (report) {
       const Result<txn::Snapshot> applied = txn::AwaitSnapshot(repository.transactions());
       QUORATE_TRY(report->entry == Lsn{} ? applied : txn::AfterCommit(applied));
+      if (counts_age && !options.fork_is_complete) {
+        report->waits_for_version = !running_time_->ages_data();
+        // The next call can then tell the age of today's changes. After a failure, housekeeping stamps them.
+        static_cast<void>(StampChanges(repository.transactions(), *running_time_));
+      }
       return report;
     }
     if (report.error().code() != Code::kNotLeader) {

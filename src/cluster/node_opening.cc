@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "access/reserved_names.h"
+#include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
@@ -50,8 +51,7 @@ Status Node::Impl::Open() {
               [this](const std::string& name) { return access::CheckNotReserved(access_, name); }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
-  clock_watch_ = std::make_unique<ClockWatch>(env_, data_->clock());
-  clock_watch_->Start(meta_->has_others());
+  env_.wall.Start();
   QUORATE_TRY(OpenVersion());
   QUORATE_TRY(PrepareRecoveredNode(meta_->transactions(), *data_, *stores_->logs, *records_));
   NoteOthersInMarks();
@@ -228,8 +228,14 @@ Status Node::Impl::OpenMeta() {
 // A new cluster gets its version before the directory counts as bootstrapped: after a crash in between, the next start would
 // take it for an upgraded one.
 Status Node::Impl::OpenVersion() {
-  QUORATE_TRY(
-      version_.Load(id(), meta_->transactions(), others_ == nullptr ? nullptr : others_->links()));
+  running_time_ = std::make_unique<RunningTime>(RunningTime::Deps{
+      .clock = env_.clock,
+      .meta = meta_->transactions(),
+      .epoch = HexEncode(cluster_id()),
+      .tick = options_.running_time_tick,
+      .ages_data = [this] { return version_.in_use() >= kVersionOfRunningTime; }});
+  QUORATE_TRY(version_.Load(id(), meta_->transactions(), *running_time_,
+                            others_ == nullptr ? nullptr : others_->links()));
   const bool bootstraps = !data_->bootstrapped() && id() == NodeId{1} && !meta_->has_others();
   if (bootstraps && version_.own() >= kVersionOfServiceLayer) {
     QUORATE_TRY(version_.Require(version_.own()));
@@ -319,6 +325,7 @@ Status Node::Impl::OpenRepositories() {
       .env = env_,
       .archive = archive_,
       .catalog = *catalog_,
+      .running_time = *running_time_,
       .grace = options_.prune_grace,
       .prunes = [this] { return MayRemove(); },
       .may_prune = [this] { return version_.Require(kVersionOfRemovals); },
@@ -422,6 +429,7 @@ Status Node::Impl::OpenRepositories() {
                                                                   .registry = registry_,
                                                                   .catalog = *catalog_,
                                                                   .repositories = *repositories_,
+                                                                  .running_time = *running_time_,
                                                                   .housekeeping = *housekeeping_});
   replica_checks_ = std::make_unique<ReplicaChecks>(ReplicaChecks::Deps{
       .env = env_,

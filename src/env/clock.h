@@ -16,6 +16,9 @@ class Clock {
   // Never goes back. Its zero has no meaning.
   virtual std::chrono::nanoseconds Monotonic() const = 0;
 
+  // Like Monotonic(), but it also counts while the machine is suspended.
+  virtual std::chrono::nanoseconds SinceBoot() const { return Monotonic(); }
+
   // Since 1970-01-01 UTC; may jump. For records that people read, never for decisions.
   virtual std::chrono::microseconds WallUnix() const = 0;
 };

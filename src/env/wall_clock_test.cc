@@ -19,22 +19,10 @@ using std::chrono::seconds;
 class WallClockTest : public testing::Test {
  protected:
   void Jump(microseconds ahead) { env_.SetWallBack(-ahead); }
-  void Restart(microseconds stopped_for, bool has_other_nodes = false) {
-    const WallClock::Memory memory = clock_.Remember();
-    Jump(stopped_for);
-    clock_.Start(memory, has_other_nodes);
-  }
-  bool Removes() const { return clock_.Cutoff(days(10)).has_value(); }
 
   ManualEnv env_;
   WallClock clock_{env_};
 };
-
-TEST_F(WallClockTest, TimeThatPassesAndSmallStepsCauseNoDoubt) {
-  env_.Advance(days(400));
-  Jump(minutes(10));
-  EXPECT_EQ(clock_.Cutoff(days(10)).value(), env_.WallUnix() - days(10));
-}
 
 TEST_F(WallClockTest, ChangesGetTheTimeOfTheMajority) {
   const microseconds truth = env_.WallUnix();
@@ -51,99 +39,19 @@ TEST_F(WallClockTest, ChangesGetTheTimeOfTheMajority) {
   clock_.NoteMajority(-days(20));  // From before the step.
   EXPECT_EQ(clock_.corrected().WallUnix(), truth);
 
-  Restart(days(3), /*has_other_nodes=*/true);
+  Jump(days(3));
+  clock_.Start();
   clock_.NoteMajority(days(3));
   EXPECT_EQ(clock_.corrected().WallUnix(), truth);
 }
 
-TEST_F(WallClockTest, AJumpIsDoubtedUntilTheClockReturns) {
-  Jump(days(365));
-  EXPECT_EQ(clock_.Cutoff(days(10)).error().message(),
-            "this node removes nothing by age, because its clock has jumped 365 days ahead");
-  EXPECT_EQ(clock_.Now(), env_.WallUnix()) << "tokens end by the plain reading";
-  Jump(-days(365));
-  EXPECT_EQ(clock_.Cutoff(days(10)).value(), env_.WallUnix() - days(10));
-}
-
-TEST_F(WallClockTest, TheLastJumpIsDoubtedForADay) {
-  Jump(hours(2));
-  EXPECT_FALSE(Removes());
-  env_.Advance(hours(23));
-  Jump(days(365));
-  EXPECT_FALSE(Removes());
-  env_.Advance(hours(23));
-  EXPECT_FALSE(Removes());
-  env_.Advance(hours(1));
-  EXPECT_TRUE(Removes());
-}
-
-TEST_F(WallClockTest, ARestartEndsTheDoubtAfterAJump) {
-  Jump(days(365));
-  Restart(minutes(1));
-  EXPECT_TRUE(Removes()) << "the doubted reading is the last one";
-}
-
-TEST_F(WallClockTest, ASoleNodeDoubtsALongStopForADay) {
-  Restart(days(30));
-  EXPECT_TRUE(Removes());
-  Restart(days(31));
-  EXPECT_EQ(clock_.Warning(), "by its clock it was stopped for 31 days");
-  env_.Advance(hours(23));
-  EXPECT_FALSE(Removes());
-  env_.Advance(hours(1));
-  EXPECT_TRUE(Removes());
-}
-
-TEST_F(WallClockTest, OtherNodesDecideAfterAStart) {
-  Restart(days(31), /*has_other_nodes=*/true);
+TEST_F(WallClockTest, WarnsWhileItDiffersFromOtherNodes) {
   clock_.NoteDifference(std::nullopt);
-  EXPECT_FALSE(Removes());
-  EXPECT_EQ(clock_.Warning(), std::nullopt) << "every start would cause one";
+  EXPECT_EQ(clock_.Warning(), std::nullopt);
   clock_.NoteDifference(seconds(-5));
   EXPECT_EQ(clock_.Warning(), "its clock is 5 seconds behind other nodes");
-  env_.Advance(days(2));
-  EXPECT_FALSE(Removes());
-  clock_.NoteDifference(microseconds(0));
-  EXPECT_TRUE(Removes());
-}
-
-TEST_F(WallClockTest, ANodeThatReachesNoOtherJudgesLikeASoleOne) {
-  Restart(hours(1), /*has_other_nodes=*/true);
-  env_.Advance(WallClock::kCompareWithin);
-  EXPECT_TRUE(Removes());
-  Restart(days(31), /*has_other_nodes=*/true);
-  env_.Advance(WallClock::kCompareWithin);
-  EXPECT_FALSE(Removes());
-}
-
-TEST_F(WallClockTest, RemembersTheTimesOfAClockThatWasBehind) {
-  Jump(days(5));
-  EXPECT_FALSE(Removes());
-  Jump(-days(5));
-  EXPECT_TRUE(Removes());
-  Restart(days(5));
-  EXPECT_EQ(clock_.FindTimesBehind(), WallClock::Span()) << "it only returned from the future";
-
-  Jump(-days(100));
-  const microseconds running = clock_.Now();
-  Jump(days(100));
-  EXPECT_TRUE(clock_.FindTimesBehind().Contains(running));
-
-  Restart(-days(200));
-  const microseconds started = clock_.Now();
-  Restart(hours(8));
-  Restart(days(200));
-  EXPECT_TRUE(clock_.FindTimesBehind().Contains(started));
-  EXPECT_FALSE(clock_.FindTimesBehind().Contains(clock_.Now() - days(99)));
-}
-
-TEST_F(WallClockTest, AStopLongAfterACorrectionIsNoSignOfAClockThatWasBehind) {
-  Restart(hours(2));
-  Jump(-hours(2));
-  EXPECT_FALSE(Removes());
-  env_.Advance(days(5));
-  Restart(days(2));
-  EXPECT_EQ(clock_.FindTimesBehind(), WallClock::Span());
+  clock_.NoteDifference(seconds(1));
+  EXPECT_EQ(clock_.Warning(), std::nullopt);
 }
 
 TEST_F(WallClockTest, NoScheduleWaitsForTheFuture) {

@@ -143,7 +143,7 @@ test_expect_success 'a node that was away applies them, and so does a restored s
   node=1 && stop 2 && as lea repo protect team/ api --push lea | grep "Node 2 does not answer" &&
   start_member 2 --config "$work/config" && node=2 && refused "only lea may push" push bob team/old main:api &&
   is_archived() { same "$(as ann cluster status --json | lfs_member archive.behind_seconds)" 0; } && eventually is_archived &&
-  eventually grep --recursive --quiet "heads/api.push" "$work/archive/server" && grep --recursive --quiet "^quorate server 3" "$work/archive/server" &&
+  eventually grep --recursive --quiet "heads/api.push" "$work/archive/server" && grep --recursive --quiet "^quorate server 5" "$work/archive/server" &&
   stop 1 && stop 2 && stop 3 && stop 4 && "$QUORATE" restore "$work/archive" --data "$work/data-5" && founder=5 start_member 5 && node=5 &&
   refused "only lea may push" push bob team/old main:api && push lea team/old main:api'
 

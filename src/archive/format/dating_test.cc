@@ -16,7 +16,7 @@ class DatingTest : public OneRepositoryFixture {
   // As after a restart: no process sees the clock step.
   void SetClock(std::chrono::microseconds ahead) {
     world_.clock.ahead = ahead;
-    world_.wall.Start(std::nullopt, false);
+    world_.wall.Start();
   }
   Until Moment() const { return {.unix_micros = Now(), .now_unix_micros = Now()}; }
   // With a reader whose clock is right.

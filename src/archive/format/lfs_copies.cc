@@ -29,9 +29,9 @@ constexpr std::string_view kClaimHeading = "quorate claim 1";
 constexpr std::string_view kMarkHeading = "quorate expiring 1";
 constexpr std::size_t kLfsFolderDigits = 2;
 
-std::string NewMarkPath(std::int64_t now_unix_seconds) {
+std::string NewMarkPath(std::int64_t running_seconds) {
   std::random_device random;
-  return fmt::format("{}{}.{:08x}{:08x}", kMarksFolder, now_unix_seconds, random(), random());
+  return fmt::format("{}{}.{:08x}{:08x}", kMarksFolder, running_seconds, random(), random());
 }
 
 // The lines of a claim or mark after the first.
@@ -156,12 +156,12 @@ Result<std::set<Sha256Digest>> ReadClaim(const ArchiveFiles& files, const std::s
 }
 
 Result<std::string> WriteMark(ArchiveFiles& files, const std::vector<ListedFile>& copies,
-                              std::int64_t now_unix_seconds) {
+                              std::int64_t running_seconds) {
   std::string text = fmt::format("{}\n", kMarkHeading);
   for (const ListedFile& copy : copies) {
     text += copy.name + "\n";
   }
-  std::string path = NewMarkPath(now_unix_seconds);
+  std::string path = NewMarkPath(running_seconds);
   QUORATE_TRY(files.Write(path, Seal(std::move(text))));
   return path;
 }
@@ -181,17 +181,16 @@ Result<std::set<std::string>> ReadMarks(const ArchiveFiles& files) {
   return marked;
 }
 
-Status RemoveOldMarks(ArchiveFiles& files, std::int64_t now_unix_seconds,
-                      std::chrono::seconds age) {
+Status RemoveOldMarks(ArchiveFiles& files, std::int64_t running_seconds, std::chrono::seconds age) {
   const std::string folder(kMarksFolder);
   for (const ListedFile& file : QUORATE_TRY(files.List(folder))) {
     const auto written = ParseNumber<std::int64_t>(WordsOf(file.name, '.').front());
-    const bool is_ahead = written && *written > now_unix_seconds + age.count();
+    const bool is_ahead = written && *written > running_seconds + age.count();
     if (is_ahead) {
       const std::string bytes = QUORATE_TRY(files.Read(folder + file.name));
-      QUORATE_TRY(files.Write(NewMarkPath(now_unix_seconds), bytes));
+      QUORATE_TRY(files.Write(NewMarkPath(running_seconds), bytes));
     }
-    const bool is_old = written && *written < now_unix_seconds - age.count();
+    const bool is_old = written && *written < running_seconds - age.count();
     QUORATE_TRY(is_ahead || is_old ? files.Remove(folder + file.name) : Ok());
   }
   return Ok();

@@ -58,11 +58,11 @@ Result<std::set<Sha256Digest>> ReadClaim(const ArchiveFiles& files, const std::s
 
 // A mark lists the copies that one run of expiry may delete. Returns its path, which no other run uses.
 Result<std::string> WriteMark(ArchiveFiles& files, const std::vector<ListedFile>& copies,
-                              std::int64_t now_unix_seconds);
+                              std::int64_t running_seconds);
 // The paths of the copies that any mark lists.
 Result<std::set<std::string>> ReadMarks(const ArchiveFiles& files);
-// A mark that is dated far in the future gets the present time, and goes when that is old.
-Status RemoveOldMarks(ArchiveFiles& files, std::int64_t now_unix_seconds, std::chrono::seconds age);
+// A mark with a much later running time, as from before a restore, gets the present one, and goes when that is old.
+Status RemoveOldMarks(ArchiveFiles& files, std::int64_t running_seconds, std::chrono::seconds age);
 
 // What this writer left below lfs/ when it ended within a copy. REQUIRES: it writes nothing there now.
 Status RemoveUnfinishedLfsCopies(ArchiveFiles& files);

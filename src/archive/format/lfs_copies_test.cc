@@ -157,9 +157,8 @@ class LfsArchiveTest : public OneRepositoryFixture {
   }
   Status ExpireThrough(env::FileSystem& below) {
     ArchiveFiles files(std::make_unique<Folder>(target_, below));
-    const auto now = [this] { return Now() / 1'000'000; };
-    return Expire(files, now() - std::chrono::seconds(kKeep).count(), witnesses_, now,
-                  [](const ListedFile&) {});
+    QUORATE_TRY(Expire(files, kKeep, witnesses_, world_.clock, [](const ListedFile&) {}));
+    return Ok();
   }
   // Leaves a copy that no segment needs.
   void PlaceUnneeded(const std::string& bytes) { ASSERT_TRUE(files_.Write(CopyOf(bytes), bytes)); }
@@ -409,20 +408,18 @@ TEST_F(LfsArchiveTest, ACopyExpiresWithTheLastSegmentThatNeedsIt) {
   ArchiveAll();
   Drop(*repository_, "of both");
   Purge("secret");
-  world_.clock.ahead = days(1);
+  world_.PassTo(days(1));
   Start(kKeep);
   EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") > 0; }));
   Finish();
   ASSERT_TRUE(ExpireThrough(world_.files));
   EXPECT_EQ(CountCopies(), 3U);
 
-  world_.clock.ahead = days(32);
+  world_.PassTo(days(32));
+  WriteHeartbeat();
   ASSERT_TRUE(
       files_.Remove(FilesOf(other->partition(), ".claim").front()));  // Its segment stands in.
-  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 - std::chrono::seconds(kKeep).count(), witnesses_)
-                ->files.back()
-                .name,
-            CopyOf("secret"));
+  EXPECT_EQ(PlanExpiry(files_, kKeep, witnesses_)->files.back().name, CopyOf("secret"));
   ASSERT_TRUE(ExpireThrough(world_.files));
   EXPECT_FALSE(Has(CopyOf("secret")));
   EXPECT_EQ(CountCopies(), 2U);
@@ -484,14 +481,15 @@ TEST_F(LfsArchiveTest, ExpiryNeverTakesACopyFromAWriter) {
 TEST_F(LfsArchiveTest, TheMarkOfAnInterruptedExpiryCountsForAWeek) {
   ArchiveAll();
   PlaceUnneeded("wanted");
-  ASSERT_TRUE(WriteMark(files_, {{.name = CopyOf("wanted"), .bytes = 0}}, Now() / 1'000'000));
+  ASSERT_TRUE(WriteMark(files_, {{.name = CopyOf("wanted"), .bytes = 0}}, 0));
   Upload(*repository_, {"wanted"});
   ArchiveAll();
   ASSERT_TRUE(files_.Remove(CopyOf("wanted")));
   ExpectRestorable(KeysOf(*repository_));
 
   for (const int day : {6, 8}) {
-    world_.clock.ahead = days(day);
+    world_.PassTo(days(day));
+    WriteHeartbeat();
     ASSERT_TRUE(ExpireThrough(world_.files));
     EXPECT_EQ(ReadMarks(files_)->empty(), day == 8);
   }
@@ -499,10 +497,11 @@ TEST_F(LfsArchiveTest, TheMarkOfAnInterruptedExpiryCountsForAWeek) {
 
 TEST_F(LfsArchiveTest, AMarkThatIsDatedAheadGoesAfterAWeek) {
   ArchiveAll();
-  const std::int64_t ahead = Now() / 1'000'000 + std::chrono::seconds(days(365)).count();
+  const std::int64_t ahead = std::chrono::seconds(days(365)).count();
   ASSERT_TRUE(WriteMark(files_, {{.name = CopyOf("any"), .bytes = 0}}, ahead));
   for (const int day : {0, 6, 8}) {
-    world_.clock.ahead = days(day);
+    world_.PassTo(days(day));
+    WriteHeartbeat();
     ASSERT_TRUE(ExpireThrough(world_.files));
     EXPECT_EQ(ReadMarks(files_)->empty(), day == 8);
   }
@@ -512,6 +511,9 @@ TEST_F(LfsArchiveTest, WritersAndExpiryMayBeKilledAtAnyStep) {
   ArchiveAll();
   for (std::uint32_t seed = 1; seed <= 60; ++seed) {
     SCOPED_TRACE(seed);
+    if (seed % 5 == 0) {
+      ArchiveAll();  // Files expire only once a manifest has a later position.
+    }
     std::mt19937 random(seed);
     const std::string bytes = std::to_string(random() % 8);
     if (KeysOf(*repository_).contains(txn::LfsFileKey(Sha256(bytes)))) {
@@ -520,7 +522,8 @@ TEST_F(LfsArchiveTest, WritersAndExpiryMayBeKilledAtAnyStep) {
       Upload(*repository_, {bytes});
     }
     Lock(*repository_, std::to_string(random() % 3), std::to_string(seed));
-    world_.clock.ahead = days(10 * seed);
+    world_.PassTo(days(10 * seed));
+    WriteHeartbeat();
     SteppedFiles writer(world_.files, KilledAfter(static_cast<int>(random() % 50)));
     static_cast<void>(RenewThrough(writer, *repository_));
     SteppedFiles expiry(world_.files, KilledAfter(static_cast<int>(random() % 80)));

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kHeartbeatMicros = std::chrono::microseconds(kHeartbeat).count();
 // A leap that is further from a descent belongs to another event.
-constexpr std::int64_t kErrorLastsMax = std::chrono::microseconds(env::WallClock::kStopMax).count();
+constexpr std::int64_t kErrorLastsMax = std::chrono::microseconds(std::chrono::days(30)).count();
 // A leap matches a descent if they differ by less than this part of it. A stop rarely does that by chance.
 constexpr std::int64_t kMatchRatio = 30;
 constexpr std::int64_t kBetweenReadings = 1'000'000;

@@ -95,6 +95,9 @@ std::string FirstLineOf(const ManifestFile& file) {
   if (!file.is_manifest) {
     return ServerLine(kFormerServerFormat);
   }
+  if (file.progress) {
+    return ServerLine(kFormatWithRunningTime);
+  }
   int format = std::max(kManifestFormat, file.packed ? file.packed->format() : 0);
   for (const auto& [key, value] : file.changes) {
     format = std::max(format, FormatOfRecord(key, value ? *value : std::string_view()));
@@ -157,6 +160,8 @@ class ManifestParser {
       Set(*first, second);
     } else if (words[0] == "follows" && second) {
       file_.follows = {.name = *first, .digest = *second};
+    } else if (words[0] == "ran" && second) {
+      return ParseProgress(*first, *second);
     } else if (words[0] == "cluster" && !second) {
       file_.cluster = *first;
     } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
@@ -167,6 +172,17 @@ class ManifestParser {
     } else {
       return false;
     }
+    return true;
+  }
+
+  bool ParseProgress(std::string_view time, std::string_view partition) {
+    const auto micros = ParseNumber<std::int64_t>(time);
+    const auto next = ParseNumber<std::uint64_t>(partition);
+    if (!micros || *micros < 0 || !next) {
+      return false;
+    }
+    file_.progress = {.running_time = std::chrono::microseconds(ClampTime(*micros)),
+                      .next_partition = PartitionId{*next}};
     return true;
   }
 
@@ -429,6 +445,10 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
     text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
                         Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
     text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
+    if (file.progress) {
+      text += fmt::format("ran {} {}\n", file.progress->running_time.count(),
+                          file.progress->next_partition.value);
+    }
   }
   std::vector<std::string_view> pieces = {text};
   if (file.packed) {

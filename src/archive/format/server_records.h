@@ -78,6 +78,11 @@ struct ManifestFileName {
   static std::optional<ManifestFileName> Parse(std::string_view text);
 };
 
+// How far the cluster had come when it noted a file.
+struct ClusterProgress {
+  std::chrono::microseconds running_time{};  // cluster::RunningTime::Estimate()
+};
+
 struct ManifestFile {
   RecordChanges changes{};
   std::shared_ptr<const PackedRecords> packed{};  // Precedes `changes`. Only writers set it.
@@ -88,6 +93,7 @@ struct ManifestFile {
   std::int64_t keep_seconds = 0;  // The writer's retention time; 0: for ever.
   std::uint64_t begins_term =
       0;  // Not 0: the first file of a leader. The last ones of the leader before may be lacking.
+  std::optional<ClusterProgress> progress{};  // From cluster version 7 on.
 
   std::size_t CountKeys() const { return changes.size() + (packed ? packed->size() : 0); }
   void ApplyTo(ServerRecords& records) const;

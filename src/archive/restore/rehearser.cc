@@ -225,7 +225,7 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
   // A node with a wrong clock would take the others' records for wrong ones.
   if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) ||
       !HasReplicaOf(deps_.node, partition) ||
-      (record->since > Now() && deps_.node.wall_clock().Doubt())) {
+      (record->since > Now() && deps_.node.wall_clock().Warning())) {
     return std::optional<Rehearsal>();
   }
   // A rehearsal that is dated in the future is due now, and stays so until one passes.

@@ -40,7 +40,7 @@ class RehearserTest : public OneRepositoryFixture {
   TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));  // A start applies the log.
     world_.clock.ahead = days(day);
-    world_.wall.Start(std::nullopt, false);
+    world_.wall.Start();
     const auto counted = [this](const TrialRequest& request) {
       ++trials_;
       return trial_(request);

@@ -57,7 +57,7 @@ class ArchiveFixture : public ::testing::Test {
             .metrics = world.metrics};
   }
   void Start(std::chrono::seconds keep = {}, env::FileSystem* files = nullptr) {
-    world_.wall.Start(std::nullopt, false);  // A new process does not know that the clock was set.
+    world_.wall.Start();  // A new process does not know that the clock was set.
     // It has also begun a term with an entry. Manifests of one entry are ordered by their times, which may be wrong.
     EXPECT_TRUE(CommitKeys(world_.node->meta(), {{"test/starts", std::to_string(++starts_)}}, {}));
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta(), {}));
@@ -77,6 +77,21 @@ class ArchiveFixture : public ::testing::Test {
   void ArchiveAll(std::chrono::seconds keep = {}) {
     Start(keep);
     Finish();
+  }
+
+  // The manifest that a running archiver writes each hour. Expiry counts the retention time up to it.
+  void WriteHeartbeat() {
+    ManifestFileName name = ListManifestFiles(files_)->back();
+    ManifestFile file = ReadManifestFile(files_, name).value();
+    file.changes.clear();
+    file.begins_term = 0;
+    file.follows = {.name = name.ToString(), .digest = name.digest};
+    if (file.progress) {
+      file.progress->running_time = world_.node->running_time().Stamp().value();
+    }
+    name.unix_micros = Now();
+    name.all = false;
+    EXPECT_TRUE(WriteManifestFile(files_, name, file));
   }
 
   // As after a start from a snapshot of the disk: `later` happens, is archived, and is then lost.

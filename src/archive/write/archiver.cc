@@ -351,15 +351,12 @@ void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&
 // files and a history that was rolled back.
 Status Archiver::ContinueSweep() {
   const bool manifests = HasManifests();
-  const bool resumes = base_awaits_clock_ && !deps_.node.wall_clock().Doubt();
-  if (!swept_at_ ||
-      (to_compare_.empty() && (resumes || Now() >= *swept_at_ + SweepInterval(keep_).count() ||
-                               manifests != swept_with_manifests_))) {
+  if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
+                                             manifests != swept_with_manifests_))) {
     to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
     to_measure_ = swept_at_ ? to_measure_ : to_compare_;
     is_first_sweep_ = !swept_at_;
     swept_at_ = Now();
-    base_awaits_clock_ = false;
     swept_with_manifests_ = manifests;
   }
   for (std::size_t i = 0; i < kMeasuredAtOnce && !to_measure_.empty();

@@ -201,7 +201,6 @@ class Archiver {
       false};  // The archive has had another history, and some replicas have yet to be compared.
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
-  std::atomic<bool> base_awaits_clock_{false};  // The end of the doubt brings a sweep.
   std::atomic<bool> expires_{false};
   std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};

@@ -335,15 +335,7 @@ Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
   const std::int64_t purged =
       QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs()));
   const std::int64_t now = WallSeconds();
-  if (archived_state.HasPurged(keep_, purged, now)) {
-    return true;
-  }
-  const bool has_aged = archived_state.HasAged(keep_, now);
-  if (has_aged && deps_.node.wall_clock().Doubt()) {
-    base_awaits_clock_ = true;
-    return false;
-  }
-  return has_aged;
+  return archived_state.HasPurged(keep_, purged, now) || archived_state.HasAged(keep_, now);
 }
 
 // The wait is short, because the purged object expires only after the fork's base.

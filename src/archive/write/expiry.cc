@@ -14,6 +14,7 @@
 #include "archive/format/server_records.h"
 #include "archive/write/expiry_proof.h"
 #include "archive/write/lfs_expiry.h"
+#include "archive/write/manifest_ages.h"
 #include "base/check.h"
 #include "base/time_span.h"
 #include "cluster/meta/catalog.h"
@@ -22,7 +23,7 @@ namespace quorate::archive {
 namespace {
 
 // Not after each trial, because a confirmation lists the manifests of a day.
-constexpr std::int64_t kDeletesEverySeconds = 300;
+constexpr std::chrono::minutes kDeletesEvery(5);
 
 // The files of one timeline, with packs and claims. Older ones come first.
 using TimelineFiles = std::vector<SegmentName>;
@@ -32,22 +33,62 @@ TimelineFiles SegmentsAmong(TimelineFiles names) {
   return names;
 }
 
+Result<std::optional<ClusterProgress>> ReadNewestProgress(
+    const ArchiveFiles& files, const std::vector<ManifestFileName>& names) {
+  return names.empty() ? std::optional<ClusterProgress>() : ReadProgress(files, names.back());
+}
+
+// Where the retention time begins.
+struct RetentionStart {
+  std::size_t index = 0;         // Of the manifest that was the newest one then.
+  std::int64_t unix_micros = 0;  // As the manifests around it are dated.
+};
+
+// A restore can place the files of a wrong clock only while those before them are there, so the start moves before them.
+std::optional<RetentionStart> FindRetentionStart(const std::vector<ManifestFileName>& names,
+                                                 const AgedManifest& aged,
+                                                 std::chrono::seconds keep) {
+  const ManifestTimes times = DateManifests(names, names.back().unix_micros);
+  const std::int64_t written = times.files[aged.index].latest;
+  std::int64_t since = std::max(
+      written, std::min(written + (aged.age - keep).count(), times.files[aged.index + 1].earliest));
+  // The running times of two servers that wrote at once do not add up.
+  since = std::min(since, names.back().unix_micros - MicrosOfSeconds(keep.count()));
+  if (const std::optional<TimeSpan> doubt = times.FindDoubt(since)) {
+    since = doubt->earliest;
+  }
+  for (auto fault = times.faults.rbegin(); fault != times.faults.rend(); ++fault) {
+    since = since < fault->lasted.latest ? std::min(since, fault->lasted.earliest) : since;
+  }
+  for (std::size_t end = aged.index + 1; end > 0; --end) {
+    if (times.files[end - 1].latest <= since) {
+      return RetentionStart{.index = end - 1, .unix_micros = since};
+    }
+  }
+  return std::nullopt;
+}
+
 class ExpiryPlanner {
  public:
-  ExpiryPlanner(const ArchiveFiles& files, std::int64_t since, std::int64_t now,
+  ExpiryPlanner(const ArchiveFiles& files, std::chrono::seconds keep,
                 const ExpiryWitnesses& witnesses, ExpiryProgress progress)
-      : files_(files),
-        since_(since),
-        now_(MicrosOfSeconds(now)),
-        witnesses_(witnesses),
-        progress_(std::move(progress)) {}
+      : files_(files), keep_(keep), witnesses_(witnesses), progress_(std::move(progress)) {}
 
   // `after_partition` may delete TakeFiles(). The result has the files that it has not taken.
   Result<ExpiryPlan> Run(const std::function<Status()>& after_partition) {
     archive_ = QUORATE_TRY(files_.ReadId());
     // A folder that is newer than the server's files would look like that of a deleted repository.
     const std::vector<PartitionId> partitions = QUORATE_TRY(ListPartitions(files_));
-    QUORATE_TRY(PlanServer());
+    const std::vector<ManifestFileName> names = QUORATE_TRY(ListManifestFiles(files_));
+    newest_ = QUORATE_TRY(ReadNewestProgress(files_, names));
+    const std::optional<AgedManifest> aged =
+        newest_ ? QUORATE_TRY(FindAgedManifest(files_, names, keep_)) : std::nullopt;
+    const std::optional<RetentionStart> start =
+        aged ? FindRetentionStart(names, *aged, keep_) : std::nullopt;
+    if (!start) {
+      return ExpiryPlan();
+    }
+    QUORATE_TRY(PlanServer(names, *start));
     for (const PartitionId partition : partitions) {
       const std::size_t refusals = plan_.refusals.size();
       QUORATE_TRY(PlanPartition(partition));
@@ -61,7 +102,8 @@ class ExpiryPlanner {
         Add(partition, name);
       }
     }
-    return ExpiryPlan{.files = TakeFiles(), .refusals = std::move(plan_.refusals)};
+    return ExpiryPlan{
+        .files = TakeFiles(), .refusals = std::move(plan_.refusals), .since = start->unix_micros};
   }
 
   // Until the last partition is planned these are manifests and segments, which no other partition can need.
@@ -74,6 +116,8 @@ class ExpiryPlanner {
 
   // kUnavailable if a trial has ended without a verdict.
   const Status& postponed() const { return postponed_; }
+  // Of the newest manifest. Nothing: it has no running time.
+  const std::optional<ClusterProgress>& newest() const { return newest_; }
 
  private:
   // What the manifests of the retention time have of a partition.
@@ -82,33 +126,17 @@ class ExpiryPlanner {
     std::set<PartitionId> origins{};  // Several, if the number was handed out twice.
   };
 
-  // The state at `since_` and all later files stay. They name the repositories that some moment has.
-  Status PlanServer() {
-    const std::vector<ManifestFileName> names = QUORATE_TRY(ListManifestFiles(files_));
-    const ManifestTimes times = DateManifests(names, now_);
-    faults_ = times.faults;
-    if (const std::optional<TimeSpan> doubt = times.FindDoubt(MicrosOfSeconds(since_))) {
-      since_ = doubt->earliest / 1'000'000;
-    }
-    // The files of a wrong clock can be placed only while those before them are there.
-    for (auto fault = faults_.rbegin(); fault != faults_.rend(); ++fault) {
-      if (MicrosOfSeconds(since_) < fault->lasted.latest) {
-        since_ = std::min(since_, fault->lasted.earliest / 1'000'000);
-      }
-    }
+  // The state at the start and all later files stay. They name the repositories that some moment has.
+  Status PlanServer(const std::vector<ManifestFileName>& names, const RetentionStart& start) {
+    since_ = start.unix_micros / 1'000'000;
+    now_ = std::max(names.back().unix_micros, start.unix_micros + MicrosOfSeconds(keep_.count()));
+    const auto after_start = names.begin() + static_cast<std::ptrdiff_t>(start.index) + 1;
     const ServerState state =
-        QUORATE_TRY(LoadServerState(files_, names, MicrosOfSeconds(since_), now_));
-    if (names.back().digest.empty()) {
-      return Error(Code::kInvalidArgument,
-                   "the archive has no manifest yet; it gets one with cluster version 3");
-    }
+        QUORATE_TRY(LoadServerState(files_, {names.begin(), after_start}, kLatest));
     if (!state.damage.empty()) {
       return state.damage.front();
     }
-    manifest_written_ = times.files.back().earliest / 1'000'000;
-    if (state.time.latest <= MicrosOfSeconds(since_)) {
-      old_records_ = state.records;
-    }
+    old_records_ = state.records;
     for (const auto& [key, value] : state.records) {
       QUORATE_TRY(NoteRecord(key, value));
     }
@@ -134,17 +162,17 @@ class ExpiryPlanner {
         existing_.insert(repository->partition);
       }
     }
-    return PlanManifests({names.begin(), first}, times.files);
+    return PlanManifests({names.begin(), first}, state.first.timeline);
   }
 
-  Status PlanManifests(const std::vector<ManifestFileName>& older,
-                       const std::vector<TimeSpan>& times) {
-    for (std::size_t i = 0; i < older.size(); ++i) {
+  Status PlanManifests(const std::vector<ManifestFileName>& older, std::uint32_t timeline) {
+    for (const ManifestFileName& name : older) {
       // Two servers wrote at once, so the files that stay may not list all repositories.
-      if (times[i].earliest > MicrosOfSeconds(since_)) {
-        return Error(Code::kUnavailable,
-                     older[i].path() +
-                         " was written after the next timeline began, and is not old enough yet");
+      if (name.timeline < timeline && name.unix_micros / 1'000'000 > since_ &&
+          name.unix_micros <= now_) {
+        return Error(
+            Code::kUnavailable,
+            name.path() + " was written after the next timeline began, and is not old enough yet");
       }
     }
     // A former leader's file lies within the chain of another one.
@@ -191,7 +219,7 @@ class ExpiryPlanner {
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
-        written = std::max(written, IsDatedFalsely(*name) ? 0 : name->written);
+        written = std::max(written, IsFarAhead(*name) ? 0 : name->written);
         timelines[name->timeline].push_back(*name);
       }
     }
@@ -214,24 +242,14 @@ class ExpiryPlanner {
     return MicrosOfSeconds(name.written) > now_ + kClockSlack;
   }
 
-  // Whether a time in the future may be ignored. The folder of a repository that no manifest lists yet must not look old.
-  bool IsDatedFalsely(const SegmentName& name) const {
-    const auto was_shown = [&](const ClockFault& fault) {
-      return fault.lasted.latest <= MicrosOfSeconds(since_) &&
-             (fault.Place(MicrosOfSeconds(name.written)) ||
-              fault.Place(MicrosOfSeconds(name.written + 1)));
-    };
-    return IsFarAhead(name) && old_records_ &&
-           (witnesses_.is_live || std::ranges::any_of(faults_, was_shown));
-  }
-
   bool IsLive(PartitionId partition) const {
     return witnesses_.is_live && witnesses_.is_live(partition);
   }
 
-  // `written` is the time of its newest file. An older manifest cannot know of a deletion.
+  // `written` is the time of its newest file. Only a server knows of a repository that is newer than all manifests.
   bool IsDeleted(PartitionId partition, std::int64_t written) {
-    if (listed_.contains(partition) || written > std::min(since_, manifest_written_)) {
+    const bool may_be_new = !witnesses_.is_live && newest_ && partition >= newest_->next_partition;
+    if (listed_.contains(partition) || may_be_new || written > since_) {
       return false;
     }
     if (IsLive(partition)) {
@@ -279,18 +297,16 @@ class ExpiryPlanner {
     return start;
   }
 
-  // No moment since `since_` may lie within a base. Its name says so, and the manifest of that time must agree if it can know.
+  // No moment of the retention time may lie within a base, so the manifest at its start must have the base's last change.
+  // A base also stands beside the files that it replaces for that time, unless its name is of no use.
   bool IsOld(PartitionId partition, const SegmentName& start) const {
-    std::optional<ArchivedPosition> position;
-    if (old_records_ && old_records_->contains(PositionKeyOf(partition))) {
-      position = ArchivedPosition::Decode(old_records_->at(PositionKeyOf(partition)));
-    }
-    if (position && position->archive == archive_ &&
-        std::pair(position->segment.timeline, position->lsn()) >=
-            std::pair(start.timeline, start.range.last)) {
-      return start.written <= since_ || IsFarAhead(start);
-    }
-    return start.written <= since_ && (!start.is_base() || manifest_written_ <= start.written);
+    const auto found = old_records_.find(PositionKeyOf(partition));
+    const std::optional<ArchivedPosition> position =
+        found == old_records_.end() ? std::nullopt : ArchivedPosition::Decode(found->second);
+    return position && position->archive == archive_ &&
+           std::pair(position->segment.timeline, position->lsn()) >=
+               std::pair(start.timeline, start.range.last) &&
+           (start.written <= since_ || IsFarAhead(start));
   }
 
   bool IsCovered(const SegmentName& name, const SegmentName& base) const {
@@ -415,14 +431,15 @@ class ExpiryPlanner {
   }
 
   const ArchiveFiles& files_;
-  std::int64_t since_;      // In seconds.
-  const std::int64_t now_;  // In microseconds.
+  const std::chrono::seconds keep_;
   const ExpiryWitnesses& witnesses_;
   const ExpiryProgress progress_;
-  std::vector<ClockFault> faults_;
-  std::optional<ServerRecords> old_records_;  // At `since_`. Nothing: all manifests are later.
-  std::string archive_;                       // Its id.
-  std::int64_t manifest_written_ = 0;         // Of the newest one, in seconds.
+  std::optional<ClusterProgress> newest_;
+  // The retention time, as the manifests date it.
+  std::int64_t since_ = 0;     // In seconds.
+  std::int64_t now_ = 0;       // In microseconds.
+  ServerRecords old_records_;  // At its start.
+  std::string archive_;        // Its id.
   std::map<PartitionId, Listed> listed_;
   std::set<PartitionId> existing_;                         // In the newest manifest.
   std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
@@ -466,10 +483,17 @@ Status ExpiryPlan::CheckRefusals() const {
                    : fmt::format("{}; and {} more", refusals.front(), refusals.size() - 1));
 }
 
-Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
-                              const ExpiryWitnesses& witnesses, std::int64_t now_unix_seconds) {
-  ExpiryPlanner planner(files, since_unix_seconds, now_unix_seconds, witnesses, {});
+Result<bool> CanExpire(const ArchiveFiles& files) {
+  return QUORATE_TRY(ReadNewestProgress(files, QUORATE_TRY(ListManifestFiles(files)))).has_value();
+}
+
+Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::chrono::seconds keep,
+                              const ExpiryWitnesses& witnesses) {
+  ExpiryPlanner planner(files, keep, witnesses, {});
   ExpiryPlan plan = QUORATE_TRY(planner.Run([&planner] { return planner.postponed(); }));
+  if (!planner.newest()) {
+    return plan;
+  }
   std::set<std::string> expiring;
   for (const ListedFile& file : plan.files) {
     expiring.insert(file.name);
@@ -479,34 +503,40 @@ Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix
   return plan;
 }
 
-Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
-              const ExpiryWitnesses& witnesses,
-              const std::function<std::int64_t()>& now_unix_seconds,
-              const std::function<void(const ListedFile&)>& on_deleted,
-              const ExpiryProgress& progress) {
-  std::int64_t deleted_at = now_unix_seconds();
+Result<std::optional<std::int64_t>> Expire(ArchiveFiles& files, std::chrono::seconds keep,
+                                           const ExpiryWitnesses& witnesses,
+                                           const env::Clock& clock,
+                                           const std::function<void(const ListedFile&)>& on_deleted,
+                                           const ExpiryProgress& progress) {
+  const std::chrono::nanoseconds begun = clock.SinceBoot();
+  std::chrono::nanoseconds deleted_at = begun;
   const auto remove = [&](const std::vector<ListedFile>& expired) -> Status {
     QUORATE_TRY(witnesses.confirm());
     for (const ListedFile& file : expired) {
       QUORATE_TRY(files.Remove(file.name));
       on_deleted(file);
     }
-    deleted_at = now_unix_seconds();
+    deleted_at = clock.SinceBoot();
     return Ok();
   };
   // Once the replaced segments are gone, no later run repeats their trial.
-  ExpiryPlanner planner(files, since_unix_seconds, deleted_at, witnesses, progress);
+  ExpiryPlanner planner(files, keep, witnesses, progress);
   const ExpiryPlan plan = QUORATE_TRY(planner.Run([&] {
-    return now_unix_seconds() - deleted_at < kDeletesEverySeconds ? Ok()
-                                                                  : remove(planner.TakeFiles());
+    return clock.SinceBoot() - deleted_at < kDeletesEvery ? Ok() : remove(planner.TakeFiles());
   }));
   QUORATE_TRY(remove(plan.files));
-  LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
-  QUORATE_TRY(copies.empty() ? Ok() : witnesses.confirm());
-  QUORATE_TRY(copies.Run(files, now_unix_seconds, on_deleted));
+  if (const std::optional<ClusterProgress>& newest = planner.newest()) {
+    const auto running_seconds = [&] {
+      return (newest->running_time + (clock.SinceBoot() - begun)) / std::chrono::seconds(1);
+    };
+    LfsExpiry copies = QUORATE_TRY(LfsExpiry::Plan(files, {}));
+    QUORATE_TRY(copies.empty() ? Ok() : witnesses.confirm());
+    QUORATE_TRY(copies.Run(files, running_seconds, on_deleted));
+  }
   QUORATE_TRY(progress.on_end());
   QUORATE_TRY(plan.CheckRefusals());
-  return planner.postponed();
+  QUORATE_TRY(planner.postponed());
+  return plan.since;
 }
 
 }  // namespace quorate::archive

@@ -1,10 +1,11 @@
-// Expiry deletes the files that no moment since a given time needs. Calls block, and fail like ArchiveFiles.
+// Expiry deletes the files that no moment of the retention time needs. Calls block, and fail like ArchiveFiles.
 //
 // It is planned from the archive alone, so a server and `quorate backup expire` do the same. Writers may continue meanwhile:
 // they build only on the newest base of a repository that exists, which never expires, and they claim LFS files
 // before they count on them (lfs_copies.h).
 //
-// A wrong clock may have named any file, so the manifests must confirm that a file is old.
+// The retention time is running time, and ends with the newest manifest (manifest_ages.h). Only the manifests show that
+// a file is obsolete. A wrong clock may have named any file, so the time in a name can only keep it longer.
 //
 // docs/fault-model.md lists the evidence for each kind of deletion.
 #pragma once
@@ -12,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +22,7 @@
 #include "archive/format/server_records.h"
 #include "archive/restore/trial.h"
 #include "base/result.h"
+#include "env/clock.h"
 
 namespace quorate::archive {
 
@@ -52,23 +55,27 @@ struct ExpiryPlan {
   std::vector<ListedFile> files;
   // Why other files stay although they are old enough. Each begins with a repository.
   std::vector<std::string> refusals;
+  // Every moment from this one on stays, in microseconds since 1970. Nothing: no manifest is old enough yet.
+  std::optional<std::int64_t> since{};
 
   // kCorruption if it has any.
   Status CheckRefusals() const;
 };
 
-// kCorruption: a file is damaged without which the plan could be wrong. kInvalidArgument: the archive has no manifest yet.
-Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::int64_t since_unix_seconds,
-                              const ExpiryWitnesses& witnesses,
-                              std::int64_t now_unix_seconds = kLatest);
+// Whether the newest manifest has a running time. Otherwise nothing expires.
+Result<bool> CanExpire(const ArchiveFiles& files);
+
+// kCorruption: a file is damaged without which the plan could be wrong.
+Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::chrono::seconds keep,
+                              const ExpiryWitnesses& witnesses);
 // Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways, and
-// at the end like CheckRefusals().
+// at the end like CheckRefusals(). Returns ExpiryPlan::since. `clock` only measures the run.
 // It deletes replaced segments every few minutes, so an interrupted run keeps its progress. A trial that fails with
 // kUnavailable holds up only its repository, and that error is returned at the end.
-Status Expire(ArchiveFiles& files, std::int64_t since_unix_seconds,
-              const ExpiryWitnesses& witnesses,
-              const std::function<std::int64_t()>& now_unix_seconds,
-              const std::function<void(const ListedFile&)>& on_deleted,
-              const ExpiryProgress& progress = {});
+Result<std::optional<std::int64_t>> Expire(ArchiveFiles& files, std::chrono::seconds keep,
+                                           const ExpiryWitnesses& witnesses,
+                                           const env::Clock& clock,
+                                           const std::function<void(const ListedFile&)>& on_deleted,
+                                           const ExpiryProgress& progress = {});
 
 }  // namespace quorate::archive

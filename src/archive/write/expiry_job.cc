@@ -12,6 +12,7 @@
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/overdue_jobs.h"
+#include "cluster/meta/running_time.h"
 #include "env/wall_clock.h"
 #include "txn/blocking.h"
 
@@ -66,9 +67,13 @@ Status ExpiryJob::RecordVerdict(const Status& verdict) const {
   return Ok();
 }
 
+bool ExpiryJob::IsResponsible() const {
+  return keep_.count() > 0 && deps_.node.meta().status().leading &&
+         deps_.node.running_time().ages_data();
+}
+
 Status ExpiryJob::SetMetric() const {
-  const bool is_responsible = keep_.count() > 0 && deps_.node.meta().status().leading;
-  const std::optional<Pass> pass = is_responsible ? QUORATE_TRY(ReadPass()) : std::nullopt;
+  const std::optional<Pass> pass = IsResponsible() ? QUORATE_TRY(ReadPass()) : std::nullopt;
   const std::int64_t late = pass ? deps_.node.wall_clock().NowSeconds() - pass->due : 0;
   cluster::ReportOverdue(deps_.metrics, "expiry", std::chrono::seconds(late));
   return Ok();
@@ -76,7 +81,7 @@ Status ExpiryJob::SetMetric() const {
 
 Result<bool> ExpiryJob::IsDue() {
   const env::WallClock& wall = deps_.node.wall_clock();
-  if (keep_.count() == 0 || !deps_.node.meta().status().leading || wall.Doubt()) {
+  if (!IsResponsible()) {
     return false;
   }
   const std::optional<Pass> pass = QUORATE_TRY(ReadPass());
@@ -97,9 +102,6 @@ void ExpiryJob::Run() {
   if (!expired && !deps_.cancelled.stop_requested()) {
     deps_.logger.Warn("archive not expired", {{"reason", expired.error().message()}});
   }
-  if (deps_.node.wall_clock().Doubt()) {
-    return;  // It runs again as soon as the doubt ends.
-  }
   // The pause doubles, because each run may download much.
   if (!expired && expired.error().code() != Code::kCorruption) {
     pause_ = std::min(std::max(2 * pause_, kFirstExpiryAfter), interval_);
@@ -111,21 +113,9 @@ void ExpiryJob::Run() {
   }
 }
 
-Status ExpiryJob::Confirm() const {
-  QUORATE_TRY(deps_.confirm_alone());
-  QUORATE_TRY(deps_.node.wall_clock().Cutoff(keep_));
-  return Ok();
-}
-
 Status ExpiryJob::RunPass() {
-  using std::chrono::seconds;
-  // A step of the clock does not reach a run that has begun.
   const std::int64_t begun = deps_.node.wall_clock().NowSeconds();
-  const auto now = [this, begun, monotonic = deps_.clock.Monotonic()] {
-    return begun + (deps_.clock.Monotonic() - monotonic) / seconds(1);
-  };
-  const std::int64_t since = QUORATE_TRY(deps_.node.wall_clock().Cutoff(keep_)) / seconds(1);
-  QUORATE_TRY(Confirm());
+  QUORATE_TRY(deps_.confirm_alone());
   Pass pass = QUORATE_TRY(ReadPass()).value_or(Pass{.due = begun});
   pass.due = std::min(pass.due, begun);
   const PartitionId resumed = pass.next;
@@ -148,10 +138,12 @@ Status ExpiryJob::RunPass() {
   const ExpiryWitnesses witnesses{
       .trial = deps_.trial,
       .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
-      .confirm = [this] { return Confirm(); }};
+      .confirm = deps_.confirm_alone};
   std::size_t deleted = 0;
-  Status expired = Expire(
-      deps_.files, since, witnesses, now, [&deleted](const ListedFile&) { ++deleted; }, progress);
+  const auto since = Expire(
+      deps_.files, keep_, witnesses, deps_.clock, [&deleted](const ListedFile&) { ++deleted; },
+      progress);
+  Status expired = since ? Ok() : Status(since.error());
   if (deleted > 0) {
     deps_.logger.Info("archive expired", {{"files", deleted}});
   }

@@ -1,4 +1,4 @@
-// ExpiryJob runs expiry on the leader of the meta partition, once in each SweepInterval(), unless the clock is in doubt.
+// ExpiryJob runs expiry on the leader of the meta partition, once in each SweepInterval(). The wall clock only schedules it.
 //
 // The key archive/expiry has the schedule, so it outlasts restarts and changes of leaders. A pass may take several runs: after
 // an interruption the trials continue with the repository at which they stood. One that is interrupted twice waits for the
@@ -60,11 +60,11 @@ class ExpiryJob {
     static std::optional<Pass> Decode(std::string_view text);
   };
 
+  bool IsResponsible() const;
   Result<std::optional<Pass>> ReadPass() const;
   Status RecordPass(const Pass& pass) const;
   Status RecordVerdict(const Status& verdict) const;
   Status RunPass();
-  Status Confirm() const;
 
   const std::chrono::seconds keep_;
   const std::chrono::seconds interval_;

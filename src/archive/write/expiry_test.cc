@@ -9,6 +9,7 @@
 #include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
+#include "cluster/common/versions.h"
 
 namespace quorate::archive {
 namespace {
@@ -24,7 +25,7 @@ class ExpiryTest : public ArchiveFixture {
 
   // Runs the archiver on a day until it has written so many bases in all.
   void ArchiveOn(int day, int bases) {
-    world_.clock.ahead = days(day);
+    world_.PassTo(days(day));
     Start(kKeep);
     EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") >= bases; }));
     Finish();
@@ -32,7 +33,7 @@ class ExpiryTest : public ArchiveFixture {
   }
   // After each file the rest must be whole. Returns how many it has deleted.
   std::size_t Expire() {
-    const auto [plan, refusals] = Plan();
+    const auto [plan, refusals, since] = Plan();
     EXPECT_THAT(refusals, IsEmpty());
     for (const ListedFile& file : plan) {
       EXPECT_TRUE(files_.Remove(file.name));
@@ -40,12 +41,11 @@ class ExpiryTest : public ArchiveFixture {
     }
     return plan.size();
   }
-  ExpiryPlan Plan() const {
-    return PlanExpiry(files_, (world_.clock.WallUnix() - kKeep) / std::chrono::seconds(1),
-                      witnesses_, Now() / 1'000'000)
-        .value();
+  ExpiryPlan Plan() {
+    WriteHeartbeat();
+    return PlanExpiry(files_, kKeep, witnesses_).value();
   }
-  void ExpectRefusal(PartitionId kept, const std::string& reason) const {
+  void ExpectRefusal(PartitionId kept, const std::string& reason) {
     const ExpiryPlan plan = Plan();
     EXPECT_THAT(plan.refusals, ElementsAre(HasSubstr(reason)));
     EXPECT_EQ(CountPacks(plan, kept), 0);
@@ -58,13 +58,13 @@ class ExpiryTest : public ArchiveFixture {
   // Leaves a repository with two segments and a base, on the day when that replaces them.
   PartitionId ArchiveWithBase(const std::string& name) {
     const Handle repository = world_.Create(name).value();
-    world_.clock.ahead = days(day_);
+    world_.PassTo(days(day_));
     const git::ObjectId first = Push(*repository, "first");
     ArchiveAll();
     Push(*repository, "second", {first});
     ArchiveAll();
     ArchiveOn(day_ + 31, world_.logger.Count("base written") + 1);
-    world_.clock.ahead = days(day_ += 62);
+    world_.PassTo(days(day_ += 62));
     return repository->partition();
   }
 
@@ -84,7 +84,7 @@ TEST_F(ExpiryTest, EveryMomentOfTheRetentionTimeStays) {
   Expire();
   EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U) << "day 1 needs them";
 
-  world_.clock.ahead = days(40);
+  world_.PassTo(days(40));
   const std::int64_t day_40 = Now();
   const git::ObjectId last = Push(*repository, "day 40", {based});
   ArchiveOn(40, 1);
@@ -151,8 +151,8 @@ TEST_F(ExpiryTest, ADamagedBaseReplacesNothing) {
       ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
     }
   }
-  world_.clock.ahead = days(62);
-  const auto [plan, refusals] = Plan();
+  world_.PassTo(days(62));
+  const auto [plan, refusals, since] = Plan();
   EXPECT_THAT(refusals, ElementsAre(HasSubstr("its bytes have changed")));
   for (const ListedFile& file : plan) {
     ASSERT_TRUE(files_.Remove(file.name));
@@ -195,7 +195,7 @@ TEST_F(ExpiryTest, AFormerTimelineStaysUnlessTheNextOneIsRestored) {
       world_.files.WriteFile(target_ + "/" + FilesOf(partition, ".changes").front(), "rotten"));
   Push(*repository, "second", {first});
   ArchiveAll();
-  world_.clock.ahead = days(31);
+  world_.PassTo(days(31));
   EXPECT_EQ(CountPacks(Plan(), partition), 1);
 
   Rewrite(partition, FilesOf(partition, ".changes").back(),
@@ -214,10 +214,10 @@ TEST_F(ExpiryTest, ADeletedRepositoryExpiresExceptForWhatItsForkNeeds) {
   ArchiveOn(10, 0);
   EXPECT_TRUE(TakeInventory(files_, 100)->repositories.front().to);
 
-  world_.clock.ahead = days(39);
+  world_.PassTo(days(39));
   Expire();
   EXPECT_EQ(FilesOf(partition, "").size(), 2U);
-  world_.clock.ahead = days(41);
+  world_.PassTo(days(41));
   witnesses_.is_live = [](PartitionId) { return true; };
   ExpectRefusal(partition, "no manifest lists it");
   witnesses_.is_live = ExpiryWitnesses().is_live;
@@ -270,18 +270,17 @@ TEST_F(ExpiryTest, AnInterruptedRunKeepsItsProofsAndNoRepositoryHoldsUpAnother) 
   const PartitionId away = ArchiveWithBase("away");
   const PartitionId proven = ArchiveWithBase("proven");
   const PartitionId last = ArchiveWithBase("last");
-  std::int64_t now = Now() / 1'000'000;
-  const std::int64_t since = now - std::chrono::seconds(kKeep).count();
+  WriteHeartbeat();
   std::map<std::string, Code> failing = {{"away", Code::kUnavailable}, {"last", Code::kCancelled}};
   std::vector<std::string> tried;
+  cluster::SetClock clock;
   const ExpiryWitnesses slow{.trial = [&](const TrialRequest& request) -> Result<TrialReport> {
-    now += 3600;
+    clock.passed = clock.passed.load() + std::chrono::hours(1);
     const std::string& name = tried.emplace_back(request.repository.name);
     return failing.contains(name) ? Error(failing.at(name), "as told") : witnesses_.trial(request);
   }};
   const auto run = [&] {
-    return archive::Expire(
-        files_, since, slow, [&now] { return now; }, [](const ListedFile&) {});
+    return archive::Expire(files_, kKeep, slow, clock, [](const ListedFile&) {});
   };
   EXPECT_EQ(run().error().code(), Code::kCancelled);
   EXPECT_THAT(FindDamage(), IsEmpty());
@@ -300,8 +299,7 @@ TEST_F(ExpiryTest, NothingExpiresWhileTheManifestIsDamaged) {
   ASSERT_TRUE(
       world_.files.WriteFile(target_ + "/" + ListManifestFiles(files_)->back().path(), "x"));
 
-  EXPECT_EQ(PlanExpiry(files_, Now() / 1'000'000 + 10, witnesses_).error().code(),
-            Code::kCorruption);
+  EXPECT_EQ(PlanExpiry(files_, kKeep, witnesses_).error().code(), Code::kCorruption);
 }
 
 TEST_F(ExpiryTest, FilesThatAreDatedAheadHoldNothingUp) {
@@ -313,17 +311,19 @@ TEST_F(ExpiryTest, FilesThatAreDatedAheadHoldNothingUp) {
   world_.clock.ahead = days(365);
   const PartitionId deleted = world_.Create("deleted").value()->partition();
   Push(*world_.Find("deleted").value(), "first");
-  ArchiveOn(365, 1);
-  world_.clock.ahead = days(1);
+  Start(kKeep);
+  EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") == 1; }));
+  Finish();
+  world_.PassTo(days(1));
   ASSERT_TRUE(world_.Delete("deleted"));
   ArchiveOn(1, 1);
   witnesses_.is_live = [](PartitionId) { return false; };
 
-  world_.clock.ahead = days(30) + std::chrono::hours(12);
+  world_.PassTo(days(30) + std::chrono::hours(12));
   Expire();
   EXPECT_EQ(FilesOf(deleted, "").size(), 2U);
   EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U);
-  world_.clock.ahead = days(32);
+  world_.PassTo(days(32));
   Expire();
   EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
   EXPECT_THAT(FilesOf(repository->partition(), ".changes"), IsEmpty());
@@ -336,22 +336,22 @@ TEST_F(ExpiryTest, FilesThatAreDatedBehindAreNotOld) {
   const Handle repository = world_.Create("a").value();
   const git::ObjectId first = Push(*repository, "first");
   ArchiveAll();
-  world_.clock.ahead = days(20);
+  world_.PassTo(days(20));
   const Until moment{.unix_micros = Now()};
-  world_.clock.ahead = days(21);
+  world_.PassTo(days(21));
   ArchiveAll();
   world_.clock.ahead = days(21 - 365);
   Push(*repository, "second", {first});
   ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
   ArchiveAll();
-  world_.clock.ahead = days(21);
+  world_.PassTo(days(21));
   ArchiveAll();
-  world_.clock.ahead = days(40);
+  world_.PassTo(days(40));
   Expire();
 
   EXPECT_TRUE(Restore(moment)["a"].end);
   EXPECT_EQ(RestoredMain("a"), first);
-  world_.clock.ahead = days(52);
+  world_.PassTo(days(52));
   Expire();
   EXPECT_THAT(FilesOf(repository->partition(), ".changes"), IsEmpty());
 }
@@ -373,23 +373,79 @@ TEST_F(ExpiryTest, APurgeThatIsDatedAheadBringsOneBase) {
   EXPECT_FALSE(needs_base());
 }
 
-TEST_F(ExpiryTest, ABaseFollowsTheEndOfADoubt) {
-  const Handle repository = world_.Create("a").value();
-  const git::ObjectId first = Push(*repository, "first");
+TEST_F(ExpiryTest, NeitherAWrongClockNorAStopLetsAnythingExpire) {
+  const PartitionId deleted = world_.Create("a").value()->partition();
+  Push(*world_.Find("a").value(), "first");
   ArchiveAll();
-  const git::ObjectId second = Push(*repository, "second", {first});
-  ArchiveAll();
-  world_.clock.ahead = days(31);
-  ASSERT_TRUE(world_.wall.Doubt());
-  Push(*repository, "third", {second});
-  archiver_.emplace(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), kKeep,
-                    DepsOf(world_, pool_));
-  archiver_->Start();
-  ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
-  EXPECT_THAT(FilesOf(repository->partition(), ".base"), IsEmpty());
+  ASSERT_TRUE(world_.Delete("a"));
+  for (const int day : {0, 365, 730}) {
+    world_.Close();
+    world_.clock.ahead = world_.clock.passed = days(day);
+    ASSERT_TRUE(world_.Open());
+    ArchiveAll();
+    EXPECT_EQ(Expire(), 0U);
+  }
+  world_.PassTo(days(759));
+  EXPECT_EQ(Expire(), 0U);
+  world_.PassTo(days(761));
+  Expire();
+  EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
+}
 
-  world_.wall.Start(std::nullopt, false);
-  EXPECT_TRUE(Eventually([&] { return world_.logger.Count("base written") == 1; }));
+TEST_F(ExpiryTest, TheRunningTimesOfTimelinesAddUp) {
+  const PartitionId deleted = world_.Create("a").value()->partition();
+  Push(*world_.Find("a").value(), "first");
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+  RollBack([this] { world_.PassTo(days(20)); });
+  ArchiveAll();
+  ASSERT_EQ(ListManifestFiles(files_)->back().timeline, 2U);
+
+  world_.PassTo(days(29));
+  EXPECT_EQ(Expire(), 0U);
+  world_.PassTo(days(31));
+  Expire();
+  EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
+}
+
+TEST_F(ExpiryTest, TheRetentionTimeBeginsWithItsClusterVersion) {
+  world_.Close();
+  world_.options.data_directory += "-former";
+  world_.options.version = cluster::kVersionOfRunningTime - 1;
+  ASSERT_TRUE(world_.Open());
+  const PartitionId deleted = world_.Create("a").value()->partition();
+  Push(*world_.Find("a").value(), "first");
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("a"));
+  ArchiveAll();
+  ArchiveOn(100, 0);
+  EXPECT_THAT(files_.Read(ListManifestFiles(files_)->back().path()).value(),
+              ::testing::StartsWith("quorate server 2\n"));
+  EXPECT_FALSE(CanExpire(files_).value());
+  EXPECT_EQ(Expire(), 0U);
+
+  world_.Close();
+  world_.options.version = cluster::kVersionOfRunningTime;
+  ASSERT_TRUE(world_.Open());
+  ASSERT_TRUE(world_.node->RequireVersion(cluster::kVersionOfRunningTime));
+  ArchiveAll();
+  world_.PassTo(days(129));
+  EXPECT_EQ(Expire(), 0U);
+  world_.PassTo(days(131));
+  Expire();
+  EXPECT_THAT(FilesOf(deleted, ""), IsEmpty());
+}
+
+TEST_F(ExpiryTest, AFolderThatIsNewerThanAllManifestsStaysWhateverItsTimes) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  world_.PassTo(days(31));
+  const Handle unlisted = world_.Create("unlisted").value();
+  Push(*unlisted, "first");
+  ASSERT_TRUE(Renew(files_, *world_.node, *unlisted, world_.clock.WallUnix() - days(365), {}));
+
+  EXPECT_EQ(CountPacks(Plan(), unlisted->partition()), 0);
 }
 
 // The origin "a" has one archived commit.
@@ -510,7 +566,7 @@ TEST_F(PurgedForkTest, AForkKeepsNoPackWithAnObjectThatCameBackToItsOrigin) {
 TEST_F(PurgedForkTest, ANewForkSharesNoPackThatOnlyAWrongClockDatesAfterThePurge) {
   const git::ObjectId secret = Push(*Find("a"), "password", {common_});
   const std::int64_t begun = Now();
-  world_.clock.ahead = days(1);
+  world_.PassTo(days(1));
   const std::int64_t shown = Now();
   const std::string pack = ArchiveLastPack("a");
   const auto [key, value] =
@@ -546,7 +602,7 @@ class ExpiryJobTest : public ExpiryTest {
   // As after a start of the node, which has waited long enough for a job that is due.
   void Restart() {
     ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
-    world_.wall.Start(std::nullopt, false);
+    WriteHeartbeat();
     identity_.emplace(ArchiveIdentity::Deps{.files = files_,
                                             .node = *world_.node,
                                             .random = world_.random,
@@ -588,18 +644,12 @@ class ExpiryJobTest : public ExpiryTest {
   std::vector<std::string> tried_;
 };
 
-TEST_F(ExpiryJobTest, NothingExpiresWhileTheClockIsInDoubt) {
+TEST_F(ExpiryJobTest, ARunIsOverdueUntilItHasHappened) {
   const PartitionId partition = ArchiveWithBase("a");
   Restart();
   ASSERT_TRUE(job_->IsDue());  // There is a schedule from now on.
-  world_.clock.ahead = days(++day_);
+  world_.PassTo(days(++day_));
   Restart();
-  world_.clock.ahead = days(day_ + 365);
-  EXPECT_FALSE(job_->IsDue().value());
-  job_->Run();
-  EXPECT_EQ(world_.logger.Count("archive expired"), 0);
-
-  world_.clock.ahead = days(day_);
   EXPECT_TRUE(job_->IsDue().value());
   EXPECT_TRUE(IsOverdue());
   job_->Run();

@@ -19,7 +19,7 @@ namespace quorate::archive {
 namespace {
 
 // An interrupted run leaves its mark, and cannot be told from a slow run. So a run deletes only for some time, and its mark
-// stays much longer, also by the clock of another machine.
+// stays much longer. Both count running time.
 constexpr std::chrono::seconds kDeletesFor = std::chrono::days(1);
 constexpr std::chrono::seconds kMarkStays = std::chrono::days(7);
 
@@ -63,9 +63,9 @@ std::vector<ListedFile> LfsExpiry::unneeded() const {
   return listed;
 }
 
-Status LfsExpiry::Run(ArchiveFiles& files, const std::function<std::int64_t()>& now_unix_seconds,
+Status LfsExpiry::Run(ArchiveFiles& files, const std::function<std::int64_t()>& running_seconds,
                       const std::function<void(const ListedFile&)>& on_deleted) {
-  const std::int64_t begun = now_unix_seconds();
+  const std::int64_t begun = running_seconds();
   QUORATE_TRY(RemoveOldMarks(files, begun, kMarkStays));
   if (unneeded_.empty()) {
     return Ok();
@@ -74,7 +74,7 @@ Status LfsExpiry::Run(ArchiveFiles& files, const std::function<std::int64_t()>& 
   QUORATE_FAULT("archive.after_mark");
   QUORATE_TRY(SpareClaimed(files, {}, false));
   for (const auto& [stem, copy] : unneeded_) {
-    if (now_unix_seconds() > begun + kDeletesFor.count()) {
+    if (running_seconds() > begun + kDeletesFor.count()) {
       break;
     }
     QUORATE_CHECK(damaged_claims_.empty() && !spared_.contains(stem));

@@ -27,7 +27,7 @@ class LfsExpiry {
   std::vector<ListedFile> unneeded() const;
 
   // Spares the copies that a writer has claimed since Plan(). REQUIRES: the expiring files are deleted.
-  Status Run(ArchiveFiles& files, const std::function<std::int64_t()>& now_unix_seconds,
+  Status Run(ArchiveFiles& files, const std::function<std::int64_t()>& running_seconds,
              const std::function<void(const ListedFile&)>& on_deleted);
 
  private:

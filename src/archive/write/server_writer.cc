@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "archive/format/dating.h"
+#include "archive/write/expiry.h"
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
+#include "cluster/meta/catalog.h"
+#include "cluster/meta/running_time.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -83,7 +86,7 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
   const bool manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
   const bool ends = last && !noted_last_ && now - noted_at_ >= kLastFileAfter;
-  const bool beats = manifests && (now - noted_at_ >= kHeartbeat || ends);
+  const bool beats = manifests && (now - noted_at_ >= FindHeartbeat() || ends);
   const bool positions_due = last || now - noted_at_ >= kPositionsEvery;
   {
     const MutexLock lock(mutex_);
@@ -134,7 +137,9 @@ Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, boo
   }
   const bool all = needs_all || IsAllDue();
   KeyValues obsolete = QUORATE_TRY(keys_->FindObsolete(snapshot));
+  const std::optional<ClusterProgress> progress = QUORATE_TRY(FindProgress(snapshot));
   ManifestFile file = QUORATE_TRY(TakeFile(snapshot, all));
+  noted_progress_ = progress;
   noted_at_ = deps_.clock.Monotonic();
   noted_as_manifest_ = manifests;
   noted_rewrite_ = rewrite;
@@ -149,6 +154,28 @@ Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, boo
   const MutexLock lock(mutex_);
   to_commit_.merge(obsolete);
   return Ok();
+}
+
+// The first file with a running time begins the retention time, so it does not wait.
+std::chrono::seconds ServerWriter::FindHeartbeat() const {
+  if (!deps_.node.running_time().ages_data()) {
+    return kHeartbeat;
+  }
+  return noted_progress_ ? std::min<std::chrono::seconds>(kHeartbeat, SweepInterval(deps_.keep))
+                         : std::chrono::seconds(0);
+}
+
+Result<std::optional<ClusterProgress>> ServerWriter::FindProgress(
+    const txn::Snapshot& snapshot) const {
+  cluster::RunningTime& time = deps_.node.running_time();
+  if (!time.ages_data()) {
+    return std::optional<ClusterProgress>();
+  }
+  const std::string next = QUORATE_TRY(snapshot.FindKey(cluster::kNextPartitionKey)).value_or("");
+  return std::optional(ClusterProgress{
+      .running_time = QUORATE_TRY(time.Estimate(snapshot)),
+      .next_partition =
+          PartitionId{next.size() == sizeof(std::uint64_t) ? ReadBigEndian64(next) : 0}});
 }
 
 // A segment that another clock has dated needs this one as a witness.
@@ -191,6 +218,7 @@ void ServerWriter::Queue(const ManifestFileName& name, ManifestFile file, bool b
   file.is_manifest = noted_as_manifest_;
   file.cluster = HexEncode(deps_.node.cluster_id());
   file.keep_seconds = deps_.keep.count();
+  file.progress = noted_progress_;
   file.begins_term = begins_term ? noted_term_.value : 0;
   const MutexLock lock(mutex_);
   const bool has_waited = file.CountKeys() > 0 && noted_term_ == seen_.term;

@@ -5,6 +5,8 @@
 //
 // Most files have only the changed keys (manifest_keys.h). The more keys there are, the rarer is a file with all of them.
 //
+// Each file has the running time, by which older ones expire (manifest_ages.h). A tick of that counter causes no file.
+//
 // A file precedes and follows each step of the clock, and one ends a planned stop. They tell a reader within a second or two
 // how long a clock was wrong (manifest_times.h).
 #pragma once
@@ -82,6 +84,8 @@ class ServerWriter {
   Status ReadKeys(bool last, const std::string& archive);
   std::optional<Term> FindLeadingTerm() const;
   Status NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due, bool last);
+  std::chrono::seconds FindHeartbeat() const;
+  Result<std::optional<ClusterProgress>> FindProgress(const txn::Snapshot& snapshot) const;
   bool IsUrgent() const;
   bool IsAllDue() const;
   Result<ManifestFile> TakeFile(const txn::Snapshot& snapshot, bool all);
@@ -100,6 +104,7 @@ class ServerWriter {
   std::atomic<bool> stepped_{false};          // No file has been noted since the clock was set.
   std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
   bool noted_as_manifest_ = false;
+  std::optional<ClusterProgress> noted_progress_;
   std::atomic<bool> deferred_{false};
   std::chrono::nanoseconds noted_at_{0};
   std::chrono::nanoseconds all_at_{0};

@@ -106,7 +106,8 @@ TEST_F(ServerWriterTest, AnAcknowledgedChangeCountsBeforeItIsApplied) {
   CommitChange();
   EXPECT_TRUE(Eventually([this] { return meta().status().in_flight > 0; }));
 
-  PassTenMinutes();
+  // PassTenMinutes() would wait for the held storage to store the running time.
+  world_.clock.ahead = world_.clock.ahead.load() + std::chrono::minutes(10);
   Observe();
   EXPECT_TRUE(writer().Flush());
   EXPECT_EQ(LagInTenMinutes(), 1);

@@ -171,6 +171,7 @@ Status Tenure::Continue(const ManifestFileName& name, const ManifestFile& file) 
     held_.chain.clear();
   }
   held_.chain.push_back(held_.written);
+  held_.state.progress = file.progress;
   for (const auto& [key, value] : file.changes) {
     held_.state.changes[key] = value;
   }

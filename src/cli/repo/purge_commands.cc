@@ -70,9 +70,9 @@ void PrintArchivedCopy(const Json& result) {
   }
   const Json expires = archive->value("expires_unix", Json());
   Print("the archive may have a copy, which {}. {}\n",
-        expires.is_number()
-            ? fmt::format("expires by {} UTC", TimeText(expires.get<std::int64_t>()))
-            : "never expires, because [backup] keep is not in use",
+        expires.is_number() ? fmt::format("expires by {} UTC if the cluster runs until then",
+                                          TimeText(expires.get<std::int64_t>()))
+                            : "never expires, because [backup] keep is not in use",
         archive->value("purged_on_restore", false) ? "A restore repeats this purge"
                                                    : "After a restore, repeat this purge");
   // An earlier release does not send the member.

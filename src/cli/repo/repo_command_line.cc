@@ -197,9 +197,10 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
         return RepoGc(c, arguments.name, arguments.prune, arguments.without_archive,
                       arguments.unshare, arguments.lfs_without_pointers, arguments.json);
       });
-  gc->add_option("--prune", arguments.prune,
-                 "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
-                 "Default: git.prune_days of the server.");
+  gc->add_option(
+      "--prune", arguments.prune,
+      "Keep only what a reference pointed at within this time, such as 12h, or `now`. "
+      "Ages are known to about a day, so more may stay. Default: git.prune_days of the server.");
   gc->add_flag("--without-archive", arguments.without_archive,
                "Also remove what the archive does not have yet.");
   gc->add_flag("--unshare", arguments.unshare,

@@ -124,8 +124,8 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
   if (result.value("lfs_files_removed", std::uint64_t{0}) > 0) {
     Print("removed {} that nothing pointed to\n", Count(result, "lfs_files_removed", "LFS file"));
   }
-  if (result.value("clock_doubt", Json()).is_string()) {
-    Print("{}; --prune now needs no clock\n", Text(result, "clock_doubt"));
+  if (result.value("waits_for_version", false)) {
+    Print("nothing is removed by age until `quorate cluster finalize`; --prune now works\n");
   }
   if (result.value("waits_for_archive", false)) {
     Print("what the archive lacks stays until it is archived; --without-archive removes it now\n");

@@ -81,13 +81,15 @@ struct NodeOptions {
   ProbePort probe_port{};  // Null: the ports of other nodes are not checked.
   // The newest one that the node understands. Lower: it behaves like an earlier release.
   std::uint32_t version = peer::Versions().max;
-  // The cluster version rises by itself so long after the last node was upgraded.
+  // The catalog's leader stores the running time so often, and at least hourly (meta/running_time.h).
+  std::chrono::microseconds running_time_tick = std::chrono::hours(1);
+  // The cluster version rises by itself after so much running time since the last node was upgraded.
   std::chrono::microseconds may_go_back_for = std::chrono::days(3);
   LogMode log_mode = LogMode::kRaft;
   bool accept_damaged_wal = false;  // kv::RocksDbOptions
   objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
-  // Objects that no reference has needed for so long are removed.
+  // Objects that no reference has needed for so much running time are removed.
   std::chrono::microseconds prune_grace = std::chrono::days(10);
   // With less space on one of its file systems, the node refuses pushes.
   std::uint64_t free_bytes_min = 64 << 20;

@@ -44,7 +44,7 @@ enum class Erasure : std::uint8_t {
 };
 
 struct PruneOptions {
-  // What a reference pointed at within this time stays, with all that it reaches. 0 needs no clock.
+  // What a reference pointed at within this running time stays, with all that it reaches.
   std::chrono::microseconds grace{};
   // Only these, and what cannot do without them; none: everything that nobody needs.
   std::vector<git::ObjectId> named{};
@@ -59,6 +59,8 @@ struct PruneOptions {
   bool fork_is_complete = false;
   // Also the LFS files whose pointers this pruning does not remove, because the repository has none.
   bool lfs_without_pointers = false;
+  // With a `grace`: the entries up to here are older. Node::Prune() sets it.
+  Lsn last_old{};
 };
 
 struct PruneReport {
@@ -72,7 +74,7 @@ struct PruneReport {
   std::uint64_t lfs_bytes = 0;
   // Those of `still_reached` that are pointers, each with the named LFS file that it keeps.
   std::map<git::ObjectId, Sha256Digest> reached_pointers{};
-  std::string clock_doubt{};  // Why nothing was removed for its age. Empty: the clock is trusted.
+  bool waits_for_version = false;  // Nothing is old before kVersionOfRunningTime.
 };
 
 }  // namespace quorate::cluster

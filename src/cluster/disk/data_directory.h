@@ -62,7 +62,6 @@ class DataDirectory {
   std::string lost_writes() const { return path_ + "/lost-writes"; }
   std::string damaged_store() const { return path_ + "/damaged-store"; }
   std::string scrub() const { return path_ + "/scrub"; }  // pack_scanner.h
-  std::string clock() const { return path_ + "/clock"; }  // liveness/clock_watch.h
   // `quorate restore` has made the directory, so its node is known to be the only one. Both block.
   static Status MarkRestored(const std::string& path, env::FileSystem& files);
   bool was_restored() const;

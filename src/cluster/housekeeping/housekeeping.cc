@@ -5,14 +5,12 @@
 #include <utility>
 
 #include "base/catch_exceptions.h"
-#include "cluster/housekeeping/upkeep_due.h"
 #include "env/wait.h"
 #include "txn/blocking.h"
 
 namespace quorate::cluster {
 namespace {
 
-using std::chrono::microseconds;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
@@ -137,9 +135,9 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
   seen.drop = requests.drop;
   // Another leader may prune meanwhile, so a replica that is due is looked at again.
   if (requests.is_new || ((seen.prune_due || now >= seen.prune_poll) && ++looks <= kPollsMax)) {
-    seen.prune_poll = deps_.env.wall.Doubt() ? now : now + kPrunePoll;
+    seen.prune_poll = now + kPrunePoll;
     seen.prune_due =
-        IsPruneDue(partition) ? std::optional(seen.prune_due.value_or(now)) : std::nullopt;
+        FindDue(partition).any() ? std::optional(seen.prune_due.value_or(now)) : std::nullopt;
   }
   const bool awaits_pruning = seen.prune_due && (partition.transactions().status().leading ||
                                                  now - *seen.prune_due < kAwakeForLeader);
@@ -154,15 +152,12 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
   awake_ += stays_awake ? 1 : 0;
 }
 
-bool Housekeeping::IsPruneDue(Partition& partition) const {
-  if (!deps_.prunes() || deps_.env.wall.Doubt()) {
-    return false;
-  }
-  const microseconds now = deps_.env.wall.Now();
+PruneDue Housekeeping::FindDue(Partition& partition) const {
   const Result<txn::Snapshot> snapshot = partition.transactions().LocalSnapshot();
-  const Result<DueTime> due =
-      snapshot ? FindPruneDue(*snapshot, deps_.grace, now) : snapshot.error();
-  return due && due->value_or(microseconds::max()) <= now;
+  const Result<PruneDue> due =
+      snapshot ? FindPruneDue(*snapshot, deps_.grace, deps_.running_time, deps_.env.wall)
+               : snapshot.error();
+  return due ? *due : PruneDue();
 }
 
 void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseconds now) {
@@ -251,29 +246,32 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
   });
 }
 
-// The record is made first, so it claims no more than the pruning does.
+// A new fork loses the objects of its origin although no pruning is due.
 Status Housekeeping::TryPrune(Partition& partition) const {
   QUORATE_TRY(deps_.may_prune());
-  std::optional<PruneRecord> record;
-  const microseconds now = deps_.env.wall.Now();
-  if (const Result<microseconds> since = deps_.env.wall.Cutoff(deps_.grace);
-      since && IsPruneDue(partition)) {
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(partition.transactions()));
-    record = QUORATE_TRY(MakePruneRecord(
-        snapshot, {.since = *since, .now = now, .behind = deps_.env.wall.FindTimesBehind()}));
+  txn::TransactionManager& transactions = partition.transactions();
+  const PruneDue due = FindDue(partition);
+  // A full disk may refuse the stamp, and needs the pruning all the more.
+  Status stamped = due.needs_stamp ? StampChanges(transactions, deps_.running_time) : Ok();
+  if (!due.late && !partition.objects().has_inherited_objects()) {
+    return stamped;
   }
+  // The record is made first, so it claims no more than the pruning does.
+  const PruneRecord::Run run =
+      QUORATE_TRY(PlanPruning(QUORATE_TRY(txn::AwaitSnapshot(transactions)), deps_.grace,
+                              deps_.running_time, deps_.env.wall));
   // The archiver may not have looked at a repository that has just been opened.
-  if (record && deps_.archive.ArchivedUpTo(partition.id()) == Lsn{}) {
+  if (due.late && deps_.archive.ArchivedUpTo(partition.id()) == Lsn{}) {
     static_cast<void>(deps_.archive.CatchUp(deps_.catalog.FindName(partition.id()).value_or("")));
   }
-  const PruneReport report = QUORATE_TRY(partition.PruneObjects(
-      {.grace = deps_.grace, .archived = deps_.archive.ArchivedUpTo(partition.id())}));
-  if (!record || report.waits_for_archive || !report.clock_doubt.empty()) {
-    return Ok();
+  const PruneReport report =
+      QUORATE_TRY(partition.PruneObjects({.grace = deps_.grace,
+                                          .archived = deps_.archive.ArchivedUpTo(partition.id()),
+                                          .last_old = run.done}));
+  if (due.late && !report.waits_for_archive) {
+    QUORATE_TRY(RecordPruning(transactions, deps_.running_time, run));
   }
-  QUORATE_TRY(WritePruneRecord(partition.transactions(), *record));
-  QUORATE_TRY(txn::AwaitSnapshot(partition.transactions()));  // It is applied here.
-  return Ok();
+  return stamped;
 }
 
 // The bytes go with the next repack, on every node.

@@ -1,5 +1,5 @@
 // Housekeeping joins the packs of open repositories, so that clones stay fast and files few. It also removes objects that
-// no reference needs any more. UpkeepSweep opens the closed ones for it.
+// no reference needs any more, and stamps the changes for that (history_age.h). UpkeepSweep opens the closed ones for it.
 //
 // One store at a time on each node, with low priority, and with a pause after each job that is some
 // times as long as the job was. So housekeeping takes a small share of one processor, whatever the load.
@@ -25,7 +25,9 @@
 #include "base/mutex.h"
 #include "cluster/common/node_env.h"
 #include "cluster/housekeeping/new_forks.h"
+#include "cluster/housekeeping/upkeep_due.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/running_time.h"
 #include "cluster/partition/partition.h"
 #include "env/strand.h"
 
@@ -38,6 +40,7 @@ class Housekeeping {
     const NodeEnv& env;
     const ArchiveLink& archive;
     const Catalog& catalog;
+    RunningTime& running_time;
     std::chrono::microseconds grace;    // Objects that were not needed for so long are removed.
     std::function<bool()> prunes;       // Whether to remove objects now. Quick.
     std::function<Status()> may_prune;  // Asked before it is done.
@@ -92,7 +95,7 @@ class Housekeeping {
   void NoteOutcome(std::chrono::nanoseconds now);
   void ForgetClosed(const std::vector<std::shared_ptr<Partition>>& open);
   void Review(Partition& partition, std::chrono::nanoseconds now, int& looks);
-  bool IsPruneDue(Partition& partition) const;
+  PruneDue FindDue(Partition& partition) const;
   void Choose(std::vector<std::shared_ptr<Partition>> open, std::chrono::nanoseconds now);
   bool MayPrune(Partition& partition, const Seen& seen) const;
   bool KeepsPacksForRelatives(Partition& partition) const;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/fault_point.h"
+#include "cluster/common/versions.h"
 #include "cluster/housekeeping/upkeep_due.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"
@@ -25,7 +26,7 @@ namespace quorate::cluster {
 namespace {
 
 using std::chrono::days;
-using std::chrono::microseconds;
+using std::chrono::hours;
 
 // Throws instead of starting `git` for one partition.
 class ThrowingLauncher final : public env::ChildLauncher {
@@ -98,9 +99,12 @@ class PruneTest : public ::testing::Test {
     return repository;
   }
 
-  // The branch comes and goes under a clock that shows this day.
+  // The branch comes and goes on this day.
   git::SmallPush Abandon(Repository& repository, int day) {
     world_.PassTo(days(day));
+    return Abandon(repository);
+  }
+  git::SmallPush Abandon(Repository& repository) {
     git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, std::to_string(++pushes_));
     EXPECT_EQ(Commit(repository,
                      Prepare(repository, kMain, push.commit, Receive(repository, push).value())),
@@ -108,19 +112,35 @@ class PruneTest : public ::testing::Test {
     EXPECT_EQ(Commit(repository, Prepare(repository, kMain, std::nullopt)), kCommitted);
     return push;
   }
-  // As Housekeeping does it on this day. False: it is not due.
+  PruneDue FindDue(Repository& repository) {
+    return FindPruneDue(txn::AwaitSnapshot(repository.transactions()).value(), days(10),
+                        world_.node->running_time(), world_.wall)
+        .value();
+  }
+  // As Housekeeping does it on this day. False: no pruning is due.
   bool PruneIfDue(Repository& repository, int day) {
-    world_.PassTo(days(day) + std::chrono::minutes(++pushes_));
-    const microseconds now = world_.wall.Now();
-    const txn::Snapshot snapshot = txn::AwaitSnapshot(repository.transactions()).value();
-    if (FindPruneDue(snapshot, days(10), now).value().value_or(microseconds::max()) > now) {
+    world_.PassTo(days(day) + hours(2) + std::chrono::minutes(++pushes_));
+    RunningTime& time = world_.node->running_time();
+    EXPECT_TRUE(time.Flush());
+    const PruneDue due = FindDue(repository);
+    EXPECT_TRUE(due.needs_stamp ? StampChanges(repository.transactions(), time) : Ok());
+    if (!due.late) {
       return false;
     }
-    const PruneRecord record =
-        MakePruneRecord(snapshot, {.since = now - days(10), .now = now}).value();
-    EXPECT_TRUE(world_.node->Prune(repository, {.grace = days(10)}));
-    EXPECT_TRUE(WritePruneRecord(repository.transactions(), record));
+    const PruneRecord::Run run =
+        PlanPruning(repository.transactions().LocalSnapshot().value(), days(10), time, world_.wall)
+            .value();
+    EXPECT_TRUE(repository.Prune({.grace = days(10), .last_old = run.done}));
+    EXPECT_TRUE(RecordPruning(repository.transactions(), time, run));
     return true;
+  }
+  std::uint64_t CountPruned(Repository& repository) {
+    return world_.node->Prune(repository, {.grace = days(10)}).value().objects;
+  }
+  void RestartAfter(days time) {
+    world_.PassTo(time);
+    world_.Close();
+    ASSERT_TRUE(world_.Open());
   }
   // The first of these days after whose pruning the push is gone, or -1.
   int FindDayOfRemoval(Repository& repository, const git::SmallPush& push, int first, int last) {
@@ -136,6 +156,11 @@ class PruneTest : public ::testing::Test {
     world_.options.sync_interval = std::chrono::hours(1);
     EXPECT_TRUE(world_.Open());
     return world_.Create("a").value();
+  }
+
+  std::shared_ptr<Repository> CreateAfterOpening(const git::SmallPush& leftover) {
+    OpenAndCreate();
+    return CreateWithLeftover(leftover);
   }
 
   bool WaitForLog(const std::string& text) const {
@@ -158,12 +183,9 @@ TEST_F(PruneTest, WhatNobodyUsesIsPrunedToo) {
   ASSERT_TRUE(world_.Open());
   {
     const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
-    // From now on older releases are refused, so that objects may be removed without being asked to.
-    ASSERT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}));
+    ASSERT_EQ(CountPruned(*repository), 0U);  // It stamps the changes.
   }
-  world_.Close();
-  world_.clock.ahead = days(11);
-  ASSERT_TRUE(world_.Open());
+  RestartAfter(days(11));
 
   EXPECT_TRUE(WaitForLog("objects removed"));
   const std::shared_ptr<Repository> repository = world_.Find("quiet").value();
@@ -198,7 +220,10 @@ TEST_F(PruneTest, ARepackThatGainsLittleWaitsForTheSweep) {
 TEST_F(PruneTest, IsDueOnceForEachChangeThatBecomesOld) {
   const std::shared_ptr<Repository> repository = OpenAndCreate();
   const git::SmallPush first = Abandon(*repository, 0);
+  EXPECT_FALSE(FindDue(*repository).any()) << "more changes may follow";
+  EXPECT_FALSE(PruneIfDue(*repository, 0));
   const git::SmallPush second = Abandon(*repository, 5);
+  EXPECT_FALSE(PruneIfDue(*repository, 5));
   EXPECT_FALSE(PruneIfDue(*repository, 9));
   EXPECT_EQ(FindDayOfRemoval(*repository, first, 10, 10), 10);
   EXPECT_FALSE(PruneIfDue(*repository, 14));
@@ -213,52 +238,75 @@ TEST_F(PruneTest, ARepositoryThatBeganWithASettingIsPrunedWhileItIsUsed) {
       setting.StageConfig(repository->id(), "receive.denydeletes", std::nullopt, {"false"}));
   ASSERT_EQ(Commit(*repository, std::move(setting)), kCommitted);
   const git::SmallPush first = Abandon(*repository, 0);
+  EXPECT_FALSE(PruneIfDue(*repository, 0));
   Abandon(*repository, 7);
   EXPECT_EQ(FindDayOfRemoval(*repository, first, 8, 13), 10);
 }
 
-TEST_F(PruneTest, AChangeFromTheFutureIsNeitherWaitedForNorCutShort) {
+TEST_F(PruneTest, TheTimeInAChangeMakesItNeitherOlderNorYounger) {
   const std::shared_ptr<Repository> repository = OpenAndCreate();
-  const git::SmallPush wrong = Abandon(*repository, 365);
-  EXPECT_EQ(FindDayOfRemoval(*repository, wrong, 0, 30), 10);
-  EXPECT_FALSE(PruneIfDue(*repository, 30));
+  int day = 0;
+  for (const days error : {days(365), days(-365)}) {
+    world_.clock.ahead = days(day) + error;
+    const git::SmallPush push = Abandon(*repository);
+    EXPECT_EQ(FindDayOfRemoval(*repository, push, day, day + 30), day + 10) << error.count();
+    day += 20;
+    EXPECT_FALSE(PruneIfDue(*repository, day));
+  }
 }
 
-TEST_F(PruneTest, AChangeUnderAClockThatWasBehindIsNotOld) {
-  const std::shared_ptr<Repository> repository = OpenAndCreate();
-  const git::SmallPush before = Abandon(*repository, 0);
-  const git::SmallPush wrong = Abandon(*repository, -365);
-  world_.PassTo(days(1));
-  EXPECT_EQ(world_.node->Prune(*repository, {.grace = days(10)}).value().objects, 0U);
-  EXPECT_EQ(FindDayOfRemoval(*repository, before, 1, 30), 10);
-  EXPECT_EQ(FindDayOfRemoval(*repository, wrong, 11, 30), 20);
+TEST_F(PruneTest, NeitherAStartUnderAWrongClockNorAStopMakesAChangeOld) {
+  ASSERT_EQ(CountPruned(*CreateAfterOpening(left_)), 0U);
+  for (const days stopped : {days(20), days(40)}) {
+    world_.Close();
+    world_.clock.ahead = world_.clock.passed = stopped;
+    ASSERT_TRUE(world_.Open());
+    world_.CountRunningTime();
+    EXPECT_FALSE(FindDue(*world_.Find("quiet").value()).any());
+    EXPECT_EQ(CountPruned(*world_.Find("quiet").value()), 0U);
+  }
+  world_.PassTo(days(49));
+  EXPECT_EQ(CountPruned(*world_.Find("quiet").value()), 0U);
+  world_.PassTo(days(51));
+  EXPECT_EQ(CountPruned(*world_.Find("quiet").value()), 3U);
 }
 
-TEST_F(PruneTest, APruningUnderAClockThatWasBehindMakesNothingOld) {
-  const std::shared_ptr<Repository> repository = OpenAndCreate();
-  const git::SmallPush push = Abandon(*repository, 0);
-  EXPECT_TRUE(PruneIfDue(*repository, -20)) << "the change seems to be from the future";
-  world_.PassTo(days(1));
-  EXPECT_EQ(world_.node->Prune(*repository, {.grace = days(10)}).value().objects, 0U);
-  EXPECT_EQ(FindDayOfRemoval(*repository, push, 1, 30), 10);
+TEST_F(PruneTest, NothingIsOldBeforeItsClusterVersion) {
+  world_.options.version = kVersionOfRunningTime - 1;
+  const std::shared_ptr<Repository> repository = CreateAfterOpening(left_);
+  EXPECT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}).value().waits_for_version);
+  world_.PassTo(days(30));
+  EXPECT_FALSE(FindDue(*repository).any());
+  EXPECT_EQ(CountPruned(*repository), 0U);
+  EXPECT_EQ(World::Read(*repository, "prune/last").value(), std::nullopt);
+  EXPECT_EQ(world_.node->Prune(*repository, {}).value().objects, 3U);
 }
 
-TEST_F(PruneTest, TheNodeKnowsWhichTimesItsClockShowedWhileItWasBehind) {
-  const std::shared_ptr<Repository> repository = OpenAndCreate();
-  const git::SmallPush old = Abandon(*repository, 0);
-  world_.PassTo(days(100));
-  world_.clock.ahead = days(50);
-  Pack pack = Receive(*repository, left_).value();
-  EXPECT_FALSE(world_.wall.Cutoff(days(10)));
-  ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit, std::move(pack))),
-            kCommitted);
-  ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, std::nullopt)), kCommitted);
-  world_.clock.ahead = days(100);
+TEST_F(PruneTest, StampsOfAnotherEpochAndTimesOfAnEarlierReleaseAreNoEvidence) {
+  const std::shared_ptr<Repository> repository = CreateAfterOpening(left_);
+  const std::string lsn =
+      std::to_string(txn::AwaitSnapshot(repository->transactions())->lsn().value);
+  int day = 0;
+  for (const std::string& record : {"17 0 epoch other 0 " + lsn + " 1", "17 0 " + lsn + " 1 0"}) {
+    txn::Transaction transaction = repository->transactions().Begin({}).value();
+    ASSERT_TRUE(transaction.StageKey("prune/last", std::nullopt, record));
+    ASSERT_EQ(Commit(*repository, std::move(transaction)), kCommitted);
+    world_.PassTo(days(day += 20));
+    EXPECT_TRUE(FindDue(*repository).needs_stamp);
+    EXPECT_EQ(CountPruned(*repository), 0U) << record;
+  }
+}
 
-  ASSERT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}));
-
-  EXPECT_TRUE(repository->objects().Contains(left_.blob).value());
-  EXPECT_FALSE(repository->objects().Contains(old.blob).value());
+TEST(PruneRecordTest, ThinsItsStampsEvenlyAndMakesNoEntryOlder) {
+  PruneRecord record;
+  for (int day = 1; day <= 1000; ++day) {
+    record.Add({.lsn = Lsn{static_cast<std::uint64_t>(day)}, .at = days(day)});
+  }
+  EXPECT_EQ(record.stamps.size(), PruneRecord::kStampsMax);
+  for (int day = 1; day <= 1000; ++day) {
+    const auto last = static_cast<int>(record.FindLastAt(days(day)).value);
+    EXPECT_TRUE(day - 50 < last && last <= day) << day << " " << last;
+  }
 }
 
 TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
@@ -267,11 +315,11 @@ TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
     // Without a reference, pruning needs no `git`.
     const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
     ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit)), kCommitted);
+    ASSERT_TRUE(World::Read(*repository, "k"));
+    ASSERT_TRUE(StampChanges(repository->transactions(), world_.node->running_time()));
     launcher_.bad = repository->partition().value;
   }
-  world_.Close();
-  world_.clock.ahead = days(13);
-  ASSERT_TRUE(world_.Open());
+  RestartAfter(days(13));
 
   ASSERT_TRUE(WaitForLog("objects not removed"));
   const auto overdue = [this] {
@@ -297,14 +345,13 @@ TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {
     ASSERT_EQ(Commit(*bad, Prepare(*bad, kMain, next.commit, Receive(*bad, next).value())),
               kCommitted);
     EXPECT_TRUE(WaitForLog("packs not joined" + reported));
+    ASSERT_TRUE(StampChanges(bad->transactions(), world_.node->running_time()));
 
     const std::shared_ptr<Repository> good = CreateWithLeftover(left_, "good");
     good_partition = std::to_string(good->partition().value);
     ASSERT_TRUE(world_.node->Prune(*good, {.grace = days(10)}));
   }
-  world_.Close();
-  world_.clock.ahead = days(11);
-  ASSERT_TRUE(world_.Open());
+  RestartAfter(days(11));
 
   EXPECT_TRUE(WaitForLog("objects not removed" + reported));
   EXPECT_TRUE(WaitForLog("objects removed partition=" + good_partition));

@@ -9,9 +9,7 @@
 #include "cluster/partition/kept_tips.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_times.h"
-#include "env/wall_clock.h"
 #include "objects/stored_packs.h"
-#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -19,6 +17,7 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr std::chrono::hours kPruneEvery(24);
+constexpr std::chrono::hours kStampChangeAfter(1);
 constexpr std::chrono::hours kRepackClosedAfter(1);
 // Removed objects stay in a pack that a fork shares, and may go once that fork is deleted.
 constexpr std::chrono::weeks kReviewSharedEvery(1);
@@ -37,63 +36,53 @@ Result<microseconds> FindTimeOfChange(const txn::Snapshot& snapshot, Lsn lsn) {
   return microseconds(events.empty() ? 0 : events.front().time_unix_micros);
 }
 
-// When the changes after `record.done` begin to keep nothing.
-Result<DueTime> FindEndOfGrace(const txn::Snapshot& snapshot, const PruneRecord& record,
-                               microseconds grace, microseconds now) {
+// The first change whose age will let a pruning remove something.
+Result<std::optional<Lsn>> FindNextToAge(const txn::Snapshot& snapshot, const PruneRecord& record) {
   const std::optional<Lsn> next =
-      QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, record.done));
-  if (!next) {
-    return DueTime();
+      QUORATE_TRY(snapshot.FindChangeAfter(kFirstRepository, record.last.done));
+  return next && *next <= QUORATE_TRY(FindReadByConsumers(snapshot)) ? next : std::nullopt;
+}
+
+Result<bool> IsStampDue(const txn::Snapshot& snapshot, const PruneRecord& record, microseconds now,
+                        const env::WallClock& wall) {
+  if (!record.stamps.empty() && now < record.stamps.back().at + kPruneEvery) {
+    return false;
   }
-  microseconds time = QUORATE_TRY(FindTimeOfChange(snapshot, *next));
-  if (env::WallClock::IsFarAhead(time, now)) {
-    if (*next > record.seen) {
-      return DueTime(now);  // A pruning records that it exists, which starts its time.
-    }
-    time = record.seen_at;
-  }
-  if (*next <= QUORATE_TRY(FindReadByConsumers(snapshot))) {
-    return DueTime(time + grace);
-  }
-  // A consumer keeps objects, but no LFS file without a pointer.
-  const bool has_new_files = QUORATE_TRY(snapshot.LfsVersion()) > record.seen;
-  return has_new_files ? DueTime(std::max(time, record.time) + grace) : DueTime();
+  const std::optional<Lsn> change = QUORATE_TRY(FindUnstamped(snapshot, record));
+  return change &&
+         wall.HasPassed(QUORATE_TRY(FindTimeOfChange(snapshot, *change)), kStampChangeAfter);
 }
 
 }  // namespace
 
-Result<DueTime> FindPruneDue(const txn::Snapshot& snapshot, microseconds grace, microseconds now) {
-  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, now));
-  DueTime due = QUORATE_TRY(FindEndOfGrace(snapshot, record, grace, now));
-  if (record.lfs_added.count() != 0) {
-    due = std::min(due.value_or(microseconds::max()), record.lfs_added + grace);
+Result<PruneDue> FindPruneDue(const txn::Snapshot& snapshot, microseconds grace,
+                              const RunningTime& time, const env::WallClock& wall) {
+  if (!time.ages_data()) {
+    return PruneDue();
   }
-  return due ? DueTime(std::max<microseconds>(*due, record.time + kPruneEvery)) : due;
+  const microseconds now = QUORATE_TRY(time.Passed());
+  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, time.epoch()));
+  const std::optional<Lsn> next = QUORATE_TRY(FindNextToAge(snapshot, record));
+  std::optional<microseconds> due;
+  if (next && grace.count() == 0) {
+    due = now;
+  } else if (const auto stamp = next ? record.FindStampOf(*next) : std::nullopt) {
+    due = stamp->at + grace;
+  }
+  if (due && record.last.unix_time.count() != 0) {
+    due = std::max<microseconds>(*due, record.last.at + kPruneEvery);
+  }
+  return PruneDue{
+      .late = due && *due <= now ? std::optional(now - *due) : std::nullopt,
+      .needs_stamp = grace.count() > 0 && QUORATE_TRY(IsStampDue(snapshot, record, now, wall))};
 }
 
-Result<PruneRecord> MakePruneRecord(const txn::Snapshot& snapshot, const AgeLimit& limit) {
-  const microseconds now = limit.now;
-  PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, now));
-  record.time = now;
-  record.done = std::min(QUORATE_TRY(FindLastOld(snapshot, limit)),
-                         QUORATE_TRY(FindReadByConsumers(snapshot)));
-  // An observation dates its entries only when it is old itself, so a younger one must not replace it.
-  if (record.seen_at < limit.since || record.seen == Lsn{}) {
-    record.seen = snapshot.lsn();
-    record.seen_at = now;
-  }
-  const OldLfsFiles old = QUORATE_TRY(OldLfsFiles::Find(snapshot, limit));
-  DueTime oldest_kept;
-  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
-    const microseconds added(file.added_unix_micros);
-    if (!old.Contains(file)) {
-      oldest_kept =
-          std::min(oldest_kept.value_or(now), limit.Distrusts(added) ? record.seen_at : added);
-    }
-    return Ok();
-  }));
-  record.lfs_added = oldest_kept.value_or(microseconds(0));
-  return record;
+Result<PruneRecord::Run> PlanPruning(const txn::Snapshot& snapshot, microseconds grace,
+                                     const RunningTime& time, const env::WallClock& wall) {
+  const Lsn old = QUORATE_TRY(FindLastOld(snapshot, time, grace));
+  return PruneRecord::Run{.unix_time = wall.Now(),
+                          .at = QUORATE_TRY(time.Passed()),
+                          .done = std::min(old, QUORATE_TRY(FindReadByConsumers(snapshot)))};
 }
 
 Result<DueTime> FindRepackDue(const txn::Snapshot& snapshot, env::FileSystem& files,
@@ -104,10 +93,11 @@ Result<DueTime> FindRepackDue(const txn::Snapshot& snapshot, env::FileSystem& fi
     return DueTime();
   }
   const std::vector<txn::RefEvent> newest = QUORATE_TRY(snapshot.History(kFirstRepository, "", 1));
-  microseconds changed = QUORATE_TRY(ReadPruneRecord(snapshot, now)).time;
-  if (const microseconds pushed(newest.empty() ? 0 : newest.front().time_unix_micros);
-      !env::WallClock::IsFarAhead(pushed, now)) {
-    changed = std::max(changed, pushed);
+  microseconds changed(0);
+  for (const microseconds time :
+       {QUORATE_TRY(ReadPruneRecord(snapshot, "")).last.unix_time,
+        microseconds(newest.empty() ? 0 : newest.front().time_unix_micros)}) {
+    changed = env::WallClock::IsFarAhead(time, now) ? changed : std::max(changed, time);
   }
   const DueTime tried = ReadTime(files, root + kRepackTriedFile);
   if (tried && *tried >= changed && !env::WallClock::IsFarAhead(*tried, now)) {

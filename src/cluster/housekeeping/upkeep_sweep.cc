@@ -19,8 +19,7 @@ constexpr std::size_t kOpenedForUpkeepMax = 8;
 
 }  // namespace
 
-void UpkeepSweep::Continue(bool prunes) {
-  prunes_ = prunes;
+void UpkeepSweep::Continue() {
   if (deps_.env.clock.Monotonic() >= next_round_) {
     Search();
   }
@@ -50,11 +49,9 @@ void UpkeepSweep::OpenSome() {
     const std::shared_ptr<Partition> partition = deps_.registry.Find(id);
     return partition == nullptr || !partition->awaits_upkeep();
   });
-  // In doubt of the clock, pruning waits, and the round goes on with it afterwards.
-  const bool trusts_clock = !deps_.env.wall.Doubt();
   std::vector<std::pair<microseconds, PartitionId>> order;
   for (const auto& [id, overdue] : overdue_) {
-    if (overdue.prune && !overdue.prune_tried && trusts_clock) {
+    if (overdue.prune && !overdue.prune_tried) {
       order.emplace_back(*overdue.prune, id);
     } else if (overdue.repack && !overdue.repack_tried) {
       order.emplace_back(*overdue.repack, id);
@@ -71,7 +68,7 @@ void UpkeepSweep::OpenSome() {
     if (found == overdue_.end()) {
       continue;
     }
-    found->second.prune_tried = trusts_clock;
+    found->second.prune_tried = true;
     found->second.repack_tried = true;
     // While this thread holds the repository, it cannot fall asleep.
     const Result<std::shared_ptr<Repository>> held = internal::OpenNow(deps_.repositories, id);
@@ -129,8 +126,10 @@ Result<UpkeepSweep::Overdue> UpkeepSweep::FindOverdue(PartitionId partition) con
   const microseconds now = deps_.env.wall.Now();
   const auto if_passed = [now](DueTime due) { return due && *due <= now ? due : DueTime(); };
   Overdue overdue;
-  if (prunes_ && conf.IsVoter(stored.identity.replica)) {
-    overdue.prune = if_passed(QUORATE_TRY(FindPruneDue(snapshot, deps_.options.prune_grace, now)));
+  if (conf.IsVoter(stored.identity.replica)) {
+    const PruneDue due = QUORATE_TRY(
+        FindPruneDue(snapshot, deps_.options.prune_grace, deps_.running_time, deps_.env.wall));
+    overdue.prune = due.any() ? DueTime(now - due.late.value_or(microseconds(0))) : DueTime();
   }
   // Unreadable packs must not hide that the pruning is overdue.
   if (const Result<DueTime> due = FindRepackDue(

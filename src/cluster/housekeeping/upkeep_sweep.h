@@ -1,4 +1,4 @@
-// UpkeepSweep finds the replicas of this node that are due for pruning or repacking, and opens the closed ones, because
+// UpkeepSweep finds the replicas of this node that are due for a stamp, pruning or repacking, and opens the closed ones, because
 // Housekeeping works only on what is open. It reports how long the most overdue job of each kind has waited.
 //
 // A round over all replicas begins at each start, and then hourly. The most overdue ones are opened first, a few at a time,
@@ -40,6 +40,7 @@ class UpkeepSweep {
     const PartitionRegistry& registry;
     const Catalog& catalog;
     Repositories& repositories;
+    const RunningTime& running_time;
     const Housekeeping& housekeeping;
   };
   explicit UpkeepSweep(const Deps& deps) : deps_(deps) {}
@@ -47,8 +48,8 @@ class UpkeepSweep {
   UpkeepSweep(const UpkeepSweep&) = delete;
   UpkeepSweep& operator=(const UpkeepSweep&) = delete;
 
-  // Every few seconds. `prunes`: whether the cluster's version allows removals.
-  void Continue(bool prunes);
+  // Every few seconds.
+  void Continue();
 
  private:
   // Only times that have passed.
@@ -68,7 +69,6 @@ class UpkeepSweep {
   Result<Overdue> FindOverdue(PartitionId partition) const;
 
   const Deps deps_;
-  bool prunes_ = false;
   std::string after_;  // The names up to this one were looked at in this round.
   std::chrono::nanoseconds next_round_{};
   std::map<PartitionId, Overdue> overdue_;

@@ -39,6 +39,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/key_watch.h"
+#include "cluster/meta/running_time.h"
 #include "cluster/meta/upgrade_finalizer.h"
 #include "cluster/node.h"
 #include "cluster/other_nodes.h"
@@ -85,6 +86,7 @@ class Node::Impl {
   NodeId id() const { return records_->identity()->node; }
   std::string cluster_id() const { return records_->identity()->cluster; }
   const env::WallClock& wall_clock() const { return env_.wall; }
+  RunningTime& running_time() { return *running_time_; }
   OtherNodes* others() { return others_.get(); }
   void FindRepository(const std::string& name, FindDone done);
   void DeleteRepository(std::string name, WithoutMajority without_majority,
@@ -163,7 +165,8 @@ class Node::Impl {
   void StartTasks();
   void UpdateAllMetrics();
   Status ShareLfsFiles();
-  Status WatchClock();
+  void WatchClock();
+  void StoreRunningTime();
   void ConfirmAccess();
   Status OpenStaleReads();
   Status NoteContacts();
@@ -212,7 +215,7 @@ class Node::Impl {
   PeriodicTasks sweeping_{env_.TasksOn(env_.remote)};    // Waits for repositories to open.
 
   std::unique_ptr<DataDirectory> data_;
-  std::unique_ptr<ClockWatch> clock_watch_;
+  ClockWatch clock_watch_{env_};
   std::unique_ptr<VolumeMarks> marks_;
   std::atomic<bool> marking_fails_{false};
   const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
@@ -228,6 +231,7 @@ class Node::Impl {
   bool serves_stale_ = false;                // As NoteContacts() has logged it.
   std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
+  std::unique_ptr<RunningTime> running_time_;
   std::unique_ptr<UpgradeFinalizer> finalizer_;
   std::atomic<bool> strays_dropped_{false};
   SweepPace forgetting_;  // Used by one task.

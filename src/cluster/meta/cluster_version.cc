@@ -28,18 +28,22 @@ std::string KeyOf(NodeId node) {
 // The value of a node's key. Releases before version 3 write and read the first number only.
 struct Announcement {
   std::uint32_t version = 1;
-  std::int64_t since = 0;  // Microseconds since 1970.
+  std::int64_t since = 0;  // Microseconds since 1970. Only releases before version 7 use it.
   Term term{};             // Of the meta partition, at the last start of a node without others.
+  std::int64_t stamp =
+      0;  // RunningTime::Stamp() in microseconds. Releases before version 7 ignore it.
 
   static Announcement Parse(const std::optional<std::string>& value) {
     Announcement read;
-    std::istringstream(value.value_or("1")) >> read.version >> read.since >> read.term.value;
+    std::istringstream(value.value_or("1")) >> read.version >> read.since >> read.term.value >>
+        read.stamp;
     return read;
   }
 
   std::string ToString() const {
-    return version < kVersionOfServiceLayer ? std::to_string(version)
-                                            : fmt::format("{} {} {}", version, since, term.value);
+    return version < kVersionOfServiceLayer
+               ? std::to_string(version)
+               : fmt::format("{} {} {} {}", version, since, term.value, stamp);
   }
 };
 
@@ -89,12 +93,6 @@ Status CheckNoneBehind(const std::vector<NodeBehind>& behind, std::uint32_t vers
                                                fmt::join(reasons, "; ")));
 }
 
-// Then the node announces itself again, so that the version does not wait for that time.
-bool IsFromTheFuture(const Announcement& announcement, const env::WallClock& clock) {
-  return !clock.Doubt() &&
-         env::WallClock::IsFarAhead(std::chrono::microseconds(announcement.since), clock.Now());
-}
-
 }  // namespace
 
 Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta) {
@@ -108,9 +106,11 @@ void ClusterVersion::OnKey(const std::string& key, const std::optional<std::stri
   }
 }
 
-Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, peer::Links* links) {
+Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, RunningTime& running_time,
+                            peer::Links* links) {
   self_ = self;
   meta_ = &meta;
+  running_time_ = &running_time;
   links_ = links;
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   OnKey(std::string(kKey), QUORATE_TRY(snapshot.FindKey(kKey)));
@@ -127,10 +127,13 @@ Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, peer::Li
 Status ClusterVersion::Announce() {
   const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
   const std::optional<std::string> before = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
-  if (NumberIn(before) == own_ && !IsFromTheFuture(Announcement::Parse(before), clock_)) {
+  if (NumberIn(before) == own_) {
     return Ok();
   }
-  return Store(before, Announcement{.version = own_, .since = clock_.Now().count()}.ToString());
+  const Announcement now{.version = own_,
+                         .since = clock_.Now().count(),
+                         .stamp = QUORATE_TRY(running_time_->Stamp()).count()};
+  return Store(before, now.ToString());
 }
 
 // Earlier releases announce nothing while they are alone. But every start of a sole voter begins the next term, so a
@@ -144,13 +147,17 @@ Status ClusterVersion::AnnounceAlone() {
   const std::optional<std::string> stored = QUORATE_TRY(snapshot.FindKey(KeyOf(self_)));
   const Announcement before = Announcement::Parse(stored);
   const Term term = snapshot.position().term;
-  const bool holds = before.version == own_ && !IsFromTheFuture(before, clock_);
+  const bool holds = before.version == own_;
   if (holds && before.term == term) {
     return Ok();
   }
-  const bool continues = holds && before.term.Next() == term;
-  const Announcement now{
-      .version = own_, .since = continues ? before.since : clock_.Now().count(), .term = term};
+  Announcement now = before;
+  if (!holds || before.term.Next() != term) {
+    now = {.version = own_,
+           .since = clock_.Now().count(),
+           .stamp = QUORATE_TRY(running_time_->Stamp()).count()};
+  }
+  now.term = term;
   return Store(stored, now.ToString());
 }
 
@@ -202,7 +209,7 @@ Result<std::vector<NodeId>> ClusterVersion::ListLocalMembers() const {
   return ListMembers(snapshot);
 }
 
-Result<std::optional<std::chrono::microseconds>> ClusterVersion::LastUpgrade() const {
+Result<std::optional<std::chrono::microseconds>> ClusterVersion::FindTimeSinceUpgrade() const {
   const txn::Snapshot snapshot = QUORATE_TRY(meta_->LocalSnapshot());
   std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(snapshot));
   nodes.push_back(self_);  // A node that was always alone has no record.
@@ -212,9 +219,9 @@ Result<std::optional<std::chrono::microseconds>> ClusterVersion::LastUpgrade() c
     if (known.version < own_) {
       return std::optional<std::chrono::microseconds>();
     }
-    last = std::max(last, std::chrono::microseconds(known.since));
+    last = std::max(last, std::chrono::microseconds(known.stamp));
   }
-  return std::optional(last);
+  return std::optional(QUORATE_TRY(running_time_->Passed()) - last);
 }
 
 Result<std::vector<NodeBehind>> ClusterVersion::FindNodesBehind(std::uint32_t version) const {

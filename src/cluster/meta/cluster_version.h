@@ -24,6 +24,7 @@
 #include "base/result.h"
 #include "cluster/common/descriptions.h"
 #include "cluster/common/versions.h"
+#include "cluster/meta/running_time.h"
 #include "env/logger.h"
 #include "env/wall_clock.h"
 #include "peer/links.h"
@@ -46,7 +47,8 @@ class ClusterVersion {
   void OnKey(const std::string& key, const std::optional<std::string>& value);
   // Before the calls below. `links` is null for a node that stands alone for ever.
   // kInvalidArgument: the cluster uses a newer version than this node understands.
-  Status Load(NodeId self, txn::TransactionManager& meta, peer::Links* links);
+  Status Load(NodeId self, txn::TransactionManager& meta, RunningTime& running_time,
+              peer::Links* links);
 
   std::uint32_t own() const { return own_; }
   std::uint32_t in_use() const { return in_use_; }
@@ -65,8 +67,8 @@ class ClusterVersion {
 
   // These read this node's replica of the meta partition.
 
-  // When the last node announced own(), in microseconds since 1970. Nothing if a node has not done so.
-  Result<std::optional<std::chrono::microseconds>> LastUpgrade() const;
+  // The running time since the last node announced own(). Nothing if a node has not done so.
+  Result<std::optional<std::chrono::microseconds>> FindTimeSinceUpgrade() const;
   // Asks the other nodes whether they understand `version`. Blocks for two seconds at most.
   Result<std::vector<NodeBehind>> FindNodesBehind(std::uint32_t version) const;
 
@@ -85,6 +87,7 @@ class ClusterVersion {
   // Set by Load().
   NodeId self_;
   txn::TransactionManager* meta_ = nullptr;
+  RunningTime* running_time_ = nullptr;
   peer::Links* links_ = nullptr;
 };
 

@@ -26,9 +26,8 @@ Status UpgradeFinalizer::RaiseIfDue() {
     return Ok();
   }
   QUORATE_TRY(version_.AnnounceAlone());
-  const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
-  // The rise cannot be undone, so it waits while the clock is in doubt.
-  if (!upgraded || *upgraded > QUORATE_TRY(env_.wall.Cutoff(may_go_back_for_))) {
+  const auto passed = QUORATE_TRY(version_.FindTimeSinceUpgrade());
+  if (!passed || *passed < may_go_back_for_) {
     return Ok();
   }
   return version_.Require(version_.own());
@@ -42,8 +41,10 @@ Result<std::optional<FinalizationDescription>> UpgradeFinalizer::Describe() cons
   finalization.held_back_by = QUORATE_TRY(version_.FindNodesBehind(finalization.to));
   if (finalization.held_back_by.empty()) {
     // A node that answers and has not announced itself is about to.
-    const auto upgraded = QUORATE_TRY(version_.LastUpgrade());
-    finalization.time = (upgraded.value_or(env_.wall.Now()) + may_go_back_for_).count();
+    const auto passed = QUORATE_TRY(version_.FindTimeSinceUpgrade());
+    finalization.time =
+        (env_.wall.Now() + may_go_back_for_ - passed.value_or(std::chrono::microseconds(0)))
+            .count();
   }
   for (const Protection& protection : kProtections) {
     if (protection.version > version_.in_use()) {

@@ -1,7 +1,8 @@
 // UpgradeFinalizer ends the time in which an upgraded cluster can go back: the node that leads the meta partition raises the
 // cluster version once all nodes have run this release for a while. It also describes the rise for `cluster status`.
 //
-// Safe from any thread. The times are in the meta partition, so a restart or another leader continues the wait.
+// Safe from any thread. The wait counts running time (running_time.h), so a restart or another leader continues it, and
+// no wall clock shortens it.
 #pragma once
 
 #include <chrono>

@@ -11,6 +11,7 @@
 
 #include "cluster/cluster_admin.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "txn/blocking.h"
 #include "txn/testing/await_commit.h"
 
 namespace quorate::cluster {
@@ -46,9 +47,9 @@ class UpgradeFinalizerTest : public ClusterTest {
           Eventually([&] { return Announced(*node).starts_with(std::to_string(kNewest) + " "); }));
     }
   }
-  void SetClocks(std::chrono::microseconds ahead) {
+  void PassTo(std::chrono::microseconds time) {
     for (const auto& node : nodes_) {
-      node->PassTo(ahead);
+      node->PassTo(time);
     }
   }
 
@@ -63,8 +64,8 @@ class UpgradeFinalizerTest : public ClusterTest {
   static void RestartAlone(World& node) {
     Restart(node, kNewest);
     const Term term = node.node->meta().LocalSnapshot()->position().term;
-    ASSERT_TRUE(
-        Eventually([&] { return Announced(node).ends_with(" " + std::to_string(term.value)); }));
+    const std::string word = " " + std::to_string(term.value) + " ";
+    ASSERT_TRUE(Eventually([&] { return Announced(node).find(word) != std::string::npos; }));
   }
   static std::string VersionFile(World& node) {
     return node.files.ReadFile(node.options.data_directory + "/VERSION").value();
@@ -106,23 +107,24 @@ TEST_F(UpgradeFinalizerTest, ASingleNodeCanGoBackUntilItIsFinalized) {
 TEST_F(UpgradeFinalizerTest, ASingleNodeWaitsAcrossRestartsAndAnewAfterGoingBack) {
   World& node = StartFormerAlone();
   RestartAlone(node);
-  const std::int64_t first = FinalizeAt(node).time.value();
-  SetClocks(std::chrono::days(2));
+  const auto days_left = [&node] {
+    const std::chrono::microseconds time(FinalizeAt(node).time.value());
+    return std::chrono::round<std::chrono::days>(time - node.clock.WallUnix()).count();
+  };
+  PassTo(std::chrono::days(2));
   RestartAlone(node);
-  EXPECT_EQ(FinalizeAt(node).time, first);
+  EXPECT_EQ(days_left(), 1);
 
   Restart(node, kFormer);
-  SetClocks(std::chrono::days(30));
+  PassTo(std::chrono::days(30));
   RestartAlone(node);
-  EXPECT_GE(std::chrono::microseconds(FinalizeAt(node).time.value() - first),
-            std::chrono::days(30));
-  EXPECT_EQ(node.node->version_in_use(), 1U);
+  EXPECT_EQ(days_left(), 3);
 
-  node.clock.ahead = std::chrono::days(34);
-  EXPECT_TRUE(Eventually([&] { return node.logger.Count("because its clock has jumped") > 0; }));
-  EXPECT_EQ(node.node->version_in_use(), 1U);
+  node.clock.ahead = std::chrono::days(40);
+  RestartAlone(node);
+  EXPECT_EQ(days_left(), 3) << "a wrong clock";
 
-  SetClocks(std::chrono::days(34));
+  PassTo(std::chrono::days(34));
   EXPECT_TRUE(Eventually([&] { return node.node->version_in_use() == kNewest; }));
 }
 
@@ -151,7 +153,8 @@ TEST_F(UpgradeFinalizerTest, ANodeThatIsDownOrWentBackHoldsTheRiseBack) {
   nodes_[2]->Close();
   EXPECT_TRUE(FinalizeSays(first, "node 3 does not answer"));
   EXPECT_FALSE(FinalizeAt(first).time);
-  SetClocks(std::chrono::days(4));
+  ASSERT_TRUE(Eventually([&] { return txn::AwaitSnapshot(first.node->meta()).has_value(); }));
+  PassTo(std::chrono::days(4));
   EXPECT_TRUE(Eventually([&] {
     const std::string held = "cannot rise to 7; node 3 does not answer";
     return first.logger.Count(held) + nodes_[1]->logger.Count(held) > 0;
@@ -165,7 +168,7 @@ TEST_F(UpgradeFinalizerTest, ANodeThatIsDownOrWentBackHoldsTheRiseBack) {
   EXPECT_GT(std::chrono::microseconds(FinalizeAt(*nodes_[2]).time.value()) - first.clock.WallUnix(),
             std::chrono::days(2));
   EXPECT_EQ(first.node->version_in_use(), 1U);
-  SetClocks(std::chrono::days(8));
+  PassTo(std::chrono::days(8));
   for (const auto& node : nodes_) {
     EXPECT_TRUE(Eventually([&] { return node->node->version_in_use() == kNewest; }));
   }

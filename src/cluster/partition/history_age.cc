@@ -3,14 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
-#include <optional>
+#include <functional>
 #include <sstream>
-#include <string>
 #include <utility>
 
 #include "cluster/partition/partition.h"
-#include "env/wall_clock.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::cluster {
@@ -19,108 +16,149 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr const char* kPruneRecordKey = "prune/last";
+constexpr std::string_view kRunningTimesWord = "epoch";
 
-// Whether the record shows that its entries are old, whatever their own times say.
-bool ProvesAge(const PruneRecord& record, const AgeLimit& limit) {
-  return record.seen_at < limit.since && !limit.Distrusts(record.seen_at);
+std::string EncodePruneRecord(const PruneRecord& record, std::string_view epoch) {
+  const PruneRecord::Run& last = record.last;
+  std::string text = fmt::format("{} {} {} {} {}", last.unix_time.count(), last.done.value,
+                                 kRunningTimesWord, epoch, last.at.count());
+  for (const PruneRecord::Stamp& stamp : record.stamps) {
+    text += fmt::format(" {} {}", stamp.lsn.value, stamp.at.count());
+  }
+  return text;
+}
+
+PruneRecord DecodePruneRecord(const std::string& text, std::string_view epoch) {
+  std::istringstream words(text);
+  PruneRecord record;
+  std::int64_t time = 0;
+  std::string format;
+  std::string written_in;
+  if (!(words >> time >> record.last.done.value >> format >> written_in)) {
+    return PruneRecord();
+  }
+  record.last.unix_time = microseconds(time);
+  // A record from before cluster version 7 has only the first two words in common.
+  if (format == kRunningTimesWord && written_in == epoch && words >> time) {
+    record.last.at = microseconds(time);
+    for (Lsn lsn; words >> lsn.value >> time;) {
+      record.stamps.push_back({.lsn = lsn, .at = microseconds(time)});
+    }
+  }
+  return record;
+}
+
+Status ChangePruneRecord(txn::TransactionManager& transactions, std::string_view epoch,
+                         const std::function<void(PruneRecord&)>& change) {
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    PruneRecord record = QUORATE_TRY(ReadPruneRecord(transaction.snapshot(), epoch));
+    change(record);
+    return transaction.StageKey(kPruneRecordKey, std::nullopt, EncodePruneRecord(record, epoch));
+  };
+  return txn::StatusOf(txn::RunTransaction(transactions, {}, stage));
 }
 
 }  // namespace
 
-Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, microseconds now) {
-  std::istringstream words(QUORATE_TRY(snapshot.FindKey(kPruneRecordKey)).value_or(""));
-  PruneRecord record;
-  std::int64_t time = 0;
-  std::int64_t seen_at = 0;
-  std::int64_t lfs_added = 0;
-  if (!(words >> time >> record.done.value >> record.seen.value >> seen_at >> lfs_added) ||
-      std::max(record.done, record.seen) > snapshot.lsn() ||
-      env::WallClock::IsFarAhead(microseconds(std::max(time, seen_at)), now)) {
-    return PruneRecord();
+void PruneRecord::Add(const Stamp& stamp) {
+  if (!stamps.empty() && stamps.back().lsn >= stamp.lsn) {
+    return;
   }
-  record.time = microseconds(time);
-  record.seen_at = microseconds(seen_at);
-  record.lfs_added = microseconds(lfs_added);
-  return record;
+  std::erase_if(stamps, [&stamp](const Stamp& former) { return former.at >= stamp.at; });
+  stamps.push_back(stamp);
+  if (stamps.size() <= kStampsMax) {
+    return;
+  }
+  // The entries of the dropped stamp count from the next one. The oldest stays, so that some stamp always becomes old.
+  const auto span = [](auto middle) { return (middle + 1)->at - (middle - 1)->at; };
+  auto dropped = stamps.begin() + 1;
+  for (auto other = dropped; other + 1 != stamps.end(); ++other) {
+    dropped = span(other) < span(dropped) ? other : dropped;
+  }
+  stamps.erase(dropped);
 }
 
-Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord& record) {
-  const std::string text =
-      fmt::format("{} {} {} {} {}", record.time.count(), record.done.value, record.seen.value,
-                  record.seen_at.count(), record.lfs_added.count());
-  return txn::StatusOf(
-      txn::RunTransaction(transactions, txn::OneAttempt(), [&text](txn::Transaction& transaction) {
-        return transaction.StageKey(kPruneRecordKey, std::nullopt, text);
-      }));
+std::optional<PruneRecord::Stamp> PruneRecord::FindStampOf(Lsn lsn) const {
+  const auto found = std::ranges::lower_bound(stamps, lsn, {}, &Stamp::lsn);
+  return found == stamps.end() ? std::nullopt : std::optional(*found);
 }
 
-// The walk runs from the newest event to the oldest. An event that looks old is only a candidate, until no earlier one
-// has contradicted it.
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const AgeLimit& limit) {
-  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, limit.now));
-  Lsn seen = ProvesAge(record, limit) ? record.seen : Lsn{};
-  std::optional<microseconds> candidate;
-  Lsn last_old;
-  Lsn before_newer = snapshot.lsn();  // The entry before the events that were visited.
-  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
-    const microseconds time(event.time_unix_micros);
-    if (!env::WallClock::IsFarAhead(time, limit.now)) {
-      if (time >= limit.since || (candidate && env::WallClock::IsFarAhead(time, *candidate))) {
-        candidate.reset();
-      }
-      if (!candidate && time < limit.since && !limit.Distrusts(time)) {
-        candidate = time;
-        last_old = before_newer;
-      }
-      // The clock that wrote the record may have been behind.
-      if (event.lsn <= seen && env::WallClock::IsFarAhead(time, record.seen_at)) {
-        seen = {};
-      }
+Lsn PruneRecord::FindLastAt(microseconds time) const {
+  const auto later = std::ranges::upper_bound(stamps, time, {}, &Stamp::at);
+  return later == stamps.begin() ? Lsn{} : (later - 1)->lsn;
+}
+
+Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, std::string_view epoch) {
+  PruneRecord record =
+      DecodePruneRecord(QUORATE_TRY(snapshot.FindKey(kPruneRecordKey)).value_or(""), epoch);
+  const Lsn stamped = record.stamps.empty() ? Lsn{} : record.stamps.back().lsn;
+  return std::max(record.last.done, stamped) > snapshot.lsn() ? PruneRecord() : std::move(record);
+}
+
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const RunningTime& time, microseconds age) {
+  if (age.count() == 0) {
+    return snapshot.lsn();
+  }
+  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, time.epoch()));
+  return record.FindLastAt(QUORATE_TRY(time.Passed()) - age);
+}
+
+Result<std::optional<Lsn>> FindUnstamped(const txn::Snapshot& snapshot, const PruneRecord& record) {
+  return snapshot.FindChangeAfter(
+      kFirstRepository, record.stamps.empty() ? record.last.done : record.stamps.back().lsn);
+}
+
+Status StampChanges(txn::TransactionManager& transactions, RunningTime& time) {
+  const txn::Snapshot snapshot = QUORATE_TRY(transactions.LocalSnapshot());
+  const PruneRecord before = QUORATE_TRY(ReadPruneRecord(snapshot, time.epoch()));
+  if (!time.ages_data() || !QUORATE_TRY(FindUnstamped(snapshot, before))) {
+    return Ok();
+  }
+  // The time is read after the snapshot.
+  const PruneRecord::Stamp stamp{.lsn = snapshot.lsn(), .at = QUORATE_TRY(time.Stamp())};
+  return ChangePruneRecord(transactions, time.epoch(),
+                           [&stamp](PruneRecord& record) { record.Add(stamp); });
+}
+
+Status RecordPruning(txn::TransactionManager& transactions, const RunningTime& time,
+                     const PruneRecord::Run& run) {
+  if (!time.ages_data()) {
+    return Ok();
+  }
+  return ChangePruneRecord(transactions, time.epoch(), [&run](PruneRecord& record) {
+    record.last = run;
+    // The last old stamp covers the entries of all before it.
+    while (record.stamps.size() > 1 && record.stamps[1].lsn <= run.done) {
+      record.stamps.erase(record.stamps.begin());
     }
-    before_newer = Lsn{event.lsn.value - 1};
-    return true;
-  }));
-  return std::max(candidate ? last_old : before_newer, seen);
+  });
 }
 
-Result<OldLfsFiles> OldLfsFiles::Find(const txn::Snapshot& snapshot, const AgeLimit& limit) {
+Result<OldLfsFiles> OldLfsFiles::Find(const txn::Snapshot& snapshot, Lsn last_old) {
   OldLfsFiles old;
-  old.since_ = limit.since.count();
-  old.behind_ = limit.behind;
+  if (last_old == Lsn{}) {
+    return old;
+  }
   std::set<Sha256Digest> ids;
   QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
-    if (limit.Distrusts(microseconds(file.added_unix_micros))) {
-      ids.insert(file.id);
-      old.others_.emplace(file.id, file.added_unix_micros);
-    }
+    ids.insert(file.id);
+    old.added_.emplace(file.id, file.added_unix_micros);
     return Ok();
   }));
-  const PruneRecord record = QUORATE_TRY(ReadPruneRecord(snapshot, limit.now));
-  QUORATE_TRY(SpareLfsFilesAfter(snapshot, ProvesAge(record, limit) ? record.seen : Lsn{}, ids));
-  std::erase_if(old.others_, [&ids](const auto& file) { return !ids.contains(file.first); });
-  return old;
-}
-
-Result<OldLfsFiles> OldLfsFiles::Present(const txn::Snapshot& snapshot) {
-  OldLfsFiles old;
-  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&old](const txn::LfsFile& file) {
-    old.others_.emplace(file.id, file.added_unix_micros);
-    return Ok();
-  }));
+  QUORATE_TRY(SpareLfsFilesAfter(snapshot, last_old, ids));
+  std::erase_if(old.added_, [&ids](const auto& file) { return !ids.contains(file.first); });
   return old;
 }
 
 OldLfsFiles OldLfsFiles::All() {
   OldLfsFiles old;
-  old.since_ = std::numeric_limits<std::int64_t>::max();
+  old.has_all_ = true;
   return old;
 }
 
 bool OldLfsFiles::Contains(const txn::LfsFile& file) const {
-  const auto found = others_.find(file.id);
-  return (file.added_unix_micros < since_ &&
-          !behind_.Contains(microseconds(file.added_unix_micros))) ||
-         (found != others_.end() && found->second == file.added_unix_micros);
+  const auto found = added_.find(file.id);
+  return has_all_ || (found != added_.end() && found->second == file.added_unix_micros);
 }
 
 Status SpareLfsFilesAfter(const txn::Snapshot& snapshot, Lsn lsn, std::set<Sha256Digest>& ids) {

@@ -1,62 +1,74 @@
-// Which changes of a repository are older than a given time, although clocks may have been wrong.
+// Which changes of a repository are old. The times in its entries play no part, because a wrong clock may have written them.
+// The only evidence is a stamp: "the entries up to N existed at the running time T" (meta/running_time.h). A stamp is made
+// after its entries, so it can only make them look younger.
 //
-// The order of the log is certain, and the times of its entries are not. An entry is misdated if its time is far in the
-// future, far before that of an earlier entry, or one that this node's clock showed while it was behind. It counts as old only once a later entry or a PruneRecord shows that it is.
-//
-// All functions block. All times count from 1970.
+// All functions block.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "env/wall_clock.h"
+#include "cluster/meta/running_time.h"
 #include "txn/lfs_records.h"
 #include "txn/snapshot.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
 
-struct AgeLimit {
-  std::chrono::microseconds since{};  // What happened before is old.
-  std::chrono::microseconds now{};
-  env::WallClock::Span behind{};  // env::WallClock::FindTimesBehind()
-
-  bool Distrusts(std::chrono::microseconds time) const {
-    return env::WallClock::IsFarAhead(time, now) || behind.Contains(time);
-  }
-};
-
-// What the last automatic pruning has found: the key `prune/last` of the partition. Every replica can tell from it when
-// the next one is due. All zero: there was none.
+// The key `prune/last` of a partition. Every replica can tell from it when the next pruning is due.
 struct PruneRecord {
-  std::chrono::microseconds time{};
-  Lsn done{};  // The changes up to here kept nothing any more.
-  // The entries up to `seen` existed at the time `seen_at`.
-  Lsn seen{};
-  std::chrono::microseconds seen_at{};
-  // When the oldest LFS file was added that was kept for its age. 0: there was none.
-  std::chrono::microseconds lfs_added{};
+  struct Stamp {
+    Lsn lsn{};
+    std::chrono::microseconds at{};
+  };
+  // What the last automatic pruning has found. All zero: there was none.
+  struct Run {
+    std::chrono::microseconds unix_time{};
+    std::chrono::microseconds at{};  // The running time.
+    Lsn done{};  // The changes up to here were old, and no consumer needed them.
+  };
+  static constexpr std::size_t kStampsMax = 64;
+
+  // Beyond kStampsMax, the two closest stamps become one.
+  void Add(const Stamp& stamp);
+  // The first stamp that covers an entry.
+  std::optional<Stamp> FindStampOf(Lsn lsn) const;
+  // The last entry that existed at a running time, or 0.
+  Lsn FindLastAt(std::chrono::microseconds time) const;
+
+  Run last{};
+  std::vector<Stamp> stamps{};  // Both members ascend.
 };
 
-// A record from far in the future counts as none, like one that cannot be decoded.
-Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, std::chrono::microseconds now);
-// Fails like a commit.
-Status WritePruneRecord(txn::TransactionManager& transactions, const PruneRecord& record);
+// Leaves out the running times of another RunningTime::epoch(). A record that cannot be decoded counts as none.
+Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, std::string_view epoch);
 
-// The entries up to the result changed their references before the limit. Reads the whole history.
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const AgeLimit& limit);
+// The entries up to the result are at least `age` old.
+Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const RunningTime& time,
+                        std::chrono::microseconds age);
+// The first change that needs a stamp to become old.
+Result<std::optional<Lsn>> FindUnstamped(const txn::Snapshot& snapshot, const PruneRecord& record);
 
-// Tells the LFS files of one snapshot that were added before a time.
+// These two fail like a commit. They do nothing unless RunningTime::ages_data().
+
+// Stamps the changes so far, unless they have their stamp.
+Status StampChanges(txn::TransactionManager& transactions, RunningTime& time);
+Status RecordPruning(txn::TransactionManager& transactions, const RunningTime& time,
+                     const PruneRecord::Run& run);
+
+// Tells the LFS files of one snapshot that were added up to an entry.
 class OldLfsFiles {
  public:
-  static Result<OldLfsFiles> Find(const txn::Snapshot& snapshot, const AgeLimit& limit);
-  // Those of the snapshot, whatever their age.
-  static Result<OldLfsFiles> Present(const txn::Snapshot& snapshot);
+  static Result<OldLfsFiles> Find(const txn::Snapshot& snapshot, Lsn last_old);
   // Later ones too.
   static OldLfsFiles All();
 
@@ -64,9 +76,8 @@ class OldLfsFiles {
   bool Contains(const txn::LfsFile& file) const;
 
  private:
-  std::int64_t since_ = 0;
-  env::WallClock::Span behind_;
-  std::map<Sha256Digest, std::int64_t> others_;  // That are old in spite of these times.
+  bool has_all_ = false;
+  std::map<Sha256Digest, std::int64_t> added_;  // The times in their records.
 };
 
 // Takes from `ids` the LFS files that entries after `lsn` have added.

@@ -5,16 +5,11 @@
 #include <set>
 #include <utility>
 
-#include "cluster/partition/history_age.h"
 #include "cluster/partition/partition.h"
 #include "git/rules/held_refs.h"
 #include "txn/consumer.h"
 
 namespace quorate::cluster {
-
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retention) {
-  return retention.counts_age() ? FindLastOld(snapshot, retention.limit()) : snapshot.lsn();
-}
 
 Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot) {
   Lsn read = snapshot.lsn();
@@ -43,8 +38,7 @@ Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& re
   }));
   if (!retention.purges()) {
     // Consumers read older changes, too.
-    const Lsn last_old = QUORATE_TRY(FindLastOld(snapshot, retention));
-    const Lsn unneeded = std::min(last_old, QUORATE_TRY(FindReadByConsumers(snapshot)));
+    const Lsn unneeded = std::min(retention.last_old, QUORATE_TRY(FindReadByConsumers(snapshot)));
     QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&](const txn::RefEvent& event) {
       const bool needed = event.lsn > unneeded;
       const bool counts = needed || event.lsn > retention.archived;

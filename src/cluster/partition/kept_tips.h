@@ -1,7 +1,6 @@
 // The objects from which everything that a repository keeps can be reached.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <limits>
 #include <vector>
@@ -9,7 +8,6 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/archive_link.h"
-#include "cluster/partition/history_age.h"
 #include "git/object/object_id.h"
 #include "objects/connectivity.h"
 #include "txn/snapshot.h"
@@ -18,22 +16,16 @@ namespace quorate::cluster {
 
 // Which former values of references are kept. The default keeps those that consumers have yet to read.
 struct Retention {
-  // For `since`. A purge spares no former value and no held object.
-  static constexpr std::int64_t kPurge = std::numeric_limits<std::int64_t>::max();
-  static constexpr std::int64_t kIgnoresAge = kPurge - 1;
+  // For `last_old`. A purge spares no former value and no held object.
+  static constexpr Lsn kPurge{std::numeric_limits<std::uint64_t>::max()};
+  static constexpr Lsn kIgnoresAge{kPurge.value - 1};
 
-  bool purges() const { return since == kPurge; }
-  bool counts_age() const { return since < kIgnoresAge; }
-  AgeLimit limit() const {
-    return {.since = std::chrono::microseconds(since), .now = now, .behind = behind};
-  }
+  bool purges() const { return last_old == kPurge; }
+  bool counts_age() const { return last_old < kIgnoresAge; }
 
-  std::int64_t since = kIgnoresAge;         // Those since this time, in microseconds,
-  Lsn archived = ArchiveLink::kEverything;  // and those after this entry.
-  // If it counts the age: the rest of the AgeLimit, and the age from which `since` was computed.
-  std::chrono::microseconds now{};
-  env::WallClock::Span behind{};
-  std::chrono::microseconds grace{};
+  // The values stay that an entry after either of these has named.
+  Lsn last_old = kIgnoresAge;  // history_age.h
+  Lsn archived = ArchiveLink::kEverything;
 };
 
 struct KeptTips {
@@ -45,8 +37,6 @@ struct KeptTips {
 
 // All block.
 
-// The changes of references up to the result are too old to keep anything (history_age.h).
-Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const Retention& retention);
 // The entry up to which all consumers have acknowledged the changes.
 Result<Lsn> FindReadByConsumers(const txn::Snapshot& snapshot);
 Result<KeptTips> FindKeptTips(const txn::Snapshot& snapshot, const Retention& retention);

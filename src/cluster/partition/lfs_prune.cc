@@ -123,8 +123,7 @@ Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore
   OldLfsFiles old;
   {
     const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(transactions));
-    old = QUORATE_TRY(retention.counts_age() ? OldLfsFiles::Find(snapshot, retention.limit())
-                                             : OldLfsFiles::Present(snapshot));
+    old = QUORATE_TRY(OldLfsFiles::Find(snapshot, retention.last_old));
     QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) {
       if (old.Contains(file)) {
         ids.insert(file.id);

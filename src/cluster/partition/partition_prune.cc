@@ -75,23 +75,15 @@ Error BeingRestored() {
   return Error(Code::kUnavailable, "the repository is being restored");
 }
 
-// In doubt of the clock, the result keeps the whole history, and `doubt` gets the reason.
-Retention RetentionOf(const PruneOptions& options, const env::WallClock& clock,
-                      std::string& doubt) {
+Retention RetentionOf(const PruneOptions& options) {
   if (!options.named.empty() || !options.named_lfs_files.empty()) {
     // Named ones go at once, even if a reference pointed at them a moment ago.
-    return {.since = Retention::kPurge, .archived = options.archived};
+    return {.last_old = Retention::kPurge, .archived = options.archived};
   }
   if (options.grace.count() == 0) {
     return {.archived = options.archived};
   }
-  const Result<std::chrono::microseconds> since = clock.Cutoff(options.grace);
-  doubt = since ? "" : since.error().message();
-  return {.since = since ? since->count() : 0,
-          .archived = options.archived,
-          .now = clock.Now(),
-          .behind = clock.FindTimesBehind(),
-          .grace = options.grace};
+  return {.last_old = options.last_old, .archived = options.archived};
 }
 
 // Returns the current state, without the holds that are too old.
@@ -105,8 +97,7 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions,
     return BeingRestored();
   }
   if (!retention.purges()) {
-    const Lsn last_old = QUORATE_TRY(FindLastOld(snapshot, retention));
-    QUORATE_TRY(ReleaseHeldUpTo(transactions, last_old));
+    QUORATE_TRY(ReleaseHeldUpTo(transactions, std::min(retention.last_old, snapshot.lsn())));
   }
   return transactions.LocalSnapshot();
 }
@@ -172,8 +163,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);
   const std::stop_callback by_stop(end_repack_.get_token(), cancel);
-  std::string doubt;
-  const Retention retention = RetentionOf(options, env_.wall, doubt);
+  const Retention retention = RetentionOf(options);
   if (!purges && options.grace.count() == 0 && !has_others() && !objects_->CompareInventory()) {
     QUORATE_TRY(AcceptLossOfUnneeded(cancelled.get_token()));
   }
@@ -198,7 +188,7 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
     // A purge does not wait for the archive.
     files =
         PruneLfsFiles(*transactions_, *objects_, options.lfs_without_pointers ? nullptr : &released,
-                      purges ? Retention{.since = Retention::kPurge} : retention, confirm,
+                      purges ? Retention{.last_old = Retention::kPurge} : retention, confirm,
                       cancelled.get_token(), report);
   }
   QUORATE_TRY(report.entry != Lsn{} && !files && files.error().code() == Code::kUnavailable
@@ -213,7 +203,6 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
         {{"partition", id().value}, {"files", report.lfs_files}, {"entry", report.entry.value}});
   }
   CorrectUsage();
-  report.clock_doubt = std::move(doubt);
   return report;
 }
 
@@ -269,8 +258,8 @@ Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
     objects::Removal removal = QUORATE_TRY(FindUnreachedLfsFiles(*transactions_, options, report));
     const auto still_holds = [&] { return transactions_->status().applied == planned_at; };
     if (!report.still_reached.empty() ||
-        QUORATE_TRY(
-            AskWitness({.since = Retention::kPurge}, std::move(removal), still_holds, cancelled))) {
+        QUORATE_TRY(AskWitness({.last_old = Retention::kPurge}, std::move(removal), still_holds,
+                               cancelled))) {
       return report;
     }
   }

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdint>
+#include <limits>
 #include <memory>
 #include <string>
 #include <utility>
@@ -20,6 +22,9 @@ namespace {
 
 constexpr std::chrono::seconds kWitnessCatchUp(5);
 constexpr int kWitnessesMax = 2;  // At once on a node. Pushes need the other threads of the pool.
+// For ConfirmRemovalRequest::since_unix_micros.
+constexpr std::int64_t kSinceOfPurge = std::numeric_limits<std::int64_t>::max();
+constexpr std::int64_t kSinceWithoutAge = kSinceOfPurge - 1;
 
 Status CheckWhatStays(Partition& partition, const Retention& retention, objects::Removal removal,
                       std::function<bool()> cancelled) {
@@ -44,8 +49,11 @@ std::string EncodeRemoval(PartitionId partition, const Retention& retention,
                           const objects::Removal& removal) {
   proto::ConfirmRemovalRequest request;
   request.set_partition(partition.value);
-  request.set_since_unix_micros(retention.since);
-  request.set_grace_micros(retention.grace.count());
+  if (retention.counts_age()) {
+    request.set_last_old(retention.last_old.value);
+  } else {
+    request.set_since_unix_micros(retention.purges() ? kSinceOfPurge : kSinceWithoutAge);
+  }
   request.set_archived(retention.archived.value);
   request.set_objects(removal.objects);
   for (const Sha256Digest& id : removal.lfs_files) {
@@ -95,18 +103,22 @@ Result<bool> AskOtherMembers(Partition& partition, const std::string& request,
   return false;
 }
 
-// Whether the leader takes changes for old that are not old here. It read its clock first, so its time is normally the
-// earlier one. kUnavailable: this node cannot tell.
-Result<bool> IsLeaderAhead(const Retention& retention, const env::WallClock& clock) {
-  if (!retention.counts_age() || retention.since <= 0) {
-    return false;
+Result<Retention> RetentionOfRequest(const proto::ConfirmRemovalRequest& request) {
+  const Lsn archived{request.archived()};
+  switch (request.since_unix_micros()) {
+    case 0:
+      return Retention{.last_old = Lsn{request.last_old()}, .archived = archived};
+    case kSinceWithoutAge:
+      return Retention{.last_old = Retention::kIgnoresAge, .archived = archived};
+    case kSinceOfPurge:
+      return Retention{.last_old = Retention::kPurge, .archived = archived};
+    default:  // The leader runs an earlier release, and asks the next member.
+      return Error(Code::kUnavailable, "this node judges no age by the time of day");
   }
-  return env::WallClock::IsFarAhead(std::chrono::microseconds(retention.since),
-                                    QUORATE_TRY(clock.Cutoff(retention.grace)));
 }
 
 Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& rpc,
-                            const env::WallClock& clock, const std::string& call) {
+                            const std::string& call) {
   proto::ConfirmRemovalRequest request;
   if (!request.ParseFromString(call)) {
     return MalformedCall(internal::kConfirmRemoval);
@@ -115,16 +127,7 @@ Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& 
   if (partition == nullptr || !partition->has_objects()) {
     return Error(Code::kUnavailable, "the replica is not open here");
   }
-  const Retention retention{.since = request.since_unix_micros(),
-                            .archived = Lsn{request.archived()},
-                            .now = clock.Now(),
-                            .grace = std::chrono::microseconds(request.grace_micros())};
-  proto::ConfirmRemovalResponse response;
-  if (QUORATE_TRY(IsLeaderAhead(retention, clock))) {
-    response.set_clock_differs(true);
-    response.set_objection("the objects may not be old enough by its clock");
-    return response.SerializeAsString();
-  }
+  const Retention retention = QUORATE_TRY(RetentionOfRequest(request));
   // An earlier state lacks references that the plan had to respect.
   QUORATE_TRY(internal::WaitUntilCurrent(partition->transactions(), kWitnessCatchUp));
   objects::Removal removal = QUORATE_TRY(RemovalOf(request));
@@ -135,6 +138,7 @@ Result<std::string> Testify(const PartitionRegistry& registry, const RpcServer& 
   if (!checked && checked.error().code() != Code::kConflict) {
     return checked.error();
   }
+  proto::ConfirmRemovalResponse response;
   response.set_confirmed(checked.has_value());
   response.set_objection(checked ? "" : checked.error().message());
   return response.SerializeAsString();
@@ -152,12 +156,10 @@ Status ConfirmRemoval(Partition& partition, const Retention& retention, objects:
   return CheckWhatStays(partition, retention, std::move(removal), options.cancelled);
 }
 
-void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry,
-                            const env::WallClock& clock) {
-  rpc.HandleLimited({internal::kConfirmRemoval}, "remote/removals", kWitnessesMax,
-                    [&registry, &rpc, &clock](const Call& call) {
-                      return Testify(registry, rpc, clock, call.request);
-                    });
+void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry) {
+  rpc.HandleLimited(
+      {internal::kConfirmRemoval}, "remote/removals", kWitnessesMax,
+      [&registry, &rpc](const Call& call) { return Testify(registry, rpc, call.request); });
 }
 
 }  // namespace quorate::cluster

@@ -5,8 +5,6 @@
 //                          ├──► something of the plan is needed: nothing is removed
 //                          └──► no answer, or its own data is damaged: the next member, and last the leader itself
 //
-// A witness judges the age of changes by its own clock, and does not testify while it doubts that.
-//
 // A witness changes nothing, so a question may arrive twice or late.
 #pragma once
 
@@ -29,12 +27,11 @@ struct WitnessOptions {
 };
 
 // Blocks, for minutes with a large repository. Fails like objects::ObjectStore::CheckConnectivity(). The witness may know later
-// pushes than the plan, so kConflict need not mean that the plan was wrong. kUnavailable: the clock of the witness contradicts.
+// pushes than the plan, so kConflict need not mean that the plan was wrong.
 Status ConfirmRemoval(Partition& partition, const Retention& retention, objects::Removal removal,
                       const WitnessOptions& options);
 
-// `registry` and `clock` outlive the calls.
-void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry,
-                            const env::WallClock& clock);
+// `registry` outlives the calls.
+void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry);
 
 }  // namespace quorate::cluster

@@ -59,7 +59,7 @@ Status ManualMoves::ForEach(const std::function<void(PartitionId, const Record&)
 }
 
 bool ManualMoves::IsOld(const Record& record) const {
-  return clock_.HasPassed(record.at, kRemembered) && !clock_.Doubt();
+  return clock_.HasPassed(record.at, kRemembered) && !clock_.Warning();
 }
 
 Status ManualMoves::Order(PartitionId partition, const MemberMove& move) {

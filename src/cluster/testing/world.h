@@ -1,6 +1,7 @@
 // What a node needs around it, for tests with real files and real threads.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <future>
@@ -15,6 +16,7 @@
 #include "base/check.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/running_time.h"
 #include "cluster/node.h"
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"
@@ -35,8 +37,10 @@ namespace quorate::cluster {
 class SetClock final : public env::Clock {
  public:
   std::chrono::nanoseconds Monotonic() const override { return clock_.Monotonic(); }
+  std::chrono::nanoseconds SinceBoot() const override { return clock_.SinceBoot() + passed.load(); }
   std::chrono::microseconds WallUnix() const override { return clock_.WallUnix() + ahead.load(); }
 
+  std::atomic<std::chrono::microseconds> passed{std::chrono::microseconds(0)};
   std::atomic<std::chrono::microseconds> ahead{std::chrono::microseconds(0)};
 
  private:
@@ -74,10 +78,17 @@ class World {
     }
   }
 
-  // The clock moves as if the time had passed. Setting `clock.ahead` alone is a jump, which the node doubts.
-  void PassTo(std::chrono::microseconds ahead) {
-    clock.ahead = ahead;
-    wall.Start(std::nullopt, /*has_other_nodes=*/false);
+  // So much time has really passed since the test began. Setting `clock.ahead` alone ages nothing.
+  void PassTo(std::chrono::microseconds time) {
+    CountRunningTime();  // The node may not have read its clock in this term yet.
+    clock.passed = std::max(clock.passed.load(), time);
+    clock.ahead = time;
+    CountRunningTime();
+  }
+  void CountRunningTime() {
+    if (node != nullptr) {
+      static_cast<void>(node->running_time().Poll());
+    }
   }
 
   Found Create(const std::string& name) { return CreateLater(name).get(); }

@@ -1,4 +1,4 @@
-// The machine's clocks: CLOCK_MONOTONIC for decisions, CLOCK_REALTIME for records.
+// The machine's clocks: CLOCK_MONOTONIC for decisions, CLOCK_BOOTTIME for the age of data, CLOCK_REALTIME for records.
 #pragma once
 
 #include "env/clock.h"
@@ -9,6 +9,7 @@ namespace quorate::env {
 class PosixClock final : public Clock {
  public:
   std::chrono::nanoseconds Monotonic() const override;
+  std::chrono::nanoseconds SinceBoot() const override;
   std::chrono::microseconds WallUnix() const override;
 };
 

@@ -227,14 +227,14 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
             "the reason. Repeat the command when that is solved",
             missed.front().value));
   }
-  const std::string doubt = removed ? removed->clock_doubt : "";
   return Json{{"packs_joined", report.packs_joined},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
               {"objects_removed", removed ? removed->objects : 0},
               {"prune_error", removed ? Json() : Json(removed.error().message())},
               {"waits_for_archive", removed && removed->waits_for_archive},
-              {"clock_doubt", doubt.empty() ? Json() : Json(doubt)},
+              {"waits_for_version", removed && removed->waits_for_version},
+              {"clock_doubt", Json()},
               {"lfs_files_removed", removed ? removed->lfs_files : 0},
               {"lfs_bytes_removed", removed ? removed->lfs_bytes : 0}};
 }

@@ -12,6 +12,7 @@
 #include "archive/format/inventory.h"
 #include "archive/write/expiry.h"
 #include "cli/common/terminal.h"
+#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "server/config/config.h"
 #include "server/data/trial_process.h"
@@ -120,8 +121,11 @@ Status BackupExpire(const ArchiveArguments& arguments) {
     cli::Print("nothing expires: the server has no [backup] keep, and --keep is not given\n");
     return Ok();
   }
-  const auto now = [] { return NowInMicroseconds() / 1'000'000; };
-  const std::int64_t since = now() - keep;
+  if (!QUORATE_TRY(archive::CanExpire(archived))) {
+    cli::Print("nothing expires until `quorate cluster finalize` has raised the cluster version\n");
+    return Ok();
+  }
+  std::optional<std::int64_t> since;
   std::size_t count = 0;
   std::uint64_t bytes = 0;
   const auto print = [&](const archive::ListedFile& file) {
@@ -135,18 +139,23 @@ Status BackupExpire(const ArchiveArguments& arguments) {
       }};
   if (arguments.dry_run) {
     const archive::ExpiryPlan plan =
-        QUORATE_TRY(archive::PlanExpiry(archived, since, witnesses, now()));
+        QUORATE_TRY(archive::PlanExpiry(archived, std::chrono::seconds(keep), witnesses));
+    since = plan.since;
     std::ranges::for_each(plan.files, print);
     for (const std::string& refusal : plan.refusals) {
       cli::Print("would keep the old files of {}\n", refusal);
     }
     QUORATE_TRY(plan.CheckRefusals());
-  } else if (Status expired = archive::Expire(archived, since, witnesses, now, print); !expired) {
+  } else if (auto expired = archive::Expire(archived, std::chrono::seconds(keep), witnesses,
+                                            env::PosixClock(), print)) {
+    since = *expired;
+  } else {
     return std::move(expired).error().Wrap("not all old files were deleted");
   }
-  cli::Print("{} {} files with {:.1f} MB; every moment since {} UTC stays\n",
-             arguments.dry_run ? "would delete" : "deleted", count,
-             static_cast<double>(bytes) / 1e6, MomentText(since * 1'000'000));
+  cli::Print("{} {} files with {:.1f} MB; {}\n", arguments.dry_run ? "would delete" : "deleted",
+             count, static_cast<double>(bytes) / 1e6,
+             since ? fmt::format("every moment since {} UTC stays", MomentText(*since))
+                   : "every moment stays, because the server has not run for that long yet");
   return Ok();
 }
 

@@ -126,7 +126,8 @@ void AddRestore(cli::CommandLine& line) {
                              "with [backup] keep does that by itself.");
   act(expire, BackupExpire);
   expire->add_option("--keep", arguments.keep,
-                     "The retention period, such as 30d. Default: [backup] keep of the server that "
+                     "The retention period, such as 30d of running time up to the newest manifest. "
+                     "Default: [backup] keep of the server that "
                      "wrote the archive.");
   expire->add_option("--scratch", arguments.data,
                      "Where a base is restored before the files that it replaces are deleted. It "

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "archive/write/expiry.h"
 #include "base/time_span.h"
 #include "env/posix/resources.h"
 #include "objects/object_cache.h"
@@ -39,6 +40,9 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
       std::make_shared<objects::ObjectCache>(memory.object_cache, memory.bitmap_indexes);
   options.objects.cache->indexings_max = memory.indexings;
   options.prune_grace = std::chrono::days(config.prune_days);
+  if (const Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep)) {
+    options.running_time_tick = archive::SweepInterval(*keep);
+  }
   options.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.free_files_min = static_cast<std::uint64_t>(config.free_disk_files);
   options.open_partitions_max = static_cast<std::size_t>(config.open_partitions);

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/housekeeping/upkeep_due.h"
+#include "cluster/partition/history_age.h"
 #include "git/rules/held_refs.h"
 #include "service/testing/service_world.h"
 #include "txn/blocking.h"
@@ -52,6 +52,7 @@ class MoveRefsTest : public ServiceTest {
     return Ok();
   }
   Status PruneOnDay(int day) {
+    QUORATE_TRY(cluster::StampChanges(repository_->transactions(), world_.node->running_time()));
     world_.PassTo(days(day));
     QUORATE_TRY(world_.node->Prune(*repository_, {.grace = days(10)}));
     return Ok();
@@ -102,11 +103,6 @@ TEST_F(MoveRefsTest, AHeldObjectLastsForOneGrace) {
   ASSERT_TRUE(PruneOnDay(11));
   EXPECT_FALSE(Has(held_));
   EXPECT_TRUE(Values("").empty());
-  const auto now = world_.clock.WallUnix();
-  ASSERT_TRUE(cluster::WritePruneRecord(
-      repository_->transactions(),
-      cluster::MakePruneRecord(Now(), {.since = now - days(10), .now = now}).value()));
-  EXPECT_GT(cluster::FindPruneDue(Now(), days(10), now).value(), now + days(2));
 }
 
 TEST_F(MoveRefsTest, HoldingAgainRenewsTheGrace) {

@@ -63,15 +63,15 @@ Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
 
 // While this node's clock is ahead, no witness exposes the manifests that it has dated, and a leap looks like a stop.
 Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState& server) {
-  const std::optional<std::string> doubt = node.wall_clock().Doubt();
-  if (!doubt || !server.next || !server.PrecedesLeap() ||
+  const std::optional<std::string> difference = node.wall_clock().Warning();
+  if (!difference || !server.next || !server.PrecedesLeap() ||
       env::WallClock::IsFarAhead(std::chrono::microseconds(server.next->unix_micros),
                                  node.wall_clock().Now())) {
     return Ok();
   }
   return Error(Code::kInvalidArgument,
-               "this node cannot place that moment, because " + *doubt +
-                   ". Correct the clock. If it is right, add --approximate or restart the node");
+               "this node cannot place that moment, because " + *difference +
+                   ". Correct the clock. If it is right, add --approximate");
 }
 
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,

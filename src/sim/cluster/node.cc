@@ -136,9 +136,8 @@ Status SimulatedNode::Start(const std::vector<std::string>& join) {
     life->world().mounts.free_bytes = measure;
     life->disk().BeforeRemoval(measure);
   }
-  if (clock_ahead_.count() != 0) {
-    life->world().PassTo(clock_ahead_);  // The process has seen no jump.
-  }
+  life->world().clock.ahead = clock_ahead_;
+  life->world().wall.Start();
   cluster::NodeOptions& options = life->world().options;
   options.transactions.window = {};  // Jumps of the clock have their real effect.
   wants_restart_ = false;

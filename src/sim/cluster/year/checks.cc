@@ -211,9 +211,9 @@ std::vector<std::string> YearChecks::ListOverdue(UnixTime due) {
   Overdue overdue;
   NoteArchiveFiles();
   due -= kDatedWithin;
-  AddUnpruned(FindCutoff(due, kPrunedAfter), overdue);
+  AddUnpruned(due - kPrunedAfter, overdue);
   for (const Status& read : {AddUnscrubbed(due, overdue), AddUnrehearsed(due, overdue),
-                             AddUnexpired(FindCutoff(due, ledger_.keep), overdue)}) {
+                             AddUnexpired(FindExpiryCutoff(due), overdue)}) {
     if (!read) {
       overdue.push_back(read.error().ToString());
     }
@@ -221,11 +221,11 @@ std::vector<std::string> YearChecks::ListOverdue(UnixTime due) {
   return overdue;
 }
 
-UnixTime YearChecks::FindCutoff(UnixTime due, std::chrono::seconds age) const {
-  UnixTime cutoff = due - age;
+UnixTime YearChecks::FindExpiryCutoff(UnixTime due) const {
+  UnixTime cutoff = due - ledger_.keep;
   // Once the true time has reached that of a clock which was ahead, its changes look recent, and so do all later ones.
   for (const YearLedger::Episode& episode : ledger_.episodes) {
-    if (episode.ahead.count() > 0 && episode.ended + episode.ahead >= due - age &&
+    if (episode.ahead.count() > 0 && episode.ended + episode.ahead >= due - ledger_.keep &&
         !env::WallClock::IsFarAhead(episode.begun + episode.ahead, TrueNow())) {
       cutoff = std::min(cutoff, episode.begun - kDatedWithin);
     }
@@ -237,7 +237,7 @@ void YearChecks::AddUnpruned(UnixTime cutoff, Overdue& overdue) const {
   for (const YearRepository& repository : ledger_.repositories) {
     std::vector<YearRepository::Push> old;
     for (const YearRepository::Abandoned& abandoned : repository.abandoned) {
-      if (abandoned.looks_needed == 0 && abandoned.dated < cutoff) {
+      if (abandoned.dated && *abandoned.dated < cutoff) {
         old.insert(old.end(), abandoned.pushes.begin(), abandoned.pushes.end());
       }
     }
@@ -301,6 +301,12 @@ void YearChecks::NoteArchiveFiles() {
   const UnixTime now = TrueNow();
   for (const std::filesystem::path& path : env::PathsBelow(archive_folder_)) {
     first_seen_.try_emplace(path.native().substr(archive_folder_.size() + 1), now);
+  }
+}
+
+void YearChecks::NoteUncounted(std::chrono::microseconds time) {
+  for (auto& [path, seen] : first_seen_) {
+    seen += time;
   }
 }
 

@@ -24,6 +24,7 @@ class YearChecks {
 
   // Before each leap. The time in the name of an archive's file may be that of a wrong clock.
   void NoteArchiveFiles();
+  void NoteUncounted(std::chrono::microseconds time);  // YearLedger::NoteUncounted()
 
   // A replica lacks abandoned objects or LFS files that it must still keep.
   std::string FindPrunedEarly() const;
@@ -39,7 +40,7 @@ class YearChecks {
  private:
   using Overdue = std::vector<std::string>;
 
-  UnixTime FindCutoff(UnixTime due, std::chrono::seconds age) const;
+  UnixTime FindExpiryCutoff(UnixTime due) const;
   UnixTime TimeOf(const std::string& path, UnixTime written) const;
   UnixTime TimeOf(PartitionId partition, const archive::SegmentName& name) const;
   void AddUnpruned(UnixTime cutoff, Overdue& overdue) const;

@@ -70,10 +70,9 @@ struct SimulatedYear::WrongClock {
   bool outlasts_restart = false;
   bool ends_at_start = false;
 
-  // Whether a sole voter must take it for true at some time (env/wall_clock.h).
-  bool IsBelievedAlone() const {
-    return std::chrono::abs(ahead) <= WallClock::kJumpMax || lasts >= WallClock::kDoubtFor ||
-           outlasts_restart || (begins_at_start && ahead <= WallClock::kStopMax);
+  // Whether the archive of a sole voter may look as it would with a right clock.
+  bool MayPassUnseenAlone() const {
+    return lasts >= days(1) || outlasts_restart || (begins_at_start && ahead <= days(30));
   }
 };
 
@@ -112,14 +111,14 @@ SimulatedYear::WrongClock SimulatedYear::ChooseWrongClock() {
           .ends_at_start = prng_.OneIn(4)};
 }
 
-void SimulatedYear::SetClock(SimulatedNode& node, seconds ahead, bool is_believed, bool restarts) {
+void SimulatedYear::SetClock(SimulatedNode& node, seconds ahead, bool restarts) {
   if (restarts) {
     node.Stop();
   }
   node.SetClock(ahead);
-  ledger_.NoteClock(ahead, is_believed);
-  Tell(fmt::format("the clock of {} is {} s ahead{}{}", node.name(), ahead.count(),
-                   restarts ? " at its start" : "", is_believed ? ", and is believed" : ""));
+  ledger_.NoteClock(ahead);
+  Tell(fmt::format("the clock of {} is {} s ahead{}", node.name(), ahead.count(),
+                   restarts ? " at its start" : ""));
   if (restarts) {
     run_.Start(node);
     Start({});
@@ -138,22 +137,22 @@ void SimulatedYear::RunWithWrongClock() {
   const RunState::Nodes nodes = place_.all_nodes();
   SimulatedNode& node = *nodes[prng_.Below(nodes.size())];
   const WrongClock clock = ChooseWrongClock();
-  const bool is_believed =
-      run_.size() == 1 && &node == place_.nodes().front().get() && clock.IsBelievedAlone();
+  const bool may_pass_unseen =
+      run_.size() == 1 && &node == place_.nodes().front().get() && clock.MayPassUnseenAlone();
   Leap(kNextDay);
   if (!prng_.OneIn(4)) {  // Otherwise the machine has just resumed from a pause.
     run_.Idle(kUntilManifest);
   }
-  SetClock(node, clock.ahead, is_believed, clock.begins_at_start);
+  SetClock(node, clock.ahead, clock.begins_at_start);
   if (prng_.OneIn(2)) {
     SimulationRun::Pause(kNoticedWithin);
   }
   team_.Work();
-  if (!is_believed && std::chrono::abs(clock.ahead) > clock.lasts + WallClock::kJumpMax) {
+  if (!may_pass_unseen && std::chrono::abs(clock.ahead) > clock.lasts + minutes(15)) {
     NoteMoment();
   }
   if (clock.outlasts_restart) {
-    SetClock(node, clock.ahead, is_believed, /*restarts=*/true);
+    SetClock(node, clock.ahead, /*restarts=*/true);
   }
   if (clock.lasts > seconds(0)) {
     LetPositionsBeListed();
@@ -161,7 +160,7 @@ void SimulatedYear::RunWithWrongClock() {
     team_.Work();
   }
   run_.Idle(kTimeForHarm);
-  SetClock(node, seconds(0), /*is_believed=*/false, clock.ends_at_start);
+  SetClock(node, seconds(0), clock.ends_at_start);
   // Later changes may inherit a time that is only a little ahead.
   if (std::chrono::abs(clock.ahead) <= WallClock::kAheadMax) {
     Leap(WallClock::kAheadMax);

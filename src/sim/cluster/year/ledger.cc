@@ -9,12 +9,6 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::chrono::seconds kNoTime(0);
-constexpr int kLooks = 2;
-
-bool IsLookDue(const YearRepository::Abandoned& one) {
-  return one.looks_needed == kLooks ||
-         (one.looks_needed > 0 && one.dated + kPrunedAfter < TrueNow());
-}
 
 }  // namespace
 
@@ -43,86 +37,67 @@ UnixTime YearLedger::LatestTime() const {
   return TrueNow() + std::max(ahead, kNoTime);
 }
 
-void YearLedger::NoteClock(std::chrono::seconds by, bool is_believed) {
-  NoteTime();
+void YearLedger::NoteClock(std::chrono::seconds by) {
   if (by == kNoTime) {
     episodes.back().ended = TrueNow();
   } else if (by != ahead) {
     episodes.push_back({.begun = TrueNow(), .ahead = by});
   }
-  for (YearRepository& repository : repositories) {
-    for (YearRepository::Abandoned& one : repository.abandoned) {
-      const bool is_shown_again = one.dated > TrueNow() + by && one.kept_until != UnixTime();
-      // To a node, a second jump ahead looks like the correction of the time since the first.
-      const bool is_between =
-          by > kNoTime && std::ranges::any_of(episodes, [&](const Episode& episode) {
-            return episode.ended <= one.dated && TrueNow() < episode.ended + episode.ahead;
-          });
-      one.looks_needed = is_shown_again || is_between ? kLooks : one.looks_needed;
-    }
-  }
   ahead = by;
-  believed_ahead = is_believed ? by : kNoTime;
   if (by != kNoTime) {
     for (Moment& moment : moments) {
       moment.may_name_clock = true;
     }
   }
-  NoteTime();
 }
 
 void YearLedger::NoteTime() {
-  const UnixTime believed = TrueNow() + believed_ahead;
-  const UnixTime latest = std::max(TrueNow(), believed);
+  const UnixTime now = TrueNow();
   for (YearRepository& repository : repositories) {
     for (YearRepository::Abandoned& one : repository.abandoned) {
-      one.kept_until = one.kept_until <= latest ? UnixTime() : one.kept_until;
+      one.kept_until = one.kept_until <= now ? UnixTime() : one.kept_until;
     }
   }
-  // A base that is written now looks as old as the clock is behind, and replaces the files before it.
-  for (Moment& moment : moments) {
-    moment.kept_until = std::min(moment.kept_until, believed + keep);
-  }
-  std::erase_if(moments, [latest](const Moment& moment) { return moment.kept_until <= latest; });
+  std::erase_if(moments, [now](const Moment& moment) { return moment.kept_until <= now; });
 }
 
-void YearLedger::NoteForcedPush(YearRepository& repository, UnixTime begun) const {
-  const bool is_unnoticed = ahead != kNoTime && begun < episodes.back().begun + kNoticedWithin;
-  const bool is_misdated = std::ranges::any_of(episodes, [&](const Episode& episode) {
-    // To a node, a correction that a long stop follows looks like a clock that was behind.
-    const auto has_shown = [&episode](UnixTime time) {
-      return time >= episode.begun + std::min(episode.ahead, kNoTime) &&
-             time <= episode.ended + std::max(episode.ahead, kNoTime);
-    };
-    const auto has_its_file = [&](const YearRepository::Push& push) {
-      return push.lfs_file &&
-             has_shown(std::max(push.time, repository.created));  // A fork dates it anew.
-    };
-    // Within the year, an earlier change of the repository will seem to contradict the time of this one.
-    return (begun < episode.ended + episode.ahead && episode.ahead < std::chrono::years(1)) ||
-           std::ranges::any_of(repository.branch, has_its_file);
-  });
-  repository.abandoned.push_back(
-      {.pushes = std::exchange(repository.branch, {}),
-       .kept_until =
-           begun + std::min(is_unnoticed ? ahead : believed_ahead, kNoTime) + kPrunedAfter,
-       .dated = TrueNow(),
-       .looks_needed = ahead == kNoTime && !is_misdated ? 0 : kLooks});
-}
-
-bool YearLedger::NeedsLook() const {
-  return std::ranges::any_of(repositories, [](const YearRepository& repository) {
-    return std::ranges::any_of(repository.abandoned, IsLookDue);
-  });
-}
-
-void YearLedger::NoteLook() {
+void YearLedger::NoteStop(std::chrono::seconds time) {
   for (YearRepository& repository : repositories) {
     for (YearRepository::Abandoned& one : repository.abandoned) {
-      if (IsLookDue(one)) {
-        --one.looks_needed;
-        one.dated = TrueNow();
-      }
+      one.kept_until += one.kept_until == UnixTime() ? kNoTime : time;
+    }
+  }
+  for (Moment& moment : moments) {
+    moment.kept_until += time;
+  }
+}
+
+void YearLedger::NoteUncounted(std::chrono::microseconds time) {
+  for (YearRepository& repository : repositories) {
+    for (YearRepository::Abandoned& one : repository.abandoned) {
+      one.dated = one.dated ? std::optional(*one.dated + time) : std::nullopt;
+    }
+  }
+  for (Deleted& one : deleted) {
+    one.dated += time;
+  }
+}
+
+void YearLedger::NoteForcedPush(YearRepository& repository, UnixTime begun) {
+  repository.abandoned.push_back(
+      {.pushes = std::exchange(repository.branch, {}), .kept_until = begun + kPrunedAfter});
+}
+
+bool YearLedger::NeedsStamps() const {
+  return std::ranges::any_of(repositories, [](const YearRepository& repository) {
+    return std::ranges::any_of(repository.abandoned, [](const auto& one) { return !one.dated; });
+  });
+}
+
+void YearLedger::NoteStamps() {
+  for (YearRepository& repository : repositories) {
+    for (YearRepository::Abandoned& one : repository.abandoned) {
+      one.dated = one.dated.value_or(TrueNow());
     }
   }
 }
@@ -145,6 +120,12 @@ void YearLedger::NoteMoment() {
 void YearLedger::GoBackTo(std::vector<YearRepository> former) {
   for (const YearRepository& repository : std::exchange(repositories, std::move(former))) {
     NoteDeletion(repository);
+  }
+  // The running time goes back too, and a recovery voids all stamps.
+  for (YearRepository& repository : repositories) {
+    for (YearRepository::Abandoned& one : repository.abandoned) {
+      one.dated.reset();
+    }
   }
   // The archive has listed some of them as deleted, and lists them again now.
   std::erase_if(deleted, [this](const Deleted& one) {

@@ -38,9 +38,8 @@ struct YearRepository {
   struct Abandoned {
     std::vector<Push> pushes;
     UnixTime kept_until{};
-    UnixTime dated{};  // Its period begins then at the latest.
-    // If a wrong clock has shown its time, pruning dates it anew. That can take two runs, which are a period apart.
-    int looks_needed = 0;
+    // Its period begins then at the latest. Nothing: pruning has not had the time to stamp it.
+    std::optional<UnixTime> dated{};
   };
 
   std::string name;
@@ -78,14 +77,18 @@ struct YearLedger {
     std::chrono::seconds ahead{};
   };
 
-  // A clock is wrong by `by` from now on; 0: all are right again. `is_believed`: its node cannot know that.
-  void NoteClock(std::chrono::seconds by, bool is_believed);
-  // Before each check of what must be kept: gives up what is old enough by a clock that is believed.
+  // A clock is wrong by `by` from now on; 0: all are right again. That shortens no period.
+  void NoteClock(std::chrono::seconds by);
+  // Before each check of what must be kept: gives up what is old enough.
   void NoteTime();
+  // All nodes were stopped for so long, which must not count towards any period.
+  void NoteStop(std::chrono::seconds time);
+  // The cluster's running time lacks so much, so all that is due comes later.
+  void NoteUncounted(std::chrono::microseconds time);
 
-  void NoteForcedPush(YearRepository& repository, UnixTime begun) const;
-  bool NeedsLook() const;  // Abandoned::looks_needed
-  void NoteLook();
+  static void NoteForcedPush(YearRepository& repository, UnixTime begun);
+  bool NeedsStamps() const;  // Abandoned::dated
+  void NoteStamps();
   void NoteDeletion(const YearRepository& repository);
   void NoteMoment();
   // The cluster continues with these repositories, from a snapshot or from another history.
@@ -100,7 +103,6 @@ struct YearLedger {
   std::vector<Moment> moments{};  // The oldest is first.
   std::vector<Episode> episodes{};
   std::chrono::seconds ahead{};
-  std::chrono::seconds believed_ahead{};
 };
 
 }  // namespace quorate::sim

@@ -183,7 +183,7 @@ void YearTeam::Push(YearRepository& repository, bool forced) {
       });
   ++place_.acknowledged;
   if (forced) {
-    ledger_.NoteForcedPush(repository, begun);
+    YearLedger::NoteForcedPush(repository, begun);
   }
   repository.branch.push_back({.commit = push.commit,
                                .lfs_file = file ? std::optional(file->id) : std::nullopt,

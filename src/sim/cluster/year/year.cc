@@ -3,14 +3,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <utility>
 
 #include "base/check.h"
+#include "cluster/meta/running_time.h"
 #include "env/testing/paths_below.h"
 #include "env/testing/scheduler/scheduler.h"
 #include "sim/cluster/checks.h"
@@ -28,10 +31,22 @@ constexpr days kYear(365);
 constexpr std::chrono::seconds kStalledAfter(11);
 // Pruning may first reach repositories in which it finds nothing, and pauses four times as long as it works.
 constexpr int kWalksForAll = 30;
-// The leaps that the jobs get after they are due: pruning and expiry run daily, and a doubt about the clock lasts a day.
+// The leaps that the jobs get after they are due: pruning and expiry run daily.
 constexpr std::array<std::chrono::seconds, 7> kJobLeaps = {
     minutes(11), minutes(61), hours(7), hours(25), minutes(11), hours(25), minutes(61)};
 constexpr minutes kAsleepAfter(6);
+
+// The highest counter that a running node has stored. Nothing: no node runs.
+std::optional<std::chrono::microseconds> FindRunningTime(const RunState& place) {
+  std::optional<std::chrono::microseconds> highest;
+  for (const auto& node : place.all_nodes()) {
+    if (const std::shared_ptr<NodeLife> life = node->life()) {
+      const Result<std::chrono::microseconds> passed = life->node().running_time().Passed();
+      highest = passed ? std::max(highest, std::optional(*passed)) : highest;
+    }
+  }
+  return highest;
+}
 
 }  // namespace
 
@@ -50,9 +65,9 @@ void SimulatedYear::Play() {
     if (!failed()) {
       Happen();
     }
+    LetChangesBeStamped();
     LetPass(AnyLeap());
     AwaitJobs();
-    LetPruningLook();
     RestoreOldest();
   }
   team_.ReadAll();
@@ -173,6 +188,12 @@ void SimulatedYear::Leap(seconds time) {
   }
   CheckKept();
   checks_.NoteArchiveFiles();
+  for (const auto& node : place_.all_nodes()) {
+    if (const std::shared_ptr<NodeLife> life = node->life()) {
+      life->world().CountRunningTime();  // A leap may come in the first second of a term.
+    }
+  }
+  const std::optional<std::chrono::microseconds> before = FindRunningTime(place_);
   for (milliseconds waited(0); !env::DeterministicScheduler::Mine()->TryLeap(time);
        waited += kPause) {
     if (waited > kBusyMax) {
@@ -182,9 +203,31 @@ void SimulatedYear::Leap(seconds time) {
     SimulationRun::Pause(kPause);
   }
   Tell(fmt::format("{} s have passed", time.count()));
+  if (!before) {
+    ledger_.NoteStop(time);
+    NoteUncounted(time);
+  } else if (time > cluster::RunningTime::kTickMax) {
+    // A change of leaders may lose the tick.
+    const auto find_uncounted = [&] {
+      return *before + time - FindRunningTime(place_).value_or(*before);
+    };
+    for (milliseconds waited(0); find_uncounted() > seconds(0) && waited < seconds(1);
+         waited += kPause) {
+      SimulationRun::Pause(kPause);
+    }
+    NoteUncounted(find_uncounted());
+  }
 }
 
-// Nodes that restart every night have no process that sees a whole day. Others do, unless they are all stopped for once.
+void SimulatedYear::NoteUncounted(std::chrono::microseconds time) {
+  if (time > seconds(0)) {
+    Tell(fmt::format("the running time lacks {} s", time / seconds(1)));
+    ledger_.NoteUncounted(time);
+    checks_.NoteUncounted(time);
+  }
+}
+
+// Nodes that restart every night do so before any daily job has run. Mostly they have been running until then.
 void SimulatedYear::LetPass(seconds time) {
   if (failed()) {
     return;
@@ -192,10 +235,16 @@ void SimulatedYear::LetPass(seconds time) {
   run_.Eventually([this] { return checks_.FindUnlistedTimeline(); });
   if (restarts_nightly_ ? TrueNow() + time - started_ >= days(1)
                         : time > days(2) && prng_.OneIn(8)) {
+    const bool has_run = restarts_nightly_ && !prng_.OneIn(4);
+    if (has_run) {
+      Leap(time);
+    }
     CheckKept();
     Tell("all nodes are stopped");
     Stop(place_.all_nodes());
-    Leap(time);
+    if (!has_run) {
+      Leap(time);
+    }
     Start(place_.all_nodes());
     started_ = TrueNow();
   } else if (time > days(2)) {
@@ -256,13 +305,14 @@ void SimulatedYear::AwaitJobs() {
   }
 }
 
-// Nothing shows when pruning has dated a change anew, so it gets the time for all repositories.
-void SimulatedYear::LetPruningLook() {
+// A stamp is due a day after the last one, and the hourly round must come after the tick that shows that.
+void SimulatedYear::LetChangesBeStamped() {
   constexpr seconds kTimeForAll(30);
-  if (!failed() && ledger_.NeedsLook()) {
-    LetPass(hours(25));
+  if (!failed() && ledger_.NeedsStamps()) {
+    Leap(hours(26));
+    Leap(minutes(61));
     run_.Idle(kTimeForAll + kWalksForAll * git_times_.walk);
-    ledger_.NoteLook();
+    ledger_.NoteStamps();
   }
 }
 

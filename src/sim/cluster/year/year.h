@@ -41,11 +41,12 @@ class SimulatedYear {
   void NoteMoment();
   seconds AnyLeap();
   void Leap(seconds time);
+  void NoteUncounted(std::chrono::microseconds time);
   void LetPass(seconds time);
   void CheckKept();
   std::string RunJobs(UnixTime due);
   void AwaitJobs();
-  void LetPruningLook();
+  void LetChangesBeStamped();
   void Restore(const YearLedger::Moment& moment);
   void RestoreOldest();
   void RestoreNewest();
@@ -60,7 +61,7 @@ class SimulatedYear {
   void Happen();
   void CutPowerOfOne();
   WrongClock ChooseWrongClock();
-  void SetClock(SimulatedNode& node, seconds ahead, bool is_believed, bool restarts);
+  void SetClock(SimulatedNode& node, seconds ahead, bool restarts);
   void LetPositionsBeListed();
   void RunWithWrongClock();
   void ReturnOneFromSnapshot();

@@ -19,6 +19,7 @@ quorate_module(env
     posix/hard_link.h
     posix/mapped_file.h
     posix/mounts.h
+    posix/private_path.h
     posix/prometheus_metrics.h
     posix/random.h
     posix/resources.h
@@ -42,6 +43,7 @@ quorate_module(env
     posix/hard_link.cc
     posix/mapped_file.cc
     posix/mounts.cc
+    posix/private_path.cc
     posix/prometheus_metrics.cc
     posix/random.cc
     posix/resources.cc

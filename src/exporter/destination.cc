@@ -12,6 +12,7 @@
 #include "archive/format/words.h"
 #include "base/catch_exceptions.h"
 #include "base/digest.h"
+#include "env/posix/private_path.h"
 #include "env/posix/system_error.h"
 #include "exporter/earlier_result.h"
 
@@ -69,10 +70,10 @@ Result<std::unique_ptr<Destination>> Destination::Open(const std::string& path,
   QUORATE_TRY(self->CheckIsOutsideSources(self->work()));
   if (!env.files.Exists(self->path_)) {
     QUORATE_TRY(env.files.CreateDirectories(self->path_));
-    std::error_code unsupported;  // Some file systems have no permissions.
-    fs::permissions(self->path_, fs::perms::owner_all, unsupported);
+    env::MakePrivate(self->path_);
   }
   QUORATE_TRY(env.files.CreateDirectories(self->work()));
+  env::MakePrivate(self->work());
   Result<std::unique_ptr<env::FileLock>> lock = env.files.Lock(self->work() + "/LOCK");
   if (!lock && lock.error().code() == Code::kAlreadyExists) {
     return Error(Code::kAlreadyExists, "another export is writing to " + path);
@@ -230,6 +231,7 @@ Status Destination::Prepare(Ready& ready, const Write& write) {
   Report& report = ready.receipt.report;
   Image image;
   QUORATE_TRY(write(ready.scratch, image, report));
+  env::MakePrivate(ready.scratch);  // The folder that gets it may be open to all accounts.
   ready.suffix = QUORATE_TRY(ApplyNewestName(ready.receipt));
   report.outcome = report.errors.empty() ? Outcome::kExported : Outcome::kIncomplete;
   report.path =

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "archive/format/words.h"
+#include "env/posix/private_path.h"
 
 namespace quorate::exporter {
 
@@ -29,6 +30,7 @@ Status NewestNames::Update(const CatalogVersion& version, const List& list,
   }
   const std::string fresh = scratch + "/new";
   Status written = files_.CreateDirectories(fresh);
+  env::MakePrivate(fresh);
   QUORATE_TRY(list([&](PartitionId partition, const Entry& entry) {
     if (written) {
       written = files_.WriteFile(

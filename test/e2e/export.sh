@@ -41,7 +41,7 @@ test_expect_success 'an archive is exported, also one repository or an earlier m
   exports "$archive" archived "${key[@]}" && has_all archived && same "$(stat --format %a archived)" 700 &&
   exports "$archive" archived "${key[@]}" && grep "4 repositories, 4 unchanged" said &&
   exports "$archive" earlier "${key[@]}" --repository art --lsn "$first" && same "$(tip earlier/art.git HEAD)" "$(tip w main^)" && is_exact earlier/art.git &&
-  exports "$archive" alone "${key[@]}" --repository art/fork && is_exact alone/art/fork.git && test ! -e alone/art.git'
+  mkdir --mode 755 alone && exports "$archive" alone "${key[@]}" --repository art/fork && same "$(stat --format %a alone/art/fork.git)" 700 && is_exact alone/art/fork.git && test ! -e alone/art.git'
 
 test_expect_success 'a large forced push that was acknowledged and never applied is exported with both values' '
   start_server --config "$work/config" && git ls-remote "$url/art.git" && old=$(tip w main) &&

@@ -9,6 +9,7 @@
 
 #include "base/catch_exceptions.h"
 #include "env/device_error.h"
+#include "env/posix/private_path.h"
 #include "env/thread.h"
 #include "env/wait.h"
 
@@ -22,6 +23,20 @@ std::string ParentOf(const std::string& path) {
   return path.substr(0, path.rfind('/'));
 }
 
+// `backup expire` may run as root, and the server must still read what it writes.
+void CloseToOthers(const std::string& path, const std::string& top) {
+  env::MakePrivate(path);
+  env::GiveToOwnerOf(top + "/server", path);
+}
+
+// Releases up to 0.4.0 have written files that follow the umask.
+Status CloseEarlierFiles(env::FileSystem& files, const std::string& top) {
+  for (const std::string& name : QUORATE_TRY(files.List(top))) {
+    env::MakePrivate(fmt::format("{}/{}", top, name));
+  }
+  return Ok();
+}
+
 Status MakeFolder(env::FileSystem& files, const std::string& folder, const std::string& top) {
   if (files.Exists(folder)) {
     return Ok();
@@ -30,6 +45,9 @@ Status MakeFolder(env::FileSystem& files, const std::string& folder, const std::
     return Error(Code::kUnavailable, fmt::format("{} is gone; is its disk mounted?", top));
   }
   QUORATE_TRY(files.CreateDirectories(folder));
+  for (std::string made = folder; made.size() > top.size(); made = ParentOf(made)) {
+    CloseToOthers(made, top);
+  }
   QUORATE_TRY(files.Sync(ParentOf(folder)));
   return files.Sync(top);  // The folder between the two may be new, too.
 }
@@ -77,6 +95,11 @@ Status Folder::Write(const std::string& name, const std::function<Status(const A
     QUORATE_TRY(Run([path, top = path_](env::FileSystem& files) {
       return MakeFolder(files, ParentOf(path), top);
     }));
+    if (!has_closed_all_) {
+      has_closed_all_ = Run([top = path_](env::FileSystem& files) {
+                          return CloseEarlierFiles(files, top);
+                        }).has_value();
+    }
     QUORATE_TRY(Fill(part, write));
     return Run([part, path](env::FileSystem& files) { return Publish(files, part, path); });
   };
@@ -90,7 +113,12 @@ Status Folder::Write(const std::string& name, const std::function<Status(const A
 
 Status Folder::Fill(const std::string& part, const std::function<Status(const Append&)>& write) {
   const std::shared_ptr<env::WritableFile> file =
-      QUORATE_TRY(Run([part](env::FileSystem& files) { return files.NewFile(part); }));
+      QUORATE_TRY(Run([part, top = path_](env::FileSystem& files) {
+        // No other account can open it before that, because its folder is closed.
+        auto made = files.NewFile(part);
+        CloseToOthers(part, top);
+        return made;
+      }));
   std::string gathered;
   const auto flush = [&] {
     return Run([file, bytes = std::exchange(gathered, {})](env::FileSystem&) {

@@ -1,9 +1,11 @@
-// Folder keeps the files of an archive in a folder. Errors are those of env::FileSystem.
+// Folder keeps the files of an archive in a folder. Errors are those of env::FileSystem. All files and subfolders are closed to
+// other accounts. The folder itself keeps its mode, because it may be a mount point.
 //
 // A call of the file system may never return, as on an NFS mount whose server is gone. With a stop token each call runs on
 // a thread of its own, which a stop leaves behind.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <stop_token>
 #include <string>
@@ -46,6 +48,7 @@ class Folder final : public Storage {
   const std::string writer_;
   env::FileSystem& files_;
   const std::stop_token cancelled_;
+  std::atomic<bool> has_closed_all_ = false;
 };
 
 }  // namespace quorate::archive

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <future>
 
 #include "env/posix/file_system.h"
@@ -65,6 +66,25 @@ TEST(FolderTest, AFileIsNeverReplaced) {
   }
   EXPECT_EQ(files.ReadFile(place.path() + "/a/b").value(), "first");
   EXPECT_EQ(files.List(place.path() + "/a").value().size(), 1U);
+}
+
+TEST(FolderTest, OtherAccountsCanReadNeitherNewFilesNorEarlierOnes) {
+  const mode_t umask = ::umask(022);
+  const env::TemporaryFolder place;
+  const std::string top = place.path() + "/top";
+  env::PosixFileSystem files;
+  EXPECT_TRUE(files.CreateDirectories(top + "/earlier"));
+  Folder folder(top, files);
+  for (const char* const name : {"a/b/c", "d/e", "f"}) {
+    EXPECT_TRUE(folder.Write(name, [](const Folder::Append& append) { return append("text"); }));
+  }
+  ::umask(umask);
+
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(top)) {
+    EXPECT_EQ(static_cast<int>(entry.status().permissions()), entry.is_directory() ? 0700 : 0600)
+        << entry.path();
+  }
+  EXPECT_EQ(static_cast<int>(std::filesystem::status(top).permissions()), 0755);
 }
 
 TEST(FolderTest, ATargetThatIsGoneIsNotCreated) {

@@ -137,6 +137,7 @@ void GitLabServer::Impl::Stop(std::chrono::milliseconds drain) {
     env::Sleep(kPause);
   }
   listener_->Stop(std::max(drain, 10 * kPause), [this] {
+    deps_.before_giving_up();
     node_deps_.logger.Warn("stopping: calls still wait; they are answered with an error", {});
     backend_.has_given_up = true;
     rails_.Stop();

@@ -22,6 +22,8 @@ struct GitLabDeps {
   env::Random& random;
   env::StrandPool& outbox_pool;   // With kOutboxThreads threads; may block.
   std::function<Status()> ready;  // Whether the node serves. Any thread; must not block.
+  // Precedes Node::GiveUp(), after which no transaction begins. May block.
+  std::function<void()> before_giving_up = [] {};
 };
 
 // Safe from any thread.

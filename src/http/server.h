@@ -81,6 +81,8 @@ struct HttpDeps {
   // For metrics and Runs::kWithoutMajority. Null: the git pool, whose threads a hung disk can hold.
   env::StrandPool* status = nullptr;
   archive::TrialIndex* trials = nullptr;  // Required if any node writes an archive.
+  // Precedes Node::GiveUp(), after which no transaction begins. May block.
+  std::function<void()> before_giving_up = [] {};
 };
 
 class HttpServer {

@@ -348,7 +348,8 @@ Status Server::StartHttp() {
                             scrape_metrics_.Update(*node_, CheckReady().has_value());
                           },
                       .status = &executor_[Tasks::kStatus],
-                      .trials = trials_.get()}));
+                      .trials = trials_.get(),
+                      .before_giving_up = [this] { FinishArchive(); }}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
       http_->Stop(milliseconds(config_.drain_ms));
@@ -394,11 +395,13 @@ Status Server::StartGitLab() {
     stop_notice_.NoteProbe();
     return CheckReady();
   };
+  const auto finish_archive = [this] { FinishArchive(); };
   auto started = QUORATE_TRY(
       gitlab::GitLabServer::Start(std::move(options), {.layer = *layer_,
                                                        .random = random_,
                                                        .outbox_pool = executor_[Tasks::kOutbox],
-                                                       .ready = ready}));
+                                                       .ready = ready,
+                                                       .before_giving_up = finish_archive}));
   deps_.logger.Info("serving GitLab",
                     {{"listen", host.empty() ? "" : JoinHostPort(host, started->port())},
                      {"socket", config_.gitlab_socket}});
@@ -491,7 +494,6 @@ archive::Trial Server::NewTrial(std::string_view purpose) {
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
   trials_ = std::make_shared<archive::TrialIndex>(*node_);  // Other nodes may write an archive.
-  static constexpr std::chrono::seconds kLastRound(10);
   static env::PosixFileSystem files;  // A call that hangs may outlive the server.
   if (service_options_.archive.target.empty()) {
     return Ok();
@@ -526,16 +528,25 @@ Status Server::StartArchiver() {
                                .index = trials_});
   rehearser_->Start();
   OnStop("archive", [this] {
-    // Without a URL the start has failed, and there was no push. A removed node has no replica.
-    if (!url_.empty() && node_->FindMembership() != cluster::Node::Membership::kRemoved) {
-      archiver_->Finish(kLastRound);
-    }
+    FinishArchive();
     archive_cancelled_.request_stop();
     archiver_->Stop();
     rehearser_->Stop();
     executor_.Stop({Tasks::kArchive});
   });
   return Ok();
+}
+
+// The last round needs transactions, so it must precede Node::GiveUp().
+void Server::FinishArchive() {
+  static constexpr std::chrono::seconds kLastRound(10);
+  std::call_once(archive_finished_, [this] {
+    // Without a URL the start has failed, and there was no push. A removed node has no replica.
+    if (archiver_ && !url_.empty() &&
+        node_->FindMembership() != cluster::Node::Membership::kRemoved) {
+      archiver_->Finish(kLastRound);
+    }
+  });
 }
 
 }  // namespace quorate::server

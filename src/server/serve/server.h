@@ -12,6 +12,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -116,6 +117,7 @@ class Server {
   void StartWebhooks();
   void StartMirrors();
   Status StartArchiver();
+  void FinishArchive();
   archive::Trial NewTrial(std::string_view purpose);
   void OnStop(std::string_view name, std::function<void()> stop);
 
@@ -153,6 +155,7 @@ class Server {
   std::stop_source archive_cancelled_;
   std::shared_ptr<archive::TrialIndex> trials_;
   std::optional<archive::Archiver> archiver_;
+  std::once_flag archive_finished_;
   std::optional<archive::Rehearser> rehearser_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<FirstAdministrator> administrator_;

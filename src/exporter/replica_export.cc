@@ -325,7 +325,8 @@ Status ExportReplica(const NamedPartition& named,
     source.emplace(named, *replica, data, names, env);
   }
   if (!source || source->IsEmpty()) {
-    Report report{.name = named.name, .outcome = Outcome::kLacking};
+    Report report{
+        .name = named.name, .outcome = Outcome::kLacking, .is_unfinished = named.is_unfinished};
     if (named.is_unfinished) {
       report.warnings.emplace_back(
           "it is a fork or copy that was unfinished, as far as this node knows");

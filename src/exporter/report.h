@@ -31,6 +31,8 @@ struct Report {
   std::vector<TailMove> tail{};
   std::vector<std::string> warnings{};
   std::vector<std::string> errors{};
+  bool is_unfinished =
+      false;  // It is lacking because its creation has not ended. No node may have it.
 };
 
 // Called from several threads at once.

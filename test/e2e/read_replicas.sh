@@ -44,6 +44,10 @@ test_expect_success 'it takes pushes, and holds only its prefixes' '
   lfs_push w "${url_of[4]}/other/tool.git" && lfs_clones "${url_of[4]}/other/tool.git" w && test -n "$(forwarded)" &&
   lfs_commit w more.bin 200000 && lfs_push w "${url_of[4]}/team/tool.git" && lfs_clones "${url_of[1]}/team/tool.git" w'
 
+test_expect_success 'its export fails, because it lacks a repository' '
+  kill "${pid[4]}" && wait "${pid[4]}" && cp -a "$work/data-4" stopped-4 && start 4 --read-replica && eventually clones_locally team/tool &&
+  refused "this node and the folder lack 1 of 2" "$QUORATE" export stopped-4 --to rescue'
+
 test_expect_success 'it passes on what needs a vote, and follows renames' '
   on 4 repo gc team/tool >said 2>&1 && test_must_fail grep "read replica" said &&
   on 4 repo fork team/tool ann/fork && on 4 repo rename ann/fork team/fork && eventually clones_locally team/fork &&
@@ -72,6 +76,9 @@ test_expect_success 'a recovery takes its newer data, and gives the votes to the
   eventually clones_locally team/tool && eventually refused "" on 4 repo info bob/fork &&
   lose 1 && lose 3 && start 2 && eventually shows 4 "nodes[2][\"alive\"]" && on 4 recover --yes &&
   eventually shows 4 "all(groups[name][\"voters\"] == [2] and groups[name][\"learners\"] == [4] for name in (\"\", \"team/tool\"))"'
+
+test_expect_success 'the export succeeds once a voter has added the other repository' '
+  "$QUORATE" export "$work/data-1" --to rescue && "$QUORATE" export stopped-4 --to rescue'
 
 test_expect_success 'as the only survivor it becomes a full node' '
   lose 2 && on 4 recover --yes >said && grep "become full nodes" said &&

@@ -101,6 +101,7 @@ void ExportPrinter::OnRepository(const exporter::Report& report) {
   ++done_;
   ++outcomes_[report.outcome];
   with_tail_ += report.tail.empty() ? 0U : 1U;
+  unfinished_ += report.is_unfinished ? 1U : 0U;
   if (first_failed_.empty() && !report.errors.empty()) {
     first_failed_ = report.name;
   }
@@ -138,9 +139,6 @@ void ExportPrinter::PrintTotals() {
   if (with_tail_ > 0) {
     cli::Print("{} of them have references that may be unacknowledged\n", with_tail_);
   }
-  if (outcomes_.contains(exporter::Outcome::kLacking)) {
-    cli::Print("to get those that this node lacks, export other nodes to the same folder\n");
-  }
 }
 
 Status ExportPrinter::Finish(const Status& end, bool needs_all) {
@@ -164,9 +162,12 @@ Status ExportPrinter::Finish(const Status& end, bool needs_all) {
                  fmt::format("{} of {} repositories are incomplete or have failed, the first: {}",
                              bad, count_, first_failed_));
   }
-  if (needs_all && outcomes_.contains(Outcome::kLacking)) {
+  if (const std::size_t lacking = outcomes_[Outcome::kLacking] - (needs_all ? 0 : unfinished_);
+      lacking > 0) {
     return Error(Code::kNotFound,
-                 "this node lacks the repository; export another node or the archive");
+                 fmt::format("this node and the folder lack {} of {} repositories; export other "
+                             "nodes to the same folder, or export the archive",
+                             lacking, count_));
   }
   return errors_.empty() ? Ok() : Status(Error(Code::kCorruption, errors_.front()));
 }

@@ -23,7 +23,7 @@ class ExportPrinter final : public exporter::Reporter {
   void OnWarning(const std::string& text) override;
   void OnDamage(const std::string& text) override;
 
-  // Prints the totals, and returns the result of the command. With `needs_all`, a repository that the node lacks is an error.
+  // Prints the totals, and returns the result of the command. With `needs_all`, even an unfinished fork is needed.
   Status Finish(const Status& end, bool needs_all);
 
  private:
@@ -36,6 +36,7 @@ class ExportPrinter final : public exporter::Reporter {
   std::size_t count_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::size_t done_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::size_t with_tail_ QUORATE_GUARDED_BY(mutex_) = 0;
+  std::size_t unfinished_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::map<exporter::Outcome, std::size_t> outcomes_ QUORATE_GUARDED_BY(mutex_);
   std::string first_failed_ QUORATE_GUARDED_BY(mutex_);
   std::vector<std::string> warnings_ QUORATE_GUARDED_BY(mutex_);

@@ -2074,6 +2074,10 @@ components:
         unix_micros: {type: integer}
         warnings: {type: array, items: {type: string}}
         incomplete: {type: string}
+        first_omitted:
+          type: object
+          description: The first change after the moment, if the archive has one
+          properties: {lsn: {type: integer}, unix_micros: {type: integer}, actor: {type: string}, summary: {type: string}}
     IsMirror: {type: boolean, description: Present if a pull mirror fills the repository}
     Next: {type: string, nullable: true, description: The cursor of the next page. Null on the last one}
     Page:

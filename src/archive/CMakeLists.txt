@@ -32,6 +32,8 @@ quorate_module(archive COLD
     restore/rehearser.h
     restore/replay.h
     restore/restore.h
+    restore/revocations.h
+    restore/revoked_rights.h
     restore/server_restore.h
     restore/trial.h
     storage/bucket.h
@@ -88,6 +90,8 @@ quorate_module(archive COLD
     restore/rehearser.cc
     restore/replay.cc
     restore/restore.cc
+    restore/revocations.cc
+    restore/revoked_rights.cc
     restore/server_restore.cc
     restore/trial.cc
     storage/bucket.cc
@@ -131,6 +135,7 @@ quorate_module(archive COLD
     format/timelines_test.cc
     restore/rehearser_test.cc
     restore/restore_test.cc
+    restore/revocations_test.cc
     storage/bucket_test.cc
     storage/cipher_test.cc
     storage/folder_test.cc
@@ -138,6 +143,7 @@ quorate_module(archive COLD
     write/clock_steps_test.cc
     write/expiry_test.cc
     write/manifest_keys_prop_test.cc
+    write/renew_test.cc
     write/repository_writer_test.cc
     write/server_writer_test.cc
     write/tenure_test.cc

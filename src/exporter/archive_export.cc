@@ -51,6 +51,12 @@ class ArchiveExport {
       env_.reporter.OnDamage(damage.message() +
                              ". Names may be old, and a deleted repository may be back");
     }
+    for (const ArchivedRepository& archived : contents_.repositories) {
+      if (archived.MayHaveSuccessor()) {
+        env_.reporter.OnDamage(
+            fmt::format("a newer repository may have had the name {}", archived.name));
+      }
+    }
     QUORATE_TRY(UseCatalog());
     env_.reporter.OnCount(by_partition_.size());
     // Forks stay with their origins, whose packs are then read once.
@@ -187,6 +193,9 @@ class ArchiveExport {
     if (!restored.end) {
       begun.errors.push_back(
           fmt::format("after {} pushes: {}", restored.changes, restored.end.error().message()));
+    }
+    if (restored.has_earlier_values) {
+      begun.errors.push_back(restored.DescribeInexact());
     }
     bool is_large = false;
     const auto write = [&](const std::string& path, Image& image, Report& report) -> Status {

@@ -34,7 +34,7 @@ test_expect_success 'a repository comes back as it was after any push, beside th
   third=$(quorate repo log team/tool --ref refs/heads/main --json | python3 -c "import json, sys; print(json.load(sys.stdin)[\"events\"][1][\"lsn\"])") &&
   git -C w checkout --quiet --orphan new && test_commit w fresh && git -C w push --quiet --force "$url/team/tool.git" new:main && eventually archived team/tool &&
   told_script | "$QUORATE" hook set post-receive - --server "unix:$data/admin.sock" &&
-  quorate repo restore team/tool --lsn "$third" --as team/second && same "$(refs "$url/team/second.git" | grep refs/heads/main | cut -f1)" "$(git -C w rev-parse main~1)" &&
+  quorate repo restore team/tool --lsn "$third" --as team/second | grep "^first change left out: .*refs/heads/main .* -> $(git -C w rev-parse --short=8 main)" && same "$(refs "$url/team/second.git" | grep refs/heads/main | cut -f1)" "$(git -C w rev-parse main~1)" &&
   quorate repo restore team/tool --as team/whole && refs "$url/team/whole.git" >whole && refs "$url/team/tool.git" >tool && same "$(cat whole)" "$(cat tool)" &&
   git -C w push --quiet "$url/team/whole.git" main:told && heard() { test -s "$work/told"; } && eventually heard && same "$(cat "$work/told")" team/whole &&
   git clone --quiet "$url/team/whole.git" whole_clone && git -C whole_clone fsck --strict &&
@@ -63,8 +63,36 @@ test_expect_success 'who lost everything but the archive gets it all back, with 
 
 test_expect_success 'one repository comes back alone, up to one of its changes' '
   "$QUORATE" restore "$archive" --data "$work/alone" --repository team/tool --lsn "$third" | tee said && grep "^1 repositories with 3 changes" said &&
+  grep "^last change taken: entry $third of team/tool" said && grep "^first change left out: entry .* of team/tool.* refs/heads/main" said &&
   test_must_fail "$QUORATE" restore "$archive" --data "$work/none" --repository nothing 2>said && grep "no repository nothing" said && ! test -e "$work/none" &&
   test_must_fail "$QUORATE" restore "$archive" --data "$work/none" --lsn 3 2>said && grep -- "--repository" said'
+
+test_expect_success 'a restore revives no revoked access unless it is told to' '
+  mkdir "$work/rights_archive" && printf "[backup]\ntarget = \"%s\"\n" "$work/rights_archive" >"$work/rights_config" &&
+  start_node rights "$work/rights" --create-on-push true --config "$work/rights_config" && other_pids+=("$node_pid") &&
+  admin() { "$QUORATE" "$@" --server "unix:$work/rights/admin.sock"; } && git -C w push --quiet "$node_url/a.git" main &&
+  stolen=$(admin user create eve --admin | grep --only-matching "qrt_[0-9A-Za-z]*" | head -1) && eventually grep -r user/eve "$work/rights_archive/server" &&
+  moment=$(date --utc "+%F %T") && sleep 1.1 && admin user create bob --admin && admin user delete eve && kill "$node_pid" && wait "$node_pid" &&
+  "$QUORATE" restore "$work/rights_archive" --data "$work/closed" --until "$moment" | tee said && grep "not restored: user eve" said &&
+  grep "quorate user create NAME --admin --server unix:$work/closed/admin.sock" said && start_node closed "$work/closed" && other_pids+=("$node_pid") &&
+  test_must_fail git ls-remote "$node_url/a.git" && test_must_fail git ls-remote "${node_url/:\/\//://eve:$stolen@}/a.git" &&
+  "$QUORATE" user create bob --admin --server "unix:$work/closed/admin.sock" &&
+  "$QUORATE" restore "$work/rights_archive" --data "$work/revived" --until "$moment" --revive-access | grep "but restored: user eve" &&
+  start_node revived "$work/revived" && other_pids+=("$node_pid") && git ls-remote "${node_url/:\/\//://eve:$stolen@}/a.git"'
+
+test_expect_success 'a damaged later manifest may have revoked anything, and fails the listing' '
+  manifests=("$work"/rights_archive/server/*) && truncate --size 9 "${manifests[-1]}" &&
+  test_must_fail "$QUORATE" restore "$work/rights_archive" --data "$work/doubted" --until "$moment" | grep "a later manifest is damaged" &&
+  test_must_fail "$QUORATE" backup list "$work/rights_archive" 2>said && grep "the list may be incomplete" said'
+
+test_expect_success 'a stalled client does not keep a stop from archiving the last push' '
+  mkdir "$work/stall_archive" && printf "[backup]\ntarget = \"%s\"\n[timeouts]\ndrain_ms = 100\n" "$work/stall_archive" >"$work/stall_config" &&
+  start_node stall "$work/stall" --create-on-push true --config "$work/stall_config" && other_pids+=("$node_pid") &&
+  git -C w push --quiet "$node_url/a.git" main~1:refs/heads/main && exec 8<>"/dev/tcp/127.0.0.1/${node_url##*:}" &&
+  printf "POST /a.git/git-upload-pack HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/x-git-upload-pack-request\r\nContent-Length: 99\r\n\r\n" >&8 &&
+  git -C w push --quiet "$node_url/a.git" main && kill "$node_pid" && wait "$node_pid" && exec 8>&- &&
+  grep "requests still wait" "$work/stall.log" && test_must_fail grep "stopped before all" "$work/stall.log" &&
+  grep -r "$(git -C w rev-parse main)" "$work/stall_archive/repositories"'
 
 test_expect_success 'one damaged repository is named, and stops no other' '
   segment=$(grep --files-with-matches "^repository other$" -r "$archive/repositories" | head -1) && pack=$(ls "${segment%.*.changes}"*.pack) &&

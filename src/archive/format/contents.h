@@ -56,11 +56,15 @@ struct ArchivedRepository {
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
   std::vector<std::string> displaced{};  // The spare names of the others that claim `name`.
+  bool may_displace_newer = false;       // One of those may have got the name after this one.
   std::optional<Awaited> awaited{};
   bool is_unlisted = false;  // It is newer than all manifests.
   bool is_unnamed = false;   // Its files cannot be read, and `name` is a spare one.
   std::vector<PartitionId> unnamed_others{};  // Set by ForRestoreAlone().
   std::shared_ptr<const Dating> dating{};     // For the moment. Null: the times of changes count.
+
+  // Whether `name` may have meant a newer repository at the moment.
+  bool MayHaveSuccessor() const { return may_displace_newer || !unnamed_others.empty(); }
 };
 
 enum class Side : std::uint8_t { kWithin, kLater, kUnknown };

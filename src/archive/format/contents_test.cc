@@ -75,6 +75,7 @@ TEST_F(ReusedNameTest, ADamagedManifestOfTheRenameLeavesASpareName) {
               ::testing::ElementsAre(::testing::HasSubstr("was named tool")));
   EXPECT_EQ(RestoredMain(Spare(former_)), former_main_);
   EXPECT_EQ(RestoredMain("tool"), later_main_);
+  EXPECT_FALSE(ReadContents(files_, {})->repositories.front().MayHaveSuccessor());
 }
 
 TEST_F(ReusedNameTest, ASecondRenameMakesUpForTheDamagedOne) {
@@ -154,6 +155,7 @@ TEST_F(NewestManifestTest, TheLastUserOfANameKeepsItWhateverItsPartition) {
   LoseManifestsAfter(kept);
   ASSERT_EQ(Restore().size(), 3U);
   EXPECT_EQ(RestoredMain("a"), main);
+  EXPECT_TRUE(ReadContents(files_, {})->repositories.front().MayHaveSuccessor());
 }
 
 TEST_F(NewestManifestTest, AFolderThatCannotBeListedFailsOnlyTheSearch) {

@@ -98,6 +98,8 @@ class RosterReader {
     for (const auto& [name, repository] : by_name_) {
       if (const auto holder = by_name_.find(repository.displaced_from); holder != by_name_.end()) {
         holder->second.displaced.push_back(name);
+        holder->second.may_displace_newer =
+            holder->second.may_displace_newer || !older_.contains(repository.partition);
       }
     }
     std::vector<ArchivedRepository> repositories;
@@ -169,6 +171,7 @@ class RosterReader {
       const auto renamed = later.find(repository.partition);
       const bool is_renamed =
           renamed != later.end() && renamed->second.identity.random == repository.identity.random;
+      older_.insert(repository.partition);
       Add(is_renamed ? renamed->second : repository);
     }
     return Ok();
@@ -319,6 +322,7 @@ class RosterReader {
       const bool may_exist = server_.records.contains(position) ||
                              (!whole.contains(position) && by_name_.contains(repository.name));
       if (may_exist && !partitions_.contains(partition)) {
+        older_.insert(partition);
         Add(repository);
       }
     }
@@ -347,6 +351,7 @@ class RosterReader {
   const std::shared_ptr<const Dating> dating_;
   std::map<std::string, ArchivedRepository> by_name_;
   std::set<PartitionId> partitions_;
+  std::set<PartitionId> older_;  // A later manifest gives their names to other repositories.
   std::optional<ByPartition> listed_before_;  // Read when it is first needed.
 };
 

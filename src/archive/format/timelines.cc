@@ -69,6 +69,9 @@ class TimelineChooser {
       if (newest && !newest->IsOf(archived_.name, archived_.identity)) {
         continue;
       }
+      if (chosen.newest.empty()) {
+        chosen.newest = std::move(chosen.segments);
+      }
       chosen.segments = names;
       if (former == timelines_.rend()) {
         break;
@@ -163,7 +166,9 @@ class TimelineChooser {
       });
       std::optional<MomentInTimeline> other = QUORATE_TRY(FindMoment(names));
       if (other && other->last == best->last && other->lacking.size() < best->lacking.size()) {
-        chosen = {.segments = std::move(names), .ends_at_moment = true};
+        chosen = {.segments = std::move(names),
+                  .ends_at_moment = true,
+                  .newest = chosen.newest.empty() ? chosen.segments : chosen.newest};
         best = std::move(other);
       }
     }

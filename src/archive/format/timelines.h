@@ -19,6 +19,8 @@ struct ChosenTimeline {
   bool ends_at_moment = false;
   // Not 0: this later timeline has not caught up. So the repository may have had other changes than the segments end with.
   std::uint32_t unfinished = 0;
+  // The segments of the newest timeline, if that is another one. It has the changes that follow the moment.
+  std::vector<SegmentName> newest{};
 };
 Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedRepository& archived,
                                       const Until& until);

@@ -96,6 +96,30 @@ Error AsDamage(const std::string& file, const Error& error) {
   return is_refusal ? Damaged(file, error.message()) : error;
 }
 
+OmittedChange DescribeOmitted(const txn::CommittedChange& change) {
+  constexpr std::size_t kDigits = 8;
+  const auto text_of = [](const std::optional<txn::RefValue>& value) -> std::string {
+    if (!value) {
+      return "none";
+    }
+    return value->symref.empty() ? value->id.ToHex().substr(0, kDigits) : value->symref;
+  };
+  std::string summary = "LFS files or locks";
+  if (!change.moves.empty()) {
+    const txn::CommittedChange::Move& move = change.moves.front();
+    summary = fmt::format("{} {} -> {}", move.name, text_of(move.before), text_of(move.after));
+  } else if (!change.configs.empty()) {
+    summary = "setting " + change.configs.front().name;
+  }
+  if (const std::size_t count = change.moves.size() + change.configs.size(); count > 1) {
+    summary += fmt::format(", and {} more", count - 1);
+  }
+  return {.lsn = change.lsn,
+          .unix_micros = change.time_unix_micros,
+          .actor = change.actor,
+          .summary = std::move(summary)};
+}
+
 class Restorer {
  public:
   Restorer(const ArchiveFiles& files, const ArchivedRepository& archived,
@@ -139,6 +163,7 @@ class Restorer {
           "it is newer than the newest manifest, so its default branch may be wrong, and later "
           "changes of names and rights are missing");
     }
+    restored_.may_have_successor = archived_.MayHaveSuccessor();
     restored_.end = ApplyAndFinish();
     if (!restored_.end && restored_.end.error().code() == Code::kNotFound && !LacksMoment()) {
       restored_.end = Error(Code::kInternal, restored_.end.error().message());
@@ -294,13 +319,14 @@ class Restorer {
           fmt::format("{} an earlier value than at entry {}: the objects were removed before they "
                       "were archived",
                       refs, at().value));
+      restored_.has_earlier_values = ended_ || chosen.ends_at_moment;
     }
     ended_ = ended_ || chosen.ends_at_moment;
     if (chosen.unfinished != 0 && !ended_) {
-      return Damaged(FolderOf(archived_.partition),
-                     fmt::format("timeline {} is unfinished, so later changes may be missing",
-                                 chosen.unfinished));
+      return FailAsBehind(fmt::format("timeline {} is unfinished, so later changes may be missing",
+                                      chosen.unfinished));
     }
+    QUORATE_TRY(restored_.omitted ? Ok() : FindOmittedIn(chosen.newest));
     // The manifest knows of files of which the folder has no trace.
     const std::optional<ArchivedPosition>& position = archived_.position;
     if (position && !ended_ &&
@@ -310,17 +336,43 @@ class Restorer {
     return ended_ ? Ok() : CheckNothingFollows();
   }
 
+  // The timeline of the moment has no later change, but the newest one may. A damaged segment ends the search.
+  Status FindOmittedIn(const std::vector<SegmentName>& newest) {
+    const Routes routes(newest);
+    for (Lsn read{}; read < routes.last();) {
+      const std::vector<SegmentName> next = routes.From(read);
+      if (next.empty()) {
+        break;
+      }
+      const Result<Segment> segment = ReadOwn(next.front());
+      if (!segment) {
+        return segment.error().code() == Code::kCorruption ? Ok() : Status(segment.error());
+      }
+      for (std::size_t i = 0; i < segment->changes.size(); ++i) {
+        if (FindSideOf(archived_, options_.until, *segment, i) != Side::kWithin) {
+          restored_.omitted = DescribeOmitted(segment->changes[i]);
+          return Ok();
+        }
+      }
+      read = next.front().range.last;
+    }
+    return Ok();
+  }
+
+  Status FailAsBehind(std::string why) {
+    restored_.is_behind = true;
+    return Error(Code::kCorruption, std::move(why));
+  }
+
   // After the last change that the archive has: whether it shows that the repository had more.
-  Status CheckNothingFollows() const {
+  Status CheckNothingFollows() {
     const std::optional<Awaited>& awaited = archived_.awaited;
     if (awaited && at() < std::min(awaited->lsn, options_.until.lsn) &&
         (awaited->first_unix_micros <= options_.until.unix_micros ||
          (archived_.dating != nullptr && archived_.dating->has_manifest()))) {
-      return Damaged(
-          FolderOf(archived_.partition),
-          fmt::format(
-              "the changes after {} have not reached the archive; the repository was at entry {}",
-              at().value, awaited->lsn.value));
+      return FailAsBehind(fmt::format(
+          "the changes after {} have not reached the archive; the repository was at entry {}",
+          at().value, awaited->lsn.value));
     }
     // Pruning and purges spare what a reference names. So its objects were lost, or its next move is missing.
     if (const std::vector<std::string> lacking = replay_.lacking(); !lacking.empty()) {
@@ -527,6 +579,7 @@ class Restorer {
     for (std::size_t i = 0; i < prepared.segment.changes.size(); ++i) {
       if (const Side side = SideOf(prepared.segment, i); side != Side::kWithin) {
         ended_ = true;
+        restored_.omitted = DescribeOmitted(prepared.segment.changes[i]);
         QUORATE_TRY(replay_.Flush());
         return side == Side::kLater ? Ok() : FailAsUnplaced(prepared.segment, i);
       }
@@ -618,6 +671,13 @@ class Restorer {
 };
 
 }  // namespace
+
+std::string Restored::DescribeInexact() const {
+  if (has_earlier_values) {
+    return "references have earlier values, because the archive lacks the objects of that moment";
+  }
+  return may_have_successor ? "a newer repository may have had this name" : "";
+}
 
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
                const cluster::Node& node) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -46,6 +47,14 @@ struct RestoreOptions {
   std::function<Status(std::size_t bytes)> pace = [](std::size_t) { return Ok(); };
 };
 
+// The first change after the moment, as `repo log` shows it.
+struct OmittedChange {
+  Lsn lsn{};
+  std::int64_t unix_micros = 0;
+  std::string actor{};
+  std::string summary{};  // Such as "refs/heads/main 6e6dd202 -> c28757f3, and 2 more".
+};
+
 struct Restored {
   std::size_t changes = 0;
   Lsn last{};  // In the repository that was archived.
@@ -57,10 +66,19 @@ struct Restored {
   Status end{};
   bool is_unplaced =
       false;  // A clock was wrong, so the next change may precede the moment or follow it.
+  // With kCorruption: no file is damaged, but the server ended before it had archived all changes.
+  bool is_behind = false;
+  // The objects of the moment were removed before they were archived, so references have earlier values.
+  bool has_earlier_values = false;
+  bool may_have_successor = false;  // ArchivedRepository::MayHaveSuccessor()
+  std::optional<OmittedChange> omitted{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
   Lsn compared{};       // The last entry after which the references had the archived digest.
   StateDigest state{};  // Only of a trial.
+
+  // Why the result may not be what was asked for, even if `end` is no error. Empty: it is.
+  std::string DescribeInexact() const;
 };
 
 // Whether an error is a fault of one repository, which another attempt would meet again.

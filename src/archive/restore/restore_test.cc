@@ -306,6 +306,7 @@ TEST_F(RestoreTest, ARepositoryThatNeverArrivedIsNoEmptyOne) {
   EXPECT_TRUE(results.at("empty").end);
   ASSERT_FALSE(results.at("a").end);
   EXPECT_THAT(results.at("a").end.error().message(), HasSubstr("have not reached the archive"));
+  EXPECT_TRUE(results.at("a").is_behind);
 
   Start();
   EXPECT_TRUE(Eventually([&] { return !is_recorded(); }));
@@ -465,7 +466,7 @@ TEST_F(RestoreTest, ARightIsGoneForAllOfAGapInWhichItWasTakenAway) {
   EXPECT_GT(contents.rights_unix_micros, in_the_gap);
 }
 
-TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedGetsAWarning) {
+TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedIsInexact) {
   const git::ObjectId first = Push(*repository_, "first");
   Push(*repository_, "forced away", {first});
   const Lsn entry = repository_->transactions().status().applied;
@@ -473,10 +474,27 @@ TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedGetsAWarning) {
   ASSERT_GT(world_.node->Prune(*repository_, {})->objects, 0U);
   ArchiveAll();
 
-  EXPECT_THAT(Restore({.lsn = entry})["a"].warnings,
-              ElementsAre(HasSubstr("refs/heads/main has an earlier value")));
+  const Restored restored = Restore({.lsn = entry})["a"];
+  EXPECT_THAT(restored.warnings, ElementsAre(HasSubstr("refs/heads/main has an earlier value")));
+  EXPECT_THAT(restored.DescribeInexact(), HasSubstr("earlier values"));
   EXPECT_EQ(RestoredMain("a"), first);
   EXPECT_THAT(Restore()["a"].warnings, ::testing::IsEmpty());
+}
+
+TEST_F(RestoreTest, TheFirstOmittedChangeIsNamedAlsoInALaterTimeline) {
+  const git::ObjectId first = PushAndArchive(1).front();
+  repository_.reset();
+  Until moment;
+  RollBack([&] {
+    Push(*world_.Find("a").value(), "lost", {first});
+    moment.unix_micros = Now();
+  });
+  const git::ObjectId next = Push(*world_.Find("a").value(), "next", {first});
+  ArchiveAll();
+
+  EXPECT_THAT(Restore(moment)["a"].omitted.value().summary,
+              ::testing::EndsWith(next.ToHex().substr(0, 8)));
+  EXPECT_FALSE(Restore()["a"].omitted);
 }
 
 TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {

@@ -15,6 +15,7 @@
 #include "access/records.h"
 #include "archive/format/purge_records.h"
 #include "archive/restore/hook_positions.h"
+#include "archive/restore/revocations.h"
 #include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
@@ -271,14 +272,12 @@ bool IsVoidRecord(const access::Key& key, const std::string& present,
 // without users would admit everybody, so it gets one.
 Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t now_unix_micros) {
   ServerRecords closed;
-  bool has_user = false;
   for (const auto& [key, value] : records) {
     const std::optional<access::Key> parsed = access::ParseKey(key);
     if (parsed && parsed->kind == access::Key::Kind::kUser) {
       access::User user = QUORATE_TRY(access::DecodeUser(value));
       user.administrator = false;
       closed[key] = access::Encode(user);
-      has_user = true;
     } else if (parsed && (parsed->kind == access::Key::Kind::kGroup ||
                           parsed->kind == access::Key::Kind::kMember ||
                           parsed->kind == access::Key::Kind::kFormerName ||
@@ -288,10 +287,7 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
       closed[key] = value;
     }
   }
-  if (!has_user) {
-    closed[access::Key{.kind = access::Key::Kind::kUser, .first = "restored"}.Encode()] =
-        access::Encode(access::User{.created_unix_micros = now_unix_micros});
-  }
+  KeepAuthenticationOn(closed, now_unix_micros);
   return closed;
 }
 

@@ -6,7 +6,8 @@
 namespace quorate::cli {
 
 inline constexpr const char* kUntilHelp =
-    "Leave out what came later: '2026-12-31 23:59' (in UTC), or 12h for so long ago.";
+    "Leave out the changes for which `repo log` prints a later time: '2026-12-31 23:59' (in UTC), "
+    "or 12h for so long ago.";
 inline constexpr const char* kApproximateHelp =
     "If a wrong clock leaves that moment uncertain, take the likeliest state instead of failing.";
 

@@ -232,6 +232,11 @@ Status RepoRestore(ApiClient& client, const RepoRestoreArguments& arguments) {
   }
   Print("{} is {} after its entry {}, of {} UTC\n", arguments.as, arguments.repository,
         Text(result, "lsn"), TimeText(result.value("unix_micros", std::int64_t{0}) / 1'000'000));
+  if (const auto omitted = result.find("first_omitted"); omitted != result.end()) {
+    Print("first change left out: entry {}, of {} UTC, by {}: {}\n", Text(*omitted, "lsn"),
+          TimeText(omitted->value("unix_micros", std::int64_t{0}) / 1'000'000),
+          omitted->value("actor", ""), omitted->value("summary", ""));
+  }
   for (const std::string& warning : result.value("warnings", std::vector<std::string>())) {
     Print("warning: {}\n", warning);
   }

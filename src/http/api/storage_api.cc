@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/codes.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
@@ -278,6 +279,14 @@ Result<Json> RestoredJson(const archive::Restored& restored) {
                {"warnings", restored.warnings}};
   if (!restored.end) {
     json["incomplete"] = restored.end.error().message();
+  } else if (const std::string inexact = restored.DescribeInexact(); !inexact.empty()) {
+    json["incomplete"] = inexact;
+  }
+  if (const std::optional<archive::OmittedChange>& omitted = restored.omitted) {
+    json["first_omitted"] = {{"lsn", omitted->lsn.value},
+                             {"unix_micros", omitted->unix_micros},
+                             {"actor", Printable(omitted->actor)},
+                             {"summary", Printable(omitted->summary)}};
   }
   return json;
 }

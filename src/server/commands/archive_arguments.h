@@ -19,6 +19,7 @@ struct ArchiveArguments {
   std::string keep;        // Empty: as the server has it.
   bool approximate = false;
   bool skip_failing = false;
+  bool revive_access = false;
   bool dry_run = false;
   bool in_full = false;
 };

@@ -100,12 +100,14 @@ Status BackupList(const ArchiveArguments& arguments) {
     }
     std::fflush(stdout);
   }
-  PrintInventory(
-      QUORATE_TRY(archive::TakeInventory(
-          archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles,
-          until.now_unix_micros)),
-      arguments.in_full);
-  return searched;
+  const archive::Inventory inventory = QUORATE_TRY(archive::TakeInventory(
+      archived, arguments.in_full ? std::numeric_limits<std::size_t>::max() : kRecentFiles,
+      until.now_unix_micros));
+  PrintInventory(inventory, arguments.in_full);
+  QUORATE_TRY(searched);
+  return inventory.damage.empty()
+             ? Ok()
+             : Status(Error(inventory.damage.front()).Wrap("the list may be incomplete"));
 }
 
 Status BackupExpire(const ArchiveArguments& arguments) {

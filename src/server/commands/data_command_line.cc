@@ -108,6 +108,9 @@ void AddRestore(cli::CommandLine& line) {
       ->check(CLI::PositiveNumber)
       ->needs(one);
   restore->add_flag("--skip-failing", arguments.skip_failing, kSkipFailingHelp);
+  restore->add_flag("--revive-access", arguments.revive_access,
+                    "Also restore the tokens, keys, users, rights, webhooks and push mirrors that "
+                    "were revoked after the moment.");
   CLI::App* backup = cli::AddGroup(line.app(), "backup", "Inspect, verify and expire an archive.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");

@@ -14,6 +14,7 @@
 
 #include "archive/restore/check_files.h"
 #include "archive/restore/hook_positions.h"
+#include "archive/restore/revocations.h"
 #include "archive/restore/server_restore.h"
 #include "archive/write/manifest_ages.h"
 #include "base/shell_word.h"
@@ -24,14 +25,99 @@
 namespace quorate::server {
 namespace {
 
+struct ChangeLine {
+  std::int64_t unix_micros = 0;
+  std::string text{};  // Empty: there is no such change.
+};
+
 struct Totals {
   std::size_t incomplete = 0;  // Repositories.
   std::size_t unplaced = 0;    // Of these, the ones in which a wrong clock hides the moment.
   std::size_t refused = 0;     // And the ones that --skip-failing has left because of the bucket.
+  std::size_t behind = 0;      // And the ones whose last changes were never archived.
+  std::string inexact;         // About the first other repository that is not as it was.
   std::size_t changes = 0;
-  std::int64_t newest = 0;
+  ChangeLine last_taken;
+  ChangeLine first_omitted;
   std::set<std::string> packs_read;
 };
+
+void NoteBoundary(const std::string& name, const archive::Restored& restored, Totals& totals) {
+  if (restored.changes > 0 && restored.unix_micros >= totals.last_taken.unix_micros) {
+    totals.last_taken = {.unix_micros = restored.unix_micros,
+                         .text = fmt::format("entry {} of {}, of {} UTC", restored.last.value, name,
+                                             MomentText(restored.unix_micros))};
+  }
+  const std::optional<archive::OmittedChange>& omitted = restored.omitted;
+  if (omitted && (totals.first_omitted.text.empty() ||
+                  omitted->unix_micros < totals.first_omitted.unix_micros)) {
+    totals.first_omitted = {
+        .unix_micros = omitted->unix_micros,
+        .text = fmt::format("entry {} of {}, of {} UTC, by {}: {}", omitted->lsn.value, name,
+                            MomentText(omitted->unix_micros), omitted->actor, omitted->summary)};
+  }
+}
+
+// Prints a line if the repository is not as it was.
+void NoteRestored(const std::string& name, const archive::Restored& restored, Totals& totals) {
+  totals.changes += restored.changes;
+  totals.packs_read.insert(restored.packs_read.begin(), restored.packs_read.end());
+  NoteBoundary(name, restored, totals);
+  for (const std::string& warning : restored.warnings) {
+    cli::Print("{}: warning: {}\n", name, warning);
+  }
+  if (restored.end) {
+    if (const std::string why = restored.DescribeInexact();
+        !why.empty() && totals.inexact.empty()) {
+      totals.inexact = fmt::format("{}: {}", name, why);
+    }
+    return;
+  }
+  const bool is_refused = archive::IsBucketFailure(restored.end.error());
+  const bool has_expired = restored.end.error().code() == Code::kNotFound;
+  ++totals.incomplete;
+  totals.unplaced += restored.is_unplaced ? 1 : 0;
+  totals.refused += is_refused ? 1 : 0;
+  totals.behind += restored.is_behind && !is_refused ? 1 : 0;
+  cli::Print("{}: {} after {} pushes: {}\n", name,
+             has_expired || is_refused || restored.is_behind ? "INCOMPLETE" : "DAMAGED",
+             restored.changes, restored.end.error().message());
+}
+
+void PrintBoundary(const Totals& totals) {
+  const auto text_of = [](const ChangeLine& line) {
+    return line.text.empty() ? std::string("none in these repositories") : line.text;
+  };
+  cli::Print("last change taken: {}\nfirst change left out: {}\n", text_of(totals.last_taken),
+             text_of(totals.first_omitted));
+}
+
+void PrintRevocations(const archive::Revocations& revocations, bool revives) {
+  for (const std::string& right : revocations.rights) {
+    cli::Print("revoked later, {}: {}\n", revives ? "but restored" : "not restored", right);
+  }
+  if (!revives && !revocations.rights.empty()) {
+    cli::Print("to get these too, restore into a new directory with --revive-access\n");
+  }
+  if (revocations.may_be_more) {
+    cli::Print(
+        "a later manifest is damaged, and may have revoked {}\n",
+        revives ? "more of what is restored" : "any right. With --revive-access it does not count");
+  }
+  for (const std::string& warning : revocations.warnings) {
+    cli::Print("warning: {}\n", warning);
+  }
+}
+
+void PrintNextSteps(const std::string& data, const archive::ServerState& server) {
+  cli::Print("start it with: quorate serve --data {}\n", ShellWord(data));
+  if (archive::LacksAdministrator(server, NowInMicroseconds())) {
+    cli::Print(
+        "no administrator can sign in, so then create one: quorate user create NAME --admin "
+        "--server {}\nif server.socket is set, name that socket instead\n",
+        ShellWord("unix:" + data + "/admin.sock"));
+  }
+}
 
 void PrintServerDamage(const archive::ServerState& server) {
   for (const Error& damage : server.damage) {
@@ -45,12 +131,13 @@ void PrintServerDamage(const archive::ServerState& server) {
       "hook is restored, and the server refuses all clients. Create them again through the admin "
       "socket. A repository that it deleted may be back.\n");
   if (server.complete_until != 0) {
-    cli::Print("With --until '{}' everything of that earlier moment is restored.\n",
-               MomentText(server.complete_until));
+    cli::Print(
+        "With --until '{}' --revive-access everything of that earlier moment is restored, also "
+        "what was revoked since.\n",
+        MomentText(server.complete_until));
   }
 }
 
-// Prints a line for each repository that is not as it was.
 Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles& files,
                            const archive::Contents& contents, archive::RestoreOptions options) {
   const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
@@ -61,22 +148,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
   Totals totals;
   const auto count = [&totals](const archive::ArchivedRepository& archived,
                                const archive::Restored& restored) {
-    totals.changes += restored.changes;
-    totals.newest = std::max(totals.newest, restored.unix_micros);
-    totals.packs_read.insert(restored.packs_read.begin(), restored.packs_read.end());
-    for (const std::string& warning : restored.warnings) {
-      cli::Print("{}: warning: {}\n", archived.name, warning);
-    }
-    if (!restored.end) {
-      ++totals.incomplete;
-      totals.unplaced += restored.is_unplaced ? 1 : 0;
-      const bool is_refused = archive::IsBucketFailure(restored.end.error());
-      totals.refused += is_refused ? 1 : 0;
-      const bool has_expired = restored.end.error().code() == Code::kNotFound;
-      cli::Print("{}: {} after {} pushes: {}\n", archived.name,
-                 has_expired || is_refused ? "INCOMPLETE" : "DAMAGED", restored.changes,
-                 restored.end.error().message());
-    }
+    NoteRestored(archived.name, restored, totals);
   };
   QUORATE_TRY(archive::RestoreRepositories(files, contents, options, local->node(), count));
   QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(), NowInMicroseconds()));
@@ -89,9 +161,9 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
   }
 
   cli::Print("{} repositories with {} changes{}\n", contents.repositories.size(), totals.changes,
-             totals.changes == 0
-                 ? ""
-                 : fmt::format("; the last one is of {} UTC", MomentText(totals.newest)));
+             totals.changes == 0 ? ""
+                                 : fmt::format("; the last one is of {} UTC",
+                                               MomentText(totals.last_taken.unix_micros)));
   return totals;
 }
 
@@ -141,14 +213,23 @@ Status FailIfIncomplete(const Totals& totals, const archive::ServerState& server
                                                  "repositories; what precedes them is there",
                                                  totals.refused));
   }
+  if (totals.incomplete > 0 && totals.refused + totals.behind == totals.incomplete) {
+    return Error(Code::kNotFound,
+                 fmt::format("the last changes of {} repositories have not reached "
+                             "the archive; what precedes them is there",
+                             totals.behind));
+  }
   if (totals.incomplete > 0) {
     return Error(
         Code::kCorruption,
         fmt::format(
             "the archive of {} repositories is damaged or has expired; what precedes that is there",
-            totals.incomplete - totals.refused));
+            totals.incomplete - totals.refused - totals.behind));
   }
-  return server.damage.empty() ? Ok() : Status(server.damage.front());
+  if (!server.damage.empty()) {
+    return server.damage.front();
+  }
+  return totals.inexact.empty() ? Ok() : Status(Error(Code::kNotFound, totals.inexact));
 }
 
 // Returns how many of the damaged files the state needs.
@@ -187,7 +268,10 @@ Status Restore(const ArchiveArguments& arguments) {
   until = begun.value_or(until);
   until.now_unix_micros = NowInMicroseconds();
   until.is_approximate = arguments.approximate;
-  const archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
+  archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
+  const archive::Revocations revocations = QUORATE_TRY(archive::RepeatRevocations(
+      archived, {.now_unix_micros = until.now_unix_micros, .revives = arguments.revive_access},
+      contents.server));
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,
                contents.newest_unix_micros != until.manifest_unix_micros
@@ -206,6 +290,10 @@ Status Restore(const ArchiveArguments& arguments) {
                                             "fails each time, add --skip-failing");
   }
   QUORATE_TRY(EndRestore(arguments.data, files));
+  if (!arguments.until.empty() || arguments.lsn != 0) {
+    PrintBoundary(*totals);
+  }
+  PrintRevocations(revocations, arguments.revive_access);
   cli::Print("entries have new numbers{}{}\n",
              LacksWaitingEvents(archived, contents)
                  ? "; this archive does not say which webhook events were waiting, so send those "
@@ -214,7 +302,7 @@ Status Restore(const ArchiveArguments& arguments) {
              contents.server.last.digest.empty()
                  ? "; this archive has no consumers, so create them again"
                  : "");
-  cli::Print("start it with: quorate serve --data {}\n", ShellWord(arguments.data));
+  PrintNextSteps(arguments.data, contents.server);
   return FailIfIncomplete(*totals, contents.server);
 }
 
@@ -222,7 +310,10 @@ Status BackupVerify(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   const archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
-  const archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
+  archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
+  // The restore of a moment also needs the later manifests.
+  QUORATE_TRY(archive::RepeatRevocations(archived, {.now_unix_micros = until.now_unix_micros},
+                                         contents.server));
   const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
   const Result<Totals> totals =
       RestoreInto(scratch, archived, contents, {.until = until, .is_trial = true});

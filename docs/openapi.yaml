@@ -2019,7 +2019,8 @@ components:
         lfs_bytes_removed: {type: integer}
         prune_error: {type: string, nullable: true, description: Why pruning has failed. The packs are joined all the same.}
         waits_for_archive: {type: boolean}
-        clock_doubt: {type: string, nullable: true, description: Why the node removed nothing for its age.}
+        waits_for_version: {type: boolean, description: Nothing is removed by age before cluster version 7.}
+        clock_doubt: {type: string, nullable: true, description: Always null.}
     CheckResult:
       type: object
       properties:

@@ -16,10 +16,22 @@ JOINT_INDEX = "pack-" + "[0-9a-f]" * 40 + ".idx"
 JOIN_SECONDS = 12  # A join waits for the flush of the pushes, and for five seconds without one.
 
 
+def age_archive(cluster: Cluster, node: Node) -> None:
+    """Has two manifests written that are two seconds apart, because the retention time ends with the newest one."""
+
+    def require_listed(scope: str) -> None:
+        manifests = [file for file in cluster.archive.glob("server/*") if file.suffix in (".all", ".changes")]
+        require(any(scope.encode() in file.read_bytes() for file in manifests if file.is_file()), "no manifest has the change")
+
+    for pause in (0, 2):
+        time.sleep(pause)
+        scope = f"unused{time.time_ns()}/"
+        eventually(node.request, "PUT", f"/api/v1/quotas?scope={scope}", b'{"repositories": 1}')
+        eventually(require_listed, scope)
+
+
 def expire(cluster: Cluster) -> bytes:
-    """Deletes all that the newest moment does not need. Returns the list of files."""
-    due = int(time.time()) + 1  # The names of the files have whole seconds.
-    eventually(lambda: require(time.time() > due, "the clock stands still"))
+    """Deletes all that the moments since age_archive() do not need. Returns the list of files."""
     return cluster.product.run("backup", "expire", cluster.archive, "--keep", "1s")
 
 
@@ -116,6 +128,9 @@ class Steps:
                 for push in self.content.ballast:
                     self._send(subject, push)
         self._attempt(waiting, "join", require_joined, JOIN_SECONDS)
+
+    def age_archive(self, subjects: list[Subject]) -> None:
+        self._attempt(subjects, "expire", functools.partial(age_archive, self.cluster, self.cluster.witness), seconds=0)
 
     def expire(self, subjects: list[Subject]) -> None:
         def action() -> None:

@@ -8,6 +8,7 @@ import client
 from content import Content, Push
 from processes import Cluster, Product
 from programs import eventually, refusal_of, require, run
+from steps import age_archive
 
 ORIGIN, FORK = "r1", "fork"
 LEADER, FOLLOWER = 1, 2
@@ -37,6 +38,8 @@ class Template:
             self.repositories.append(FORK)
             self._for_each(lambda name: self._push(name, content.after_base))
             self.partitions: dict[str, int] = {name: self.cluster.status().partition(name)["id"] for name in self.repositories}
+            eventually(self._require_archived)
+            age_archive(self.cluster, self._leader)
             self._stop()
 
             # The archive must get the last pushes from replicas that are damaged by then.

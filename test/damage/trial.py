@@ -127,6 +127,8 @@ class Trial:
     def _expire_and_restore(self) -> None:
         self._note("waiting for the archive")
         self.archive.await_writer()
+        if not self.hits_archive:
+            self.steps.age_archive(self.subjects)
         self.cluster.kill()
         self._note("expiring and restoring")
         if not self.hits_archive:

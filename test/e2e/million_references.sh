@@ -34,7 +34,7 @@ test_expect_success 'they are archived' '
   "$QUORATE" repo archive many --server "$url" && stop_server'
 
 test_expect_success 'only the base stays' '
-  sleep 2 && "$QUORATE" backup expire "$archive" --keep 1s --scratch "$work" &&
+  start_server --config "$work/config" && sleep 2 && stop_server && "$QUORATE" backup expire "$archive" --keep 1s --scratch "$work" &&
   same "$(find "$archive/repositories" -name "*.changes" | wc -l)" 0'
 
 test_expect_success 'all come back' '

@@ -11,13 +11,18 @@ echo 'keep = "30d"' >>"$work/config"
 source_git=$work/trash/old/tool.git
 all=(pushed imported mirrored)
 
-set_day() { truncate --size "$1" "$work/days"; }
+set_clock() { truncate --size "$1" "$work/days"; }
+set_day() { set_clock "$1" && truncate --size "$1" "$work/passed"; }
 start() {
   ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$work/shifted_clock.so SHIFTED_CLOCK=$work/days \
-    start_server --create-on-push true --config "$work/config"
+    PASSED_DAYS=$work/passed start_server --create-on-push true --config "$work/config"
 }
-# restart_on DAY: the time in between has really passed, for all that the server can tell.
-restart_on() { stop_server && set_day "$1" && start; }
+# restart_on DAY: the server has been running until then, for all that it can tell.
+restart_on() { set_day "$1" && stop_server && start; }
+# start_under_clock DAY: only the wall clock differs.
+start_under_clock() { stop_server && set_clock "$1" && start; }
+# The hourly round would do the same.
+stamp_all() { for name in "${all[@]}"; do q repo gc "$name" || return; done; }
 reports() { q cluster status >shown && grep -- "$1" shown; }
 serves() { git init --quiet --bare fetched && git -C fetched fetch --quiet "$url/$1.git" "$2" && rm -r fetched || ! rm -r fetched; }
 all_serve() { for name in "${all[@]}"; do serves "$name" "$1" || return; done; }
@@ -43,14 +48,18 @@ test_expect_success 'a pushed, an imported and a mirrored repository lose a bran
   git -C w push --quiet --all "$url/pushed.git" && q repo import "$source_git" --as imported &&
   q repo create mirrored && q mirror add mirrored old --from "$old/tool.git" --every 1d && eventually equal mirrored "$source_git" &&
   git -C w push --quiet "$source_git" :gone && restart_on 2 && eventually equal mirrored "$source_git" &&
-  git -C w push --quiet "$url/pushed.git" :gone && git -C w push --quiet "$url/imported.git" :gone'
+  git -C w push --quiet "$url/pushed.git" :gone && git -C w push --quiet "$url/imported.git" :gone && stamp_all'
 
 test_expect_success 'all are rehearsed, and keep the branch for nine days' '
   push_on 4 && eventually reports "every repository was rehearsed" && rehearsals 3 && push_on 11 && all_serve "$gone"'
 
-test_expect_success 'a clock that jumps is reported, and removes nothing' '
-  set_day 400 && eventually reports "removes no objects or backups by age, because its clock has jumped" &&
-  { q repo gc pushed || true; } && all_serve "$gone" && set_day 11 && eventually is_below quorate_clock_doubted 1'
+test_expect_success 'no jump of the clock and no start under a wrong one removes anything' '
+  find "$work/archive/repositories" -type f >archived &&
+  set_clock 400 && stamp_all && all_serve "$gone" &&
+  start_under_clock 31 && stamp_all && all_serve "$gone" &&
+  start_under_clock 400 && stamp_all && all_serve "$gone" &&
+  "$QUORATE" backup expire "$work/archive" --scratch "$work/tmp" >said && grep "deleted 0 files" said && xargs ls <archived &&
+  start_under_clock 11'
 
 test_expect_success 'the branch is pruned, although each repository has a push every week' '
   push_on 17 && eventually has_no_pack_with "$gone" && test_must_fail serves pushed "$gone"'

@@ -10,6 +10,7 @@
 #include "base/shell_word.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
+#include "env/wait.h"
 #include "git/config/import_marks.h"
 #include "git/rules/held_refs.h"
 #include "hooks/delivery.h"
@@ -106,7 +107,9 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   if (!repository->transactions().status().leading) {
     return FollowProgress{};  // The leader changed while the task waited for a thread.
   }
-  const txn::Snapshot snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
+  // Without the position that the last task has committed, this one would repeat its events.
+  const txn::Snapshot snapshot = QUORATE_TRY(env::Await<Result<txn::Snapshot>>(
+      [&repository](auto done) { repository->transactions().ReadKnown(std::move(done)); }));
   const WebhookState stored = QUORATE_TRY(
       ReadState(snapshot, repository->id(), name, target->second.webhook, deps_.node.wall_clock()));
   if (stored.next_unix > Now()) {

@@ -107,7 +107,7 @@ Error WhyNoPrivateKey(std::string_view text) {
     return BadPrivateKey("OpenSSH no longer takes DSA; use ed25519, ecdsa or rsa");
   }
   return BadPrivateKey(
-      "this is not a private key for SSH, or it is cut off; give a whole file such as "
+      "this is not a private key for SSH, or it is damaged or cut off; give a whole file such as "
       "~/.ssh/id_ed25519");
 }
 

@@ -72,6 +72,7 @@ def overview_has_a_readme_whose_links_work(page: Page) -> None:
 def lfs_files_show_their_content(page: Page) -> None:
     page.go("tree", "rev=lfs", "website")
     page.wait("one('#readme pre')?.textContent === 'Large files'")
+    page.wait_for("in 1 file without pointers")
     page.follow("README.md")
     assert page.texts(".line") == ["Large files\n"]
     page.go("file", "rev=lfs&path=logo.svg", "website")

@@ -31,6 +31,7 @@ add_lfs_file() {
 git init --quiet "$work/lfs" && add_lfs_file README.md 'Large files' && add_lfs_file tool.bin $'\xff\x01' || exit 1
 add_lfs_file logo.svg '<svg xmlns="http://www.w3.org/2000/svg" width="30" height="20"/>' || exit 1
 git -C "$work/lfs" add . && git -C "$work/lfs" commit --quiet -m 'Add large files' && git -C "$work/lfs" push --quiet "$url/website.git" main:lfs || exit 1
+add_lfs_file unsent.bin 'No commit has this pointer' || exit 1
 
 token=$("$QUORATE" user create ann --admin --server "$url" | sed -n 's/^token: //p')
 git -C "$work/b" push --quiet --force "http://ann:$token@${url#http://}/platform/billing.git" feature/search || exit 1

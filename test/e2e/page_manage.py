@@ -435,7 +435,7 @@ def secret_is_not_saved_for_a_url_that_the_form_did_not_show(page: Page) -> None
     api(page, "POST", "webhooks", name="late", scope="team/copy", url=f"http://127.0.0.1:{UNUSED_PORT}/a")
     for kind, name, field_label in [("webhook", "late", "Authorization header (optional)"), ("mirror", "old", "Credential (optional)")]:
         show(page, f"team/copy.git/-/{kind}?name={name}")
-        api(page, "PATCH", f"{kind}s/{name}?repository=team/copy", url=SOURCE + "/moved")
+        api(page, "PATCH", f"{kind}s/{name}" + ("?repository=team/copy" if kind == "mirror" else ""), url=SOURCE + "/moved")
         page.run("window.writes = 0")
         page.submit(f"Save {kind}", {field_label: "letmein"})
         page.wait("one('.outcome .warning, .report')")

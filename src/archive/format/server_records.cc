@@ -160,8 +160,9 @@ class ManifestParser {
       Set(*first, second);
     } else if (words[0] == "follows" && second) {
       file_.follows = {.name = *first, .digest = *second};
-    } else if (words[0] == "ran" && second) {
-      return ParseProgress(*first, *second);
+    } else if (const auto micros = ParseNumber<std::int64_t>(*first);
+               words[0] == "ran" && micros && *micros >= 0) {
+      file_.progress = {.running_time = std::chrono::microseconds(ClampTime(*micros))};
     } else if (words[0] == "cluster" && !second) {
       file_.cluster = *first;
     } else if (const auto seconds = ParseNumber<std::int64_t>(*first);
@@ -172,17 +173,6 @@ class ManifestParser {
     } else {
       return false;
     }
-    return true;
-  }
-
-  bool ParseProgress(std::string_view time, std::string_view partition) {
-    const auto micros = ParseNumber<std::int64_t>(time);
-    const auto next = ParseNumber<std::uint64_t>(partition);
-    if (!micros || *micros < 0 || !next) {
-      return false;
-    }
-    file_.progress = {.running_time = std::chrono::microseconds(ClampTime(*micros)),
-                      .next_partition = PartitionId{*next}};
     return true;
   }
 
@@ -446,8 +436,7 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
                         Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
     text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
     if (file.progress) {
-      text += fmt::format("ran {} {}\n", file.progress->running_time.count(),
-                          file.progress->next_partition.value);
+      text += fmt::format("ran {}\n", file.progress->running_time.count());
     }
   }
   std::vector<std::string_view> pieces = {text};

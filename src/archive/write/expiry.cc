@@ -219,7 +219,7 @@ class ExpiryPlanner {
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
-        written = std::max(written, IsFarAhead(*name) ? 0 : name->written);
+        written = std::max(written, IsDatedFalsely(*name) ? 0 : name->written);
         timelines[name->timeline].push_back(*name);
       }
     }
@@ -242,14 +242,18 @@ class ExpiryPlanner {
     return MicrosOfSeconds(name.written) > now_ + kClockSlack;
   }
 
+  // Without a server, a folder that is dated after all manifests may be that of a repository which they do not list yet.
+  bool IsDatedFalsely(const SegmentName& name) const {
+    return witnesses_.is_live && IsFarAhead(name);
+  }
+
   bool IsLive(PartitionId partition) const {
     return witnesses_.is_live && witnesses_.is_live(partition);
   }
 
-  // `written` is the time of its newest file. Only a server knows of a repository that is newer than all manifests.
+  // `written` is the time of its newest file. An older manifest cannot know of a deletion.
   bool IsDeleted(PartitionId partition, std::int64_t written) {
-    const bool may_be_new = !witnesses_.is_live && newest_ && partition >= newest_->next_partition;
-    if (listed_.contains(partition) || may_be_new || written > since_) {
+    if (listed_.contains(partition) || written > since_) {
       return false;
     }
     if (IsLive(partition)) {

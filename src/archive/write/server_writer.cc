@@ -8,7 +8,6 @@
 #include "archive/write/expiry.h"
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
-#include "cluster/meta/catalog.h"
 #include "cluster/meta/running_time.h"
 #include "env/wall_clock.h"
 
@@ -171,11 +170,7 @@ Result<std::optional<ClusterProgress>> ServerWriter::FindProgress(
   if (!time.ages_data()) {
     return std::optional<ClusterProgress>();
   }
-  const std::string next = QUORATE_TRY(snapshot.FindKey(cluster::kNextPartitionKey)).value_or("");
-  return std::optional(ClusterProgress{
-      .running_time = QUORATE_TRY(time.Estimate(snapshot)),
-      .next_partition =
-          PartitionId{next.size() == sizeof(std::uint64_t) ? ReadBigEndian64(next) : 0}});
+  return std::optional(ClusterProgress{.running_time = QUORATE_TRY(time.Estimate(snapshot))});
 }
 
 // A segment that another clock has dated needs this one as a witness.

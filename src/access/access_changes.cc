@@ -597,7 +597,7 @@ Status AccessChanges::RemoveScript(std::string_view event, std::string_view scop
 }
 
 Status AccessChanges::SetQuota(std::string_view scope, const Quota& quota) {
-  return RunSetting(scope, [&](txn::Transaction& transaction) {
+  return Run([&](txn::Transaction& transaction) {
     return transaction.StageKey(KeyOfQuota(scope).Encode(), std::nullopt, Encode(quota));
   });
 }

@@ -74,8 +74,6 @@ std::string_view AccessTable::FindScope(const Key& parsed, const std::string& ke
     }
     case Key::Kind::kScript:
       return scripts_.contains({parsed.first, parsed.second}) ? parsed.second : std::string_view();
-    case Key::Kind::kQuota:
-      return quotas_.contains(parsed.first) ? parsed.first : std::string_view();
     case Key::Kind::kToken:
       return scope_in(tokens_, key);
     case Key::Kind::kWebhook:

@@ -293,15 +293,15 @@ TEST_F(AccessTableTest, EachSettingOfANameReservesItUnlessItIsPrepared) {
       {{.kind = Key::Kind::kGrant, .first = "bob", .second = "a/b"}, Encode(Level::kRead)},
       {{.kind = Key::Kind::kWebhook, .first = "ci"}, Encode(Webhook{.scope = "a/b"})},
       {{.kind = Key::Kind::kScript, .first = "update", .second = "a/b"}, Encode(Script())},
-      {KeyOfToken("text"), Encode(Token{.scope = "a/b"})},
-      {KeyOfQuota("a/b"), Encode(Quota())}};
+      {KeyOfToken("text"), Encode(Token{.scope = "a/b"})}};
+  Set(KeyOfQuota("a/b"), Encode(Quota()));  // It gives no access, and so reserves nothing.
   Grant("bob", "a/", Level::kWrite);
   for (const auto& [key, value] : settings) {
     Set(key, value);
     Set(key, value);
   }
   EXPECT_THAT(table_.FindReservation("a/b"),
-              ElementsAre("grants", "webhooks", "scripts", "tokens", "quota"));
+              ElementsAre("grants", "webhooks", "scripts", "tokens"));
   Set(KeyOfPreparedName("a/b"), "");
   EXPECT_TRUE(CheckNotReserved(table_, "a/b"));
   EXPECT_THAT(table_.ListIdlePreparedNames(9), IsEmpty());

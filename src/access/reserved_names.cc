@@ -20,8 +20,7 @@ constexpr auto kSettingNouns =
     std::to_array<std::pair<Key::Kind, std::string_view>>({{Key::Kind::kGrant, "grants"},
                                                            {Key::Kind::kWebhook, "webhooks"},
                                                            {Key::Kind::kScript, "scripts"},
-                                                           {Key::Kind::kToken, "tokens"},
-                                                           {Key::Kind::kQuota, "quota"}});
+                                                           {Key::Kind::kToken, "tokens"}});
 
 }  // namespace
 

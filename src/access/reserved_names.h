@@ -1,6 +1,6 @@
 // Keeps a new repository from inheriting the settings of a deleted one.
 //
-// Grants, webhooks, scripts, tokens and quotas can have exactly one name as their scope. They may precede the repository,
+// Grants, webhooks, scripts and tokens can have exactly one name as their scope. They may precede the repository,
 // and they outlive it. A name is *prepared* if it got its first setting while no repository had it, and the key
 // "prepared-name/NAME" records that. Any other name with settings is *reserved* while no repository has it. Release 0.4.0
 // recorded no deletions, so the key marks the harmless case.

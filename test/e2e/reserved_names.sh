@@ -42,7 +42,8 @@ test_expect_success 'a rename takes them over only with admin on the name' '
   quorate repo delete team/ci && refused "needs admin on team/ci" as_bob repo rename bob/mine team/ci --reuse-name &&
   quorate grant set bob admin team/ci && as_bob repo rename bob/mine team/ci'
 
-test_expect_success 'the name is free when its last setting is gone' '
+test_expect_success 'the name is free when its last setting is gone, and a quota does not count' '
+  quorate quota set team/demo --total 1G &&
   quorate repo delete team/demo && quorate grant remove anonymous team/demo && push team/demo &&
   quorate repo delete team/demo >said && test_must_fail grep reserved said && push team/demo'
 

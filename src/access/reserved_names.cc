@@ -74,11 +74,13 @@ Status CheckNotReserved(const AccessTable& table, std::string_view name) {
   if (settings.empty()) {
     return Ok();
   }
-  return Error(Code::kAlreadyExists,
-               fmt::format("{} is reserved, because a new repository would inherit the {} of a "
-                           "deleted one. Choose another name. With admin on this one, remove those "
-                           "settings, or take them over with `quorate repo create {} --reuse-name`",
-                           name, fmt::join(settings, ", "), ShellWord(name)));
+  return Error(
+      Code::kAlreadyExists,
+      fmt::format("{} is reserved, because a new repository would inherit the {} of a "
+                  "deleted one. Choose another name. With admin on this one, remove those "
+                  "settings, or take them over with `quorate repo create {} --reuse-name`, and "
+                  "then push or import. A fork takes them over if you rename it to this name",
+                  name, fmt::join(settings, ", "), ShellWord(name)));
 }
 
 Status StagePreparation(txn::Transaction& transaction, txn::TransactionManager& meta,

@@ -37,6 +37,12 @@ test_expect_success 'a restore and --reuse-name take the settings over' '
   refused "is reserved" push team/demo && quorate repo create team/demo --reuse-name && push team/demo &&
   git ls-remote --exit-code "$url/team/demo.git"'
 
+test_expect_success 'an import and a fork take them over as the refusal says' '
+  quorate repo delete team/demo && quorate repo create team/demo --reuse-name && quorate repo import w --as team/demo &&
+  git ls-remote --exit-code "$url/team/demo.git" && quorate repo delete team/demo &&
+  refused "rename it to this name" quorate repo fork team/other team/demo && quorate repo fork team/other team/fork &&
+  quorate repo rename team/fork team/demo && git ls-remote --exit-code "$url/team/demo.git"'
+
 test_expect_success 'a rename takes them over only with admin on the name' '
   quorate grant set bob admin bob/ && push bob/mine && push team/ci && quorate token create ci --user ann --scope team/ci &&
   quorate repo delete team/ci && refused "needs admin on team/ci" as_bob repo rename bob/mine team/ci --reuse-name &&

@@ -8,6 +8,7 @@
 #include "http/common/json_answers.h"
 #include "http/common/local_client.h"
 #include "http/common/text_answers.h"
+#include "http/route_match.h"
 #include "http/transport/connection.h"
 #include "http/transport_options.h"
 #include "net/hop.h"
@@ -48,6 +49,14 @@ Awaitable<void> WaitingServer::Impl::Initialize(Exchange& exchange) {
                        "run `quorate cluster init` on the machine of a node, through its admin "
                        "socket or a loopback address");
     co_return co_await SendJsonError(exchange, remote);
+  }
+  const std::string_view target = exchange.head().target();
+  if (const std::size_t mark = target.find('?'); mark != std::string_view::npos) {
+    const Result<RouteMatch> match =
+        MatchRoute("POST", target.substr(0, mark), target.substr(mark + 1));
+    if (!match) {
+      co_return co_await SendJsonError(exchange, match.error());
+    }
   }
   auto request = [this](cluster::InitRequest::Done done) { deps.init.Make({}, std::move(done)); };
   const Result<std::size_t> bootstrapped =

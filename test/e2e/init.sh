@@ -26,6 +26,7 @@ formed() { url=unix:$work/data-$1/admin.sock has_voters 3; }
 test_expect_success 'nodes with the same list wait, and are alive but not ready' '
   launch a --join "$everyone" && launch b --join "$everyone" && status_of a readyz 503 &&
   test_must_fail git ls-remote "${url_of[a]}/tool.git" 2>said && grep "cluster init" said &&
+  curl --silent --request POST "${url_of[a]}/api/v1/cluster/init?dry_run=true" | grep "unknown parameter" &&
   end b KILL && launch b --join "$everyone"'
 
 test_expect_success 'init names a node that does not answer' '

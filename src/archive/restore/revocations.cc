@@ -96,7 +96,8 @@ class Revoker {
     const ServerState later = QUORATE_TRY(LoadAt(last));
     damage_.insert(damage_.end(), later.damage.begin(), later.damage.end());
     has_users_ = has_users_ || HasAnyUser(later.records);
-    Found revoked = QUORATE_TRY(Compare(later.records));
+    const LastStates deleted = QUORATE_TRY(ReadLastStates(later.records));
+    Found revoked = Compare(later.records, deleted);
     if (names_[first].timeline != timeline_ && !revoked.empty()) {
       QUORATE_TRY(SpareLost(first, revoked));
     }
@@ -109,7 +110,7 @@ class Revoker {
       }
     }
     if (last + 1 == names_.size()) {
-      found_.warnings = DescribeMovesFromGrants(records_, later.records);
+      found_.warnings = DescribeMovesFromGrants(records_, later.records, deleted);
     }
     return Ok();
   }
@@ -117,7 +118,10 @@ class Revoker {
   // What a timeline lacks from its beginning was lost with the former one, and not revoked.
   Status SpareLost(std::size_t first, Found& revoked) {
     const ServerState begun = QUORATE_TRY(LoadAt(first));
-    const Found lost = begun.damage.empty() ? QUORATE_TRY(Compare(begun.records)) : Found();
+    if (!begun.damage.empty()) {
+      return Ok();
+    }
+    const Found lost = Compare(begun.records, QUORATE_TRY(ReadLastStates(begun.records)));
     std::erase_if(revoked, [&lost](const auto& one) {
       const auto same = lost.find(one.first);
       return same != lost.end() && same->second == one.second;
@@ -125,15 +129,11 @@ class Revoker {
     return Ok();
   }
 
-  // Reads the manifests in between only if the fate of a deleted repository may explain a difference.
-  Result<Found> Compare(const ServerRecords& later) {
-    const std::int64_t now_unix = options_.now_unix_micros / 1'000'000;
-    Found revoked = FindRevoked(records_, later, {}, now_unix);
-    return revoked.empty()
-               ? revoked
-               : FindRevoked(records_, later, QUORATE_TRY(ReadLastStates(later)), now_unix);
+  Found Compare(const ServerRecords& later, const LastStates& deleted) const {
+    return FindRevoked(records_, later, deleted, options_.now_unix_micros / 1'000'000);
   }
 
+  // Reads the manifests in between only if `later` lacks a repository of the moment.
   Result<LastStates> ReadLastStates(const ServerRecords& later) const {
     const std::map<RepositoryKey, std::string> remaining = FindRepositoryNames(later);
     LastStates present;

@@ -241,6 +241,20 @@ TEST_F(RevocationsTest, ADeletionRevokesNothing) {
   EXPECT_EQ(server_.records.at("mirrors/a"), Mirrors({2}));
 }
 
+TEST_F(RevocationsTest, TheGrantOfASuccessorKeepsNothingAlive) {
+  const std::string read = access::Encode(Level::kRead);
+  ASSERT_TRUE(world_.Create("a"));
+  Set({{"grant/anonymous/a", read}});
+  TakeMoment();
+  Rename("a", "b");
+  Set({{"grant/anonymous/b", kGone}});
+  ArchiveAll();
+  ASSERT_TRUE(world_.Delete("b") && world_.Create("a"));
+  Set({{"grant/anonymous/a", read}});
+
+  EXPECT_THAT(ArchiveAndRepeat(), UnorderedElementsAre("grant of read on a to anonymous"));
+}
+
 TEST_F(RevocationsTest, AMoveOutOfAnOpenPrefixIsReported) {
   ASSERT_TRUE(world_.Create("public/a") && world_.Create("public/b"));
   Set({{"grant/anonymous/public/", access::Encode(Level::kRead)}});
@@ -249,6 +263,11 @@ TEST_F(RevocationsTest, AMoveOutOfAnOpenPrefixIsReported) {
   Rename("public/b", "public/c");
   ArchiveAll();
 
+  EXPECT_THAT(Repeat().warnings, UnorderedElementsAre(HasSubstr("renamed to private/a")));
+
+  ASSERT_TRUE(world_.Delete("private/a"));
+  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+  ArchiveAll();
   EXPECT_THAT(Repeat().warnings, UnorderedElementsAre(HasSubstr("renamed to private/a")));
 }
 

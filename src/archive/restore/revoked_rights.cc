@@ -290,7 +290,8 @@ std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const Se
 }
 
 std::vector<std::string> DescribeMovesFromGrants(const ServerRecords& moment,
-                                                 const ServerRecords& later) {
+                                                 const ServerRecords& later,
+                                                 const LastStates& deleted) {
   std::set<std::string, std::less<>> prefixes;
   for (const auto& [key, value] : moment) {
     const std::optional<access::Key> grant = access::ParseKey(key);
@@ -298,7 +299,10 @@ std::vector<std::string> DescribeMovesFromGrants(const ServerRecords& moment,
       prefixes.insert(grant->second);
     }
   }
-  const std::map<RepositoryKey, std::string> names = FindRepositoryNames(later);
+  std::map<RepositoryKey, std::string> names = FindRepositoryNames(later);
+  for (const auto& [repository, last] : deleted) {
+    names.emplace(repository, last.name);
+  }
   std::vector<std::string> sentences;
   for (const auto& [repository, name] : FindRepositoryNames(moment)) {
     const auto present = names.find(repository);

@@ -39,6 +39,7 @@ std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const Se
 
 // Sentences about the repositories that have since been renamed out of a prefix with grants.
 std::vector<std::string> DescribeMovesFromGrants(const ServerRecords& moment,
-                                                 const ServerRecords& later);
+                                                 const ServerRecords& later,
+                                                 const LastStates& deleted);
 
 }  // namespace quorate::archive

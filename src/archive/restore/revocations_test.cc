@@ -209,6 +209,24 @@ TEST_F(RevocationsTest, SuspensionsAndPausesStay) {
   EXPECT_TRUE(LacksAdministrator(server_, Now()));
 }
 
+TEST_F(RevocationsTest, WhatALaterUserHasAdoptedPausesAndIsListed) {
+  const auto give_to = [this](const std::string& user) {
+    const access::Mirror mirror{.name = "out", .pushes = true, .added_by = user};
+    Set({{"user/" + user, User()},
+         {"webhook/w", access::Encode(access::Webhook{.owner = user})},
+         {"mirrors/a", access::Encode(std::vector{mirror})}});
+  };
+  ASSERT_TRUE(world_.Create("a"));
+  give_to("bob");
+  TakeMoment();
+  Set({{"user/bob", kGone}});
+  give_to("cem");
+
+  EXPECT_THAT(ArchiveAndRepeat(),
+              UnorderedElementsAre("user bob", "webhook w, until a user adopts it",
+                                   "push mirror out of a, until a user adopts it"));
+}
+
 TEST_F(RevocationsTest, RightsFollowRepositoriesThatSwapTheirNames) {
   const std::string read = access::Encode(Level::kRead);
   ASSERT_TRUE(world_.Create("a") && world_.Create("b"));

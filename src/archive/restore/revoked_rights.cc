@@ -84,6 +84,13 @@ class RightsComparison {
     return subject == access::kAnonymous || subject == access::kAuthenticated;
   }
 
+  // The user who has adopted a webhook or a mirror may be newer than the moment.
+  bool IsLeftOut(const std::string& owner) const {
+    const std::optional<std::string> user = access::FindPresentOwner(owner);
+    return user && later_.contains(Key{.kind = Kind::kUser, .first = *user}.Encode()) &&
+           !Remains(*user);
+  }
+
   Verdict CompareUser(const Key& key) const {
     std::optional<access::User> user = FindRecord(moment_, key, &access::DecodeUser);
     const std::optional<access::User> after = FindRecord(later_, key, &access::DecodeUser);
@@ -177,6 +184,9 @@ class RightsComparison {
     kept->scope = before->scope;
     kept->created_unix_micros = before->created_unix_micros;
     kept->epoch = before->epoch;
+    if (IsLeftOut(kept->owner)) {
+      access::Disown(*kept);
+    }
     Revoked revoked{.value = access::Encode(*kept)};
     if (access::AwaitsAdoption(*kept) && !access::AwaitsAdoption(*before)) {
       revoked.rights.push_back(fmt::format("webhook {}, until a user adopts it", key.first));
@@ -211,8 +221,11 @@ class RightsComparison {
       if (!mirror.pushes) {
         kept.push_back(mirror);
       } else if (same != after.end() && same->url == mirror.url) {
-        kept.push_back(*same);
-        if (access::AwaitsAdoption(*same) && !access::AwaitsAdoption(mirror)) {
+        access::Mirror& later = kept.emplace_back(*same);
+        if (IsLeftOut(later.added_by)) {
+          access::Disown(later);
+        }
+        if (access::AwaitsAdoption(later) && !access::AwaitsAdoption(mirror)) {
           revoked.rights.push_back(
               fmt::format("push mirror {} of {}, until a user adopts it", mirror.name, key.first));
         }

@@ -147,4 +147,18 @@ test_expect_success 'a mistake in the configuration ends the start' '
   refuses "s/^name.*/allow_groups = [\"Staff\"]/" contradicts &&
   refuses /^url/d server.url && refuses "s/\"developers\"/\"a b\"/" sign_in.groups && refuses s,id/secret,missing, sign_in.client_secret_file'
 
+# add_key NAME: Ann adds a new key with a token that expires, and prints the answer.
+add_key() {
+  ssh-keygen -q -t ed25519 -N "" -f "$1" && curl --silent --fail --oauth2-bearer "$(token_of token create "$1" --user ann --expires 1h)" \
+    --json "{\"name\":\"$1\",\"key\":\"$(<"$1.pub")\"}" "$proxy/api/v1/users/ann/keys"
+}
+test_expect_success 'suspensions and keys that expire wait for the cluster version, and do not raise it' '
+  for node in 2 1; do kill -INT "${pid[$node]}" && wait "${pid[$node]}" && unset "pid[$node]" || return 1; done && rm -r "$work/data-1" &&
+  sed -i "s/^allow_everyone.*/allow_groups = [\"Staff\"]/" "$work/quorate.toml" && printf "[unsafe]\ncluster_version = 6\n" >>"$work/quorate.toml" &&
+  start 1 && quorate user create ann --admin && sed -i "/^.unsafe/,\$d" "$work/quorate.toml" && restart 1 &&
+  eventually with_provider 303 7 bea && token=$(token_of token create laptop --user bea) &&
+  with_provider 403 7 bea "" && gets 200 "$proxy/api/v1/whoami" --oauth2-bearer "$token" && add_key early | grep "\"expires_unix\":null" &&
+  quorate cluster status | grep "whom the provider refuses" && quorate cluster finalize &&
+  with_provider 403 7 bea "" && gets 403 "$proxy/api/v1/whoami" --oauth2-bearer "$token" && add_key late | grep "\"expires_unix\":[1-9]"'
+
 test_done

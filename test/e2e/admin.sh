@@ -44,6 +44,7 @@ test_expect_success 'bad names are refused' '
 test_expect_success 'repo log tells who moved what' '
   test_commit a two && git -C a push --quiet "$url/logged.git" main HEAD~1:refs/heads/x &&
   git -C a push --quiet "$url/logged.git" HEAD:refs/heads/x && git -C a push --quiet "$url/logged.git" :refs/heads/x &&
+  test_must_fail "$QUORATE" repo log logged --ref x --server "$url" 2>err && grep "such as refs/heads/x" err &&
   same "$("$QUORATE" repo log logged --ref refs/heads/x --server "$url" | wc -l)" 3'
 
 test_on_one_node 'cluster status in the shape of the contract' '

@@ -76,6 +76,11 @@ Result<Json> ShowLog(Request& request) {
   const std::size_t limit =
       QUORATE_TRY(request.QueryNumber("limit", kLogLimitDefault, 1, kLogLimitMax));
   const std::string ref = FindQueryValue(request.query, "ref").value_or("");
+  if (!ref.empty() && ref != "HEAD" && !ref.starts_with("refs/")) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("give the full name of the reference, such as refs/heads/{}", Printable(ref)));
+  }
   // Each of these events costs a walk of commits.
   const std::size_t compared = QUORATE_TRY(request.QueryFlag("forced")) ? kLogLimitDefault : 0;
   Json list = Json::array();

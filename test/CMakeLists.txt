@@ -168,7 +168,7 @@ foreach(name validate lifecycle ipv6 restore replace)
   set_tests_properties(kubernetes.${name} PROPERTIES LABELS slow TIMEOUT 1500 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
 endforeach()
 # Builds the former release the first time.
-foreach(release e5ee062 7161ae2c 0f12dd34 204431ef)
+foreach(release e5ee062 7161ae2c 0f12dd34 204431ef a4914435)
   quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)
   set_tests_properties(e2e.upgrade_from_${release} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()

@@ -2,7 +2,7 @@
 # Three nodes of the real former release are upgraded, go back, and are upgraded for good, while a client pushes.
 # usage: upgrade_from_release.sh [COMMIT]      the former release; default: the last one
 # QUORATE_FORMER names the program of that release. Without it the test builds one (test/compat/build_release.sh).
-former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" "${1:-204431ef}")} || exit
+former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" "${1:-a4914435}")} || exit
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 resume_all_tasks  # The former release cannot pause them.

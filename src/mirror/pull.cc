@@ -249,7 +249,7 @@ Status Puller::CheckQuota() {
   return quota_->CheckPack(repository_->transactions(), bytes);
 }
 
-// Git only warns of a reference whose history is cut off. It takes a web page for a source without references.
+// Git only warns of a reference whose history is cut off.
 Status Puller::CheckDelivered(const ScratchResults& results) const {
   for (const std::string& name : DeletedBy(results)) {
     if (theirs_.refs.contains(name)) {

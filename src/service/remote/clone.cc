@@ -12,6 +12,7 @@
 #include "service/authorize.h"
 #include "service/import/create_filled.h"
 #include "service/import/import_pack.h"
+#include "service/remote/remote_refs.h"
 #include "service/remote/scratch_repository.h"
 #include "service/remote/scratch_results.h"
 
@@ -88,9 +89,13 @@ Status CloneRemote(Worker& worker, const RequestContext& context, const std::str
   QUORATE_TRY(CheckMayClone(worker, context, name));
   const auto scratch =
       QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote, .makes_objects = true}));
-  QUORATE_TRY(scratch->Run({.arguments = {"clone", "--quiet", "--template=", "--reject-shallow",
-                                          "--no-local", all_refs ? "--mirror" : "--bare", "--",
-                                          scratch->url(), std::string(kCloned)}}));
+  const ScratchRepository::Job job{
+      .arguments = {"clone", "--quiet", "--template=", "--reject-shallow", "--no-local",
+                    all_refs ? "--mirror" : "--bare", "--", scratch->url(), std::string(kCloned)}};
+  const query::GitOutcome outcome = QUORATE_TRY(TryDownload(*scratch, job));
+  if (outcome.status != 0) {
+    return ScratchRepository::FailureOf(job, outcome);
+  }
   const cluster::CreateRepositoryOptions options = QUORATE_TRY(DescribeClone(*scratch, name));
   const ScratchResults results =
       QUORATE_TRY(ScratchResults::Find(*scratch, kCloned, options.format, nullptr));

@@ -10,6 +10,7 @@
 #include "service/authorize.h"
 #include "service/import/import_pack.h"
 #include "service/read/repository_reader.h"
+#include "service/remote/remote_refs.h"
 #include "service/remote/scratch_repository.h"
 #include "service/remote/scratch_results.h"
 
@@ -33,7 +34,7 @@ Status FetchInto(ScratchRepository& scratch, std::string_view name,
     }
     job.config.emplace_back("remote.origin.fetch", refspec);
   }
-  const query::GitOutcome outcome = QUORATE_TRY(scratch.Try(job));
+  const query::GitOutcome outcome = QUORATE_TRY(TryDownload(scratch, job));
   // Git is silent about the references that would need force, and moves the others.
   const bool has_only_skipped = outcome.status == 1 &&
                                 !git::Complains(outcome.errors, git::Complaint::kError) &&

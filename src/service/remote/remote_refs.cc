@@ -33,18 +33,39 @@ ScratchRepository::Job AskForRemoteHead() {
 
 // Git reads a web page without a line end as the empty list of its dumb protocol. Only a Git server sends packets, and
 // Git writes the trace only if it gets some.
-Status ListAgainUnlessPage(ScratchRepository& scratch, ScratchRepository::Job job,
-                           RemoteRefs& refs) {
-  const std::string trace = scratch.PathOf("packets");
-  QUORATE_TRY(scratch.WriteFile("packets", ""));
-  job.environment.push_back("GIT_TRACE_PACKET=" + trace);
-  QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
-  if (refs.empty() && QUORATE_TRY(scratch.worker().services().deps.files.FileSize(trace)) == 0) {
-    return Error(Code::kUnavailable,
-                 "the URL is not a Git repository: the server answers with a web page, such as "
-                 "one for signing in; check the URL and the credential");
+class PacketTrace {
+ public:
+  PacketTrace(ScratchRepository& scratch, ScratchRepository::Job& job)
+      : files_(scratch.worker().services().deps.files), path_(scratch.PathOf("packets")) {
+    job.environment.push_back("GIT_TRACE_PACKET=" + path_);
   }
-  return Ok();
+
+  // Call this after the job. Removes the trace, and returns whether it had a packet.
+  Result<bool> TakeHasPackets() {
+    const bool has_packets = files_.Exists(path_) && QUORATE_TRY(files_.FileSize(path_)) > 0;
+    QUORATE_TRY(files_.RemoveAll(path_));
+    return has_packets;
+  }
+
+ private:
+  env::FileSystem& files_;
+  const std::string path_;
+};
+
+constexpr const char* kPageRefusal =
+    "the URL is not a Git repository: the server answers with a web page, such as one for signing "
+    "in; check the URL and the credential";
+
+// Returns whether the remote has sent packets.
+Result<bool> ListWithTrace(ScratchRepository& scratch, ScratchRepository::Job job,
+                           RemoteRefs& refs) {
+  PacketTrace trace(scratch, job);
+  QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
+  return trace.TakeHasPackets();
+}
+
+bool UsesHttp(const ScratchRepository& scratch) {
+  return scratch.access().scheme.starts_with("http");
 }
 
 }  // namespace
@@ -63,11 +84,34 @@ Result<RemoteRefs> ListRemoteRefs(ScratchRepository& scratch,
   job.arguments.insert(job.arguments.end(), patterns.begin(), patterns.end());
   RemoteRefs refs;
   QUORATE_TRY(scratch.Run(job, RemoteRefCollector(refs)));
-  if (refs.empty() && scratch.access().scheme.starts_with("http")) {
-    QUORATE_TRY(ListAgainUnlessPage(scratch, job, refs));
+  if (refs.empty() && UsesHttp(scratch)) {
+    const bool has_packets = QUORATE_TRY(ListWithTrace(scratch, job, refs));
+    if (!has_packets && refs.empty()) {
+      return Error(Code::kUnavailable, kPageRefusal);
+    }
   }
   std::erase_if(refs, [](const auto& ref) { return ref.first.ends_with("^{}"); });
   return refs;
+}
+
+Result<query::GitOutcome> TryDownload(ScratchRepository& scratch, ScratchRepository::Job job) {
+  if (!UsesHttp(scratch)) {
+    return scratch.Try(job);
+  }
+  PacketTrace trace(scratch, job);
+  query::GitOutcome outcome = QUORATE_TRY(scratch.Try(job));
+  if (QUORATE_TRY(trace.TakeHasPackets()) || outcome.status != 0) {
+    return outcome;
+  }
+  // Only a repository behind the dumb protocol has references and sends no packets. The page may be gone by now.
+  RemoteRefs refs;
+  const bool has_packets =
+      QUORATE_TRY(ListWithTrace(scratch, {.arguments = {"ls-remote", "origin"}}, refs));
+  if (has_packets || refs.empty()) {
+    // GitLab would take kUnavailable for a failure of this node.
+    return Error(Code::kInternal, kPageRefusal);
+  }
+  return outcome;
 }
 
 Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote) {

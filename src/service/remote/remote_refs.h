@@ -25,6 +25,9 @@ Result<RemoteRefs> ListRemoteBranchesAndTags(ScratchRepository& scratch);
 // kUnavailable: the URL leads to a web page.
 Result<RemoteRefs> ListRemoteRefs(ScratchRepository& scratch,
                                   const std::vector<std::string>& patterns);
+// ScratchRepository::Try() for `git fetch` and `git clone`, which take a web page for an empty repository.
+// kInternal: the URL has led to a web page.
+Result<query::GitOutcome> TryDownload(ScratchRepository& scratch, ScratchRepository::Job job);
 // The branch of the remote's HEAD, without "refs/heads/". Nothing: HEAD is unborn, or no branch has its commit.
 Result<std::optional<std::string>> FindRemoteBranch(Worker& worker, const Remote& remote);
 

@@ -1,7 +1,7 @@
 # Another Git server on loopback, with the repositories of a folder: `git http-backend` and `git daemon`.
 #
 # The first part of a path chooses how HTTP behaves: open, locked (needs AUTHORIZATION), moved (redirects), stalled (waits for
-# `release`), or hollow/ID (advertises a branch with that id, and has no objects).
+# `release`), page (a web page), page-once (a web page, and then open), dumb (plain files), or hollow/ID (advertises a branch with that id, and has no objects).
 require 'open3'
 require 'socket'
 
@@ -73,6 +73,8 @@ class GitServer
     return ["Status: 403 Forbidden\r\nContent-Type: text/plain", "#{given} is wrong\n"] if kind == 'locked' && given != AUTHORIZATION
     return ["Status: 301 Moved\r\nLocation: /open/#{rest}", ''] if kind == 'moved'
     return hollow(verb, rest[/\h+/]) if kind == 'hollow'
+    return ['Content-Type: text/html', '<html>Sign in</html>'] if kind == 'page' || (kind == 'page-once' && @seen.one?)
+    return plain_file(rest[/[^?]*/]) if kind == 'dumb'
 
     (@stalled << true) && @released.pop if kind == 'stalled' && verb == 'GET'
     file, query = rest.split('?')
@@ -80,6 +82,10 @@ class GitServer
                   'PATH_INFO' => "/#{file}", 'QUERY_STRING' => query, 'CONTENT_TYPE' => headers['content-type'],
                   'HTTP_CONTENT_ENCODING' => headers['content-encoding'], 'GIT_PROTOCOL' => headers['git-protocol'] }
     Open3.capture3(variables, 'git', 'http-backend', stdin_data: body, binmode: true).first.split("\r\n\r\n", 2)
+  end
+
+  def plain_file(path)
+    File.file?("#{@root}/#{path}") ? ['Content-Type: text/plain', File.binread("#{@root}/#{path}")] : ['Status: 404 Not Found', '']
   end
 
   def hollow(verb, id)

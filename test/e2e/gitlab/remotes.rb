@@ -211,6 +211,20 @@ def fetches
     same [changes[], stored(repository)], [[true, true], refs(folder).grep_v(/quorate/)]
     same refs(download(repository)), stored(repository)
   end
+  check('a web page is no empty repository, even if it is gone a moment later') do
+    before = stored(repository)
+    %w[page page-once].each do |kind|
+      SERVER.seen.clear
+      same fails_with(GRPC::Internal) { fetch(repository, SERVER.url("#{kind}/#{folder}")) }.details[/web page/], 'web page'
+    end
+    fails_with(GRPC::Internal) { call('CreateRepositoryFromURL', new_repository, url: SERVER.url("page/#{folder}")) }
+    same stored(repository), before
+  end
+  check('a remote with the dumb protocol can delete a reference') do
+    sh "cd #{folder} && git tag --delete v2 >/dev/null && git update-server-info"
+    fetch(repository, SERVER.url("dumb/#{folder}/.git"))
+    same stored(repository), refs(folder).grep_v(/quorate/)
+  end
   check('another object format is refused') do
     sh "git init --quiet --object-format #{FORMAT == 'sha1' ? 'sha256' : 'sha1'} other && cd other && #{commit('a')}"
     fails_with(GRPC::Internal) { fetch(repository, SERVER.url('open/other')) }

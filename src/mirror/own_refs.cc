@@ -54,11 +54,13 @@ Result<Agreement> FindAgreement(const txn::Snapshot& snapshot, RepositoryId repo
   }
   Agreement implied;
   const std::string actor = ActorOfMirror(mirror);
+  const std::string base_after_pull = fmt::format("{}/{}", txn::kActorOfBases, actor);
   QUORATE_TRY(snapshot.ForEachEvent(repository, [&](const txn::RefEvent& event) {
-    if (event.actor == actor) {
+    const bool is_pull = event.actor == actor || event.actor == base_after_pull;
+    if (is_pull) {
       implied = {.transaction = HexEncode(event.transaction_id), .refs = mirror.refs};
     }
-    return event.actor != actor;
+    return !is_pull;
   }));
   return implied;
 }
@@ -128,7 +130,7 @@ Result<std::set<std::string>> FindForeignRefs(const txn::Snapshot& snapshot,
     // A base that is newer than the agreement has no pushes to its references, if the same mirror still runs.
     if (!has_reached_agreement &&
         (HexEncode(event.transaction_id) == agreement.transaction ||
-         (event.actor == txn::kActorOfBases && agreement.mirror == mirror.id))) {
+         (event.actor.starts_with(txn::kActorOfBases) && agreement.mirror == mirror.id))) {
       has_reached_agreement = true;
       std::erase_if(names, [&agreed](const std::string& name) { return agreed.Covers(name); });
     }

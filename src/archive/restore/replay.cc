@@ -8,6 +8,7 @@
 
 #include "env/wait.h"
 #include "hooks/webhook_state.h"
+#include "txn/actors.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
@@ -156,6 +157,10 @@ txn::CommittedChange Replay::ChangeToApply(const Segment& segment, bool is_base,
     gone_config = config_;
   }
   txn::CommittedChange applied = EmptyPartOf(change);
+  // Release 0.4.0 gave a base the actor of its last change. A mirror would take all values of such a base for its own.
+  if (is_base && change.actor.starts_with("mirror/")) {
+    applied.actor = fmt::format("{}/{}", txn::kActorOfBases, change.actor);
+  }
   applied.transaction_id = change.transaction_id;
   applied.configs = change.configs;
   for (const txn::CommittedChange::Move& move : change.moves) {

@@ -186,6 +186,23 @@ TEST_F(RestoreTest, ALargeBaseIsCommittedInPartsAndMayBeInterruptedBetweenThem) 
   EXPECT_THAT(moves, ElementsAre(1, 5, 5, 5, 5, 1));
 }
 
+// Release 0.4.0 gave a base the actor of its last change.
+TEST_F(RestoreTest, NoMirrorBecomesTheActorOfABase) {
+  const txn::RefValue value{
+      .id = Push(*repository_, "pushed"), .peeled = std::nullopt, .symref = {}};
+  txn::CommittedChange base;
+  base.lsn = Lsn{77};
+  base.actor = "mirror/old";
+  base.moves.push_back({.name = "refs/heads/mine", .before = std::nullopt, .after = value});
+  Replay replay(*repository_, {});
+  ASSERT_TRUE(replay.Load());
+  std::unique_ptr<objects::QuarantinedPack> none;
+  ASSERT_TRUE(replay.Add({}, {.kind = SegmentName::Kind::kBase}, base, none));
+  ASSERT_TRUE(replay.Flush());
+
+  EXPECT_EQ(ChangesOf(*repository_).back().actor, "quorate/base/mirror/old");
+}
+
 // In a cluster the next change would overtake it, and the restore would begin the segment again.
 TEST_F(RestoreTest, AChangeThatIsSlowToReachTheLeaderEndsItsBatch) {
   Replay replay(*repository_, {});

@@ -54,7 +54,18 @@ test_expect_success 'a purged LFS file cannot be uploaded again' '
   git -C art push --quiet --force origin HEAD~:main && q repo purge art "$(lfs_id secret.bin)" &&
   refused lfs_push art "$url/art.git" && same "$(lfs_get "$url/art.git" secret.bin)" 404'
 
-test_on_one_node 'but a lost one can, also after a repeated purge' '
+test_expect_success 'nor can the file of a purged pointer, unless another pointer needs it' '
+  lfs_commit draft kept.bin 100 && lfs_commit draft secret.bin 3000 && lfs_push draft "$url/draft.git" &&
+  id=$(lfs_id draft/secret.bin) && pointer=$(git -C draft rev-parse HEAD:secret.bin) &&
+  fails_with "$pointer is needed by refs/heads/main" q repo purge draft "$pointer" &&
+  git -C draft push --quiet --force origin HEAD~:main && q repo purge draft "$pointer" | grep "^removed 1 LFS file" &&
+  refused lfs_push draft "$url/draft.git" && same "$(lfs_get "$url/draft.git" draft/secret.bin)" 404 &&
+  git -C draft reset --quiet --hard HEAD~ && git -C draft cat-file blob HEAD:kept.bin | sed s,git-lfs.github.com,hawser.github.com, >draft/twin &&
+  git -C draft add twin && git -C draft commit --quiet --message twin && send draft draft && send draft draft HEAD~:main &&
+  twin=$(git -C draft rev-parse HEAD:twin) && q repo purge draft "$twin" && same "$(lfs_get "$url/draft.git" draft/kept.bin)" 200 &&
+  same "$(q repo purged list draft)" "$(printf "%s\n" "$pointer" "$twin" "$id" | sort)" && q repo delete draft'
+
+test_on_one_node 'a lost LFS file can be uploaded again, also after a repeated purge' '
   lfs_commit lost lost.bin 300000 && lfs_push lost "$url/lost.git" && id=$(lfs_id lost/lost.bin) && find "$data" -name "$id" -delete &&
   q repo purge lost "$id" | grep "^removed 1 LFS file" && q repo purge lost "$id" && prints_nothing q repo purged list lost &&
   same "$(lfs_put "$url/lost.git" lost/lost.bin)" 200'

@@ -89,13 +89,13 @@ void AddSetAside(const Request& request, Json& json) {
   json["other_set_aside"] = others;
 }
 
-Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& ids,
+Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& named,
                    const JobHandle& job) {
   const service::Services& services = request.services;
   cluster::Repository& repository = *request.repository;
   const bool remembers = request.node().version_in_use() >= cluster::kVersionOfPurgedIds;
-  const cluster::PurgeReport report =
-      QUORATE_TRY(service::Purge(services, repository, ids, job.cancelled, job.on_step));
+  const auto [report, ids] =
+      QUORATE_TRY(service::Purge(services, repository, named, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
     Json reached = QUORATE_TRY(ReachedJson(services, repository, report.removed));
     return Json{{"reached", std::move(reached)}};

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "archive/format/purge_records.h"
 #include "archive/restore/restore.h"
 #include "cluster/housekeeping/remember_purged.h"
+#include "git/object/lfs_pointer.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
@@ -45,20 +47,63 @@ Result<archive::PurgeListChanges> CompareWithPurgeList(cluster::Repository& repo
   return listed;
 }
 
+git::ObjectId IdOfLfsFile(const Sha256Digest& file) {
+  return git::ObjectId::FromHex(git::ObjectFormat::kSha256, file.ToHex()).value();
+}
+
+// Returns the LFS files to which the blobs among `ids` point, except those that are among `ids` too.
+Result<std::set<git::ObjectId>> FindFilesOfPointers(cluster::Repository& repository,
+                                                    const std::vector<git::ObjectId>& ids,
+                                                    const std::stop_token& cancelled) {
+  std::string names;
+  for (const git::ObjectId& id : ids) {
+    if (id.format() == repository.format() && QUORATE_TRY(repository.objects().Contains(id))) {
+      names.append(id.raw());
+    }
+  }
+  std::set<git::ObjectId> files;
+  const auto add = [&files](const git::LfsPointer& pointer, const git::ObjectId&) {
+    files.insert(IdOfLfsFile(pointer.id));
+    return Ok();
+  };
+  QUORATE_TRY(repository.objects().ForEachLfsPointerAmong(names, add, cancelled));
+  for (const git::ObjectId& id : ids) {
+    files.erase(id);
+  }
+  return files;
+}
+
+// Returns whether it has taken any from `files`.
+bool SpareReachedFiles(const cluster::PruneReport& report, std::set<git::ObjectId>& files) {
+  const std::size_t before = files.size();
+  for (const auto& [pointer, file] : report.reached_pointers) {
+    files.erase(IdOfLfsFile(file));
+  }
+  return files.size() < before;
+}
+
 }  // namespace
 
-Result<cluster::PurgeReport> Purge(const Services& services, cluster::Repository& repository,
-                                   const std::vector<git::ObjectId>& ids,
-                                   const std::stop_token& cancelled,
-                                   const std::function<void(std::string_view)>& on_step) {
+Result<Purged> Purge(const Services& services, cluster::Repository& repository,
+                     const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
+                     const std::function<void(std::string_view)>& on_step) {
   cluster::Node& node = services.deps.node;
-  cluster::PurgeReport report = QUORATE_TRY(node.Purge(repository, ids, cancelled, on_step));
-  if (report.removed.still_reached.empty()) {
+  // A client uploads a file before its push is refused, so the purge list needs the id of the file too.
+  std::set<git::ObjectId> files = QUORATE_TRY(FindFilesOfPointers(repository, ids, cancelled));
+  Purged purged;
+  do {
+    purged.ids = ids;
+    purged.ids.insert(purged.ids.end(), files.begin(), files.end());
+    purged.report = QUORATE_TRY(node.Purge(repository, purged.ids, cancelled, on_step));
+  } while (!purged.report.removed.still_reached.empty() &&
+           SpareReachedFiles(purged.report.removed, files));
+  if (purged.report.removed.still_reached.empty()) {
     // Also without an archive, because one may be set up later.
-    const archive::PurgeListChanges listed = QUORATE_TRY(CompareWithPurgeList(repository, ids));
+    const archive::PurgeListChanges listed =
+        QUORATE_TRY(CompareWithPurgeList(repository, purged.ids));
     QUORATE_TRY(archive::RecordPurgeList(node, repository.partition(), listed));
   }
-  return report;
+  return purged;
 }
 
 Status LiftPurge(const Services& services, const RequestContext& context,

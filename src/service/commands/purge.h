@@ -15,11 +15,16 @@
 
 namespace quorate::service {
 
-// cluster::Node::Purge(). May be repeated after an error.
-Result<cluster::PurgeReport> Purge(const Services& services, cluster::Repository& repository,
-                                   const std::vector<git::ObjectId>& ids,
-                                   const std::stop_token& cancelled,
-                                   const std::function<void(std::string_view)>& on_step);
+struct Purged {
+  cluster::PurgeReport report;
+  std::vector<git::ObjectId> ids;  // The named ones, and the LFS files of the pointers among them.
+};
+
+// cluster::Node::Purge(). A pointer takes its LFS file along, unless a reference reaches another pointer to that file.
+// May be repeated after an error.
+Result<Purged> Purge(const Services& services, cluster::Repository& repository,
+                     const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
+                     const std::function<void(std::string_view)>& on_step);
 
 // Takes ids off the purge list. kNotFound: one is not on it, and nothing was changed.
 Status LiftPurge(const Services& services, const RequestContext& context,

@@ -246,13 +246,13 @@ class CapacityRun::Player {
                  [this] { return run_.AnyNode().life()->world().Delete(junk_.repository); });
     branches_.erase(branches_.begin());
   }
-  // Like `repo gc --prune now`, which leaves the erasure to housekeeping if it cannot join the packs.
+  // Like `repo gc --prune now --lfs-without-pointers`, which leaves the erasure to housekeeping if it cannot join the packs.
   void PruneJunk() {
     git::SmallPush deletion;
     deletion.commit = git::ObjectId::Zero(kFilledFormat);
     Insist("the junk is deleted", [&] { return Move(junk_, deletion); });
     const auto prune = [](const ServedRequest& at) -> Status {
-      QUORATE_TRY(at.life.node().Prune(*at.open, {}));
+      QUORATE_TRY(at.life.node().Prune(*at.open, {.lfs_without_pointers = true}));
       QUORATE_TRY(at.open->transactions().SyncObjects());
       static_cast<void>(at.open->Repack({.everything = true}));
       return Ok();

@@ -45,8 +45,12 @@ Result<HostPort> EndpointOf(const std::string& url) {
       return endpoint;
     }
   }
+  // The fault may be in the hidden part.
+  const std::string shown = HideCredential(url);
+  const std::string_view advice =
+      shown == url ? "" : "; percent-encode its user and password, such as %40 for @ and %2F for /";
   return Error(Code::kInvalidArgument,
-               fmt::format("'{}' is not an http:// or https:// URL", HideCredential(url)));
+               fmt::format("'{}' is not an http:// or https:// URL{}", shown, advice));
 }
 
 bool HaveOneOrigin(const std::string& url, const std::string& other) {

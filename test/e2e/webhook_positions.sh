@@ -72,6 +72,7 @@ test_expect_success 'no listing shows the password of a URL' '
   quorate webhook set locked --url "http://…@$receiver/locked" >>said &&
   test_must_fail quorate webhook set locked --url "http://…@$receiver/other" 2>>said &&
   test_must_fail quorate webhook set locked --url "ftp://ci:sesame@$receiver/other" 2>>said &&
+  test_must_fail quorate webhook add odd "http://ci:open@sesame@$receiver/odd" 2>>said && grep "%40 for @" said &&
   grep "http://…@$receiver/locked" said && test_must_fail grep sesame said "$work/server.log"'
 
 test_expect_success 'a restored server sends the events that waited, and no others' '

@@ -107,7 +107,7 @@ test_expect_success 'if it has taken a push by then, it keeps that and stops ser
 
 # The resolver turns 127.1 into 127.0.0.1, as it does with a name.
 test_expect_success 'a node finds itself in the list under another name' '
-  free_port >"$work/e.peer" && url_of[e]=http://127.0.0.1:$(free_port) && launch e --join "127.1:$(<"$work/e.peer")" &&
-  eventually at e cluster init && eventually status_of e readyz 200 && test_must_fail grep "two nodes use" "$work/e.log"'
+  free_port >"$work/alias.peer" && url_of[alias]=http://127.0.0.1:$(free_port) && launch alias --join "127.1:$(<"$work/alias.peer")" &&
+  eventually at alias cluster init && eventually status_of alias readyz 200 && test_must_fail grep "two nodes use" "$work/alias.log"'
 
 test_done

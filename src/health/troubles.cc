@@ -83,6 +83,11 @@ std::vector<std::string> FindTroublesOfNode(const Json& node) {
         fmt::format("{} cannot prune partition {}: a second check contradicts its plan", name,
                     List(node, "disputed_partitions")));
   }
+  if (!MemberOf(node, "kept_partitions").empty()) {
+    troubles.push_back(fmt::format(
+        "{} keeps a former replica of partition {} with pushes that the repository lacks", name,
+        List(node, "kept_partitions")));
+  }
   for (const Json& problem : MemberOf(node, "problems")) {
     troubles.push_back(fmt::format("{}: {}", name, problem.get<std::string>()));
   }

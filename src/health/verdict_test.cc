@@ -108,6 +108,15 @@ TEST_F(VerdictTest, ADamagedReplicaDoesNotCount) {
   EXPECT_THAT(MayStop(), ElementsAre(1));
 }
 
+TEST_F(VerdictTest, PushesThatOnlyAFormerReplicaHasAreATroubleButKeepNoNodeFromStopping) {
+  status_["nodes"][0]["kept_partitions"] = {2};
+  EXPECT_THAT(
+      FindTroubles(status_),
+      ElementsAre(
+          "node 1 keeps a former replica of partition 2 with pushes that the repository lacks"));
+  EXPECT_THAT(MayStop(), ElementsAre(1, 2, 3));
+}
+
 TEST_F(VerdictTest, TheRemainingNodesMustReachEachOther) {
   status_["nodes"][0]["unreachable"] = {2};
   EXPECT_THAT(MayStop(), ElementsAre(1, 2));

@@ -34,10 +34,14 @@ test_expect_success 'the plan of stopped survivors knows the damage' '
   grep "^one is damaged or fenced on node 1, and has no known damage on node 2" plan &&
   grep "^both is damaged or fenced on node 1, 2, and no survivor has an intact replica" plan && grep "quorate export .* --repository both" plan'
 
+# The other survivor can link the intact pack of its former replica. A repair from there would overtake the second recovery.
+printf '[unsafe]\nfault_points = "cluster.repair_replicas=fail"\n' >"$work/no_repair.toml"
+
 test_expect_success 'the recovery continues from the intact replica, and health reports the other repository' '
   unlucky=$(chosen unnoticed) && rot $unlucky unnoticed &&
   for node in 1 2; do "$QUORATE" recover apply --yes "$work/data-$node" 1.summary 2.summary || return 1; done &&
-  first=$(chosen "repositories)") && founder=$first && start_member $first && start_member $((3 - first)) &&
+  first=$(chosen "repositories)") && founder=$first &&
+  start_member $first --config "$work/no_repair.toml" && start_member $((3 - first)) --config "$work/no_repair.toml" &&
   eventually clones 1 one && clones 2 one && git ls-remote --exit-code "${url_of[1]}/both.git" main &&
   test_must_fail at 1 cluster health >said 2>&1 && cat said && grep "fenced or damaged" said'
 

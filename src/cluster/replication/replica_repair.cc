@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
@@ -20,6 +21,7 @@ constexpr std::chrono::seconds kDescribeTimeout(5);
 }  // namespace
 
 Status ReplicaRepair::Poll() {
+  QUORATE_TRY(QUORATE_FAULT_STATUS("cluster.repair_replicas"));
   const auto is_deleted = [this](PartitionId id) { return !deps_.catalog.FindName(id); };
   std::erase_if(reported_, is_deleted);
   std::erase_if(leaders_applied_, [&is_deleted](const auto& one) { return is_deleted(one.first); });

@@ -30,6 +30,7 @@ quorate_module(archive COLD
     restore/lfs_restore.h
     restore/purge_list_restore.h
     restore/rehearser.h
+    restore/repeated_moves.h
     restore/replay.h
     restore/restore.h
     restore/revocations.h
@@ -88,6 +89,7 @@ quorate_module(archive COLD
     restore/lfs_restore.cc
     restore/purge_list_restore.cc
     restore/rehearser.cc
+    restore/repeated_moves.cc
     restore/replay.cc
     restore/restore.cc
     restore/revocations.cc

@@ -136,6 +136,34 @@ test_expect_success 'a restored server has the former names' '
   "$QUORATE" restore "$work/archive" --data "$data" && QUORATE_NODES=1 start_server &&
   has_all eve team/tool && has_all ci platform/tool && test_must_fail quorate repo create team/tool'
 
+moment=
+# restore_moment DIRECTORY OPTIONS...
+restore_moment() { data=$work/$1 && "$QUORATE" restore "$work/moves" --data "$data" --until "$moment" "${@:2}" >said; }
+is_public() { git ls-remote --exit-code "$url/$1.git"; }
+
+test_expect_success 'a restore to a moment repeats the moves out of an open prefix' '
+  stop_server && mkdir "$work/moves" && printf "[backup]\ntarget = \"%s\"\n" "$work/moves" >"$work/moves_config" && data=$work/moving &&
+  QUORATE_NODES=1 start_server --create-on-push true --config "$work/moves_config" &&
+  token[root]=$(quorate user create root --admin | token_in) && token[ann]=$(quorate user create ann | token_in) &&
+  for name in pub/gone pub/kept pub/taken priv/taken pub/s; do push root $name || return 1; done && saved=$(git -C w rev-parse main) &&
+  quorate repo fork pub/s pub/fork && quorate grant set anonymous read pub/ && quorate grant set ann read pub/s &&
+  quorate grant set ann read priv/taken && quorate webhook add own http://127.0.0.1:"$(free_port)"/ --scope pub/s &&
+  quorate mirror add pub/s out --to "$url/pub/kept.git" --every 1d &&
+  eventually is_archived && eventually grep -r mirrors/pub/s "$work/moves/server" && sleep 1 && moment=$(date --utc "+%F %T") && sleep 1 &&
+  quorate repo rename priv/taken priv/aside && quorate repo rename pub/taken priv/taken --reuse-name && quorate repo rename pub/kept pub/other &&
+  quorate repo rename pub/s priv/s && push root priv/s && quorate repo rename pub/gone priv/gone &&
+  eventually grep -r repository/priv/gone "$work/moves/server" && quorate repo delete priv/gone && stop_server &&
+  restore_moment closed && grep "not restored: access to pub/s .* priv/s" said && QUORATE_NODES=1 start_server &&
+  same "$(quorate repo list | sed "s/-[0-9]*$//" | xargs)" "priv/gone priv/s priv/taken priv/taken.moved pub/fork pub/kept" &&
+  for name in {pub,priv}/{s,gone,taken}; do test_must_fail is_public $name || return 1; done && is_public pub/kept && is_public pub/fork &&
+  same "$(tip ann priv/s)" "$saved" && same "$(tip ann pub/s)" "$saved" && test_must_fail git ls-remote "$(url_for ann pub/taken)" &&
+  quorate webhook list priv/s | grep own && quorate mirror list priv/s | grep out && quorate repo info pub/fork | grep "forked_from  *priv/s"'
+
+test_expect_success 'so does the restore of one repository, but not --revive-access' '
+  stop_server && restore_moment alone --repository pub/taken && QUORATE_NODES=1 start_server && quorate repo list | grep "^priv/taken.moved-" &&
+  test_must_fail is_public pub/taken && test_must_fail git ls-remote "$(url_for ann pub/taken)" && stop_server &&
+  restore_moment revived --revive-access && grep "but restored: access to pub/s" said && QUORATE_NODES=1 start_server && is_public pub/s'
+
 test_expect_success 'a repository of the former release, which its archive knows by name, continues that archive' '
   stop_server && rm -r "$work/data" "$work/archive" && mkdir "$work/archive" && data=$work/data &&
   tar --extract --xz --file "$source_dir/test/compat/e5ee062.tar.xz" --directory "$work" &&

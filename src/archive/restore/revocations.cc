@@ -45,6 +45,17 @@ void FollowRepositories(const ManifestFile& file, bool has_all_keys, LastStates&
   }
 }
 
+LaterNames CollectLaterNames(const ServerRecords& later, const LastStates& deleted) {
+  LaterNames names;
+  for (const auto& [repository, name] : FindRepositoryNames(later)) {
+    names.emplace(repository, LaterName{.name = name});
+  }
+  for (const auto& [repository, last] : deleted) {
+    names.emplace(repository, LaterName{.name = last.name, .is_deleted = true});
+  }
+  return names;
+}
+
 class Revoker {
  public:
   Revoker(const ArchiveFiles& files, std::vector<ManifestFileName> names,
@@ -110,7 +121,7 @@ class Revoker {
       }
     }
     if (last + 1 == names_.size()) {
-      found_.warnings = DescribeMovesFromGrants(records_, later.records, deleted);
+      found_.later_names = CollectLaterNames(later.records, deleted);
     }
     return Ok();
   }

@@ -7,6 +7,7 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/format/server_records.h"
+#include "archive/restore/repeated_moves.h"
 #include "base/result.h"
 
 namespace quorate::archive {
@@ -17,8 +18,8 @@ struct RevocationOptions {
 };
 
 struct Revocations {
-  std::vector<std::string> rights{};    // What was revoked, for people.
-  std::vector<std::string> warnings{};  // Sentences.
+  std::vector<std::string> rights{};  // What was revoked, for people.
+  LaterNames later_names{};           // For PlanMoves().
   // A damaged later manifest may have revoked more. Unless they are revived, its error is also in ServerState::damage.
   bool may_be_more = false;
 };

@@ -15,7 +15,7 @@
 namespace quorate::archive {
 namespace {
 
-using ::testing::HasSubstr;
+using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
@@ -59,6 +59,22 @@ class RevocationsTest : public ArchiveFixture {
   std::vector<std::string> ArchiveAndRepeat() {
     ArchiveAll();
     return Repeat().rights;
+  }
+  std::vector<std::string> ArchiveAndPlanMoves() {
+    EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
+    ArchiveAll();
+    const Revocations revocations = Repeat();
+    Contents contents{.server = server_, .repositories = {}};
+    for (const auto& [key, value] : server_.records) {
+      if (const auto archived = ParseRepository(key, value).value()) {
+        contents.repositories.push_back(*archived);
+      }
+    }
+    std::vector<std::string> moves;
+    for (const RepeatedMove& move : PlanMoves(contents, revocations.later_names)) {
+      moves.push_back(move.from + " " + move.to.substr(0, move.to.find('-')));
+    }
+    return moves;
   }
   std::vector<std::string> LostKeys() const {
     std::vector<std::string> keys;
@@ -273,20 +289,42 @@ TEST_F(RevocationsTest, TheGrantOfASuccessorKeepsNothingAlive) {
   EXPECT_THAT(ArchiveAndRepeat(), UnorderedElementsAre("grant of read on a to anonymous"));
 }
 
-TEST_F(RevocationsTest, AMoveOutOfAnOpenPrefixIsReported) {
-  ASSERT_TRUE(world_.Create("public/a") && world_.Create("public/b"));
+TEST_F(RevocationsTest, AMoveOutOfAnOpenPrefixIsRepeated) {
+  ASSERT_TRUE(world_.Create("public/a") && world_.Create("public/b") && world_.Create("public/z"));
   Set({{"grant/anonymous/public/", access::Encode(Level::kRead)}});
   TakeMoment();
   Rename("public/a", "private/a");
   Rename("public/b", "public/c");
-  ArchiveAll();
-
-  EXPECT_THAT(Repeat().warnings, UnorderedElementsAre(HasSubstr("renamed to private/a")));
+  EXPECT_THAT(ArchiveAndPlanMoves(), ElementsAre("public/a private/a"));
 
   ASSERT_TRUE(world_.Delete("private/a"));
-  ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
-  ArchiveAll();
-  EXPECT_THAT(Repeat().warnings, UnorderedElementsAre(HasSubstr("renamed to private/a")));
+  EXPECT_THAT(ArchiveAndPlanMoves(), ElementsAre("public/a private/a"));
+
+  Rename("public/z", "private/a");
+  EXPECT_THAT(ArchiveAndPlanMoves(), ElementsAre("public/z private/a", "public/a private/a.moved"));
+}
+
+TEST_F(RevocationsTest, AMoveTakesNoNameThatIsInUse) {
+  const std::string read = access::Encode(Level::kRead);
+  const std::string script = access::Encode(access::Script{.text = "#!/bin/sh"});
+  for (const char* name : {"public/a", "public/b", "public/c", "team/a", "private/b"}) {
+    ASSERT_TRUE(world_.Create(name));
+  }
+  Set({{"grant/anonymous/public/", read},
+       {"grant/authenticated/team/", read},
+       {"hook/update/public/c", script},
+       {"hook/update/private/c", script}});
+  TakeMoment();
+  Rename("team/a", "private/a");
+  Rename("public/a", "team/a", /*reuses_name=*/true);
+  Rename("private/b", "private/old");
+  Rename("public/b", "private/b", /*reuses_name=*/true);
+  Set({{"hook/update/private/c", kGone}});
+  Rename("public/c", "private/c");
+
+  EXPECT_THAT(ArchiveAndPlanMoves(),
+              ElementsAre("team/a private/a", "public/a team/a", "public/b private/b.moved",
+                          "public/c private/c.moved"));
 }
 
 TEST_F(RevocationsTest, WhatASnapshotHasLostWasNotRevoked) {

@@ -1,10 +1,8 @@
 #include "archive/restore/revoked_rights.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 
 #include "access/expiry.h"
@@ -300,38 +298,6 @@ std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const Se
     }
   }
   return found;
-}
-
-std::vector<std::string> DescribeMovesFromGrants(const ServerRecords& moment,
-                                                 const ServerRecords& later,
-                                                 const LastStates& deleted) {
-  std::set<std::string, std::less<>> prefixes;
-  for (const auto& [key, value] : moment) {
-    const std::optional<access::Key> grant = access::ParseKey(key);
-    if (grant && grant->kind == access::Key::Kind::kGrant && access::IsPrefix(grant->second)) {
-      prefixes.insert(grant->second);
-    }
-  }
-  std::map<RepositoryKey, std::string> names = FindRepositoryNames(later);
-  for (const auto& [repository, last] : deleted) {
-    names.emplace(repository, last.name);
-  }
-  std::vector<std::string> sentences;
-  for (const auto& [repository, name] : FindRepositoryNames(moment)) {
-    const auto present = names.find(repository);
-    std::vector<std::string_view> left = access::ScopesCovering(name);
-    std::erase_if(left, [&](std::string_view scope) {
-      return present == names.end() || !prefixes.contains(scope) ||
-             access::Covers(scope, present->second);
-    });
-    if (!left.empty()) {
-      sentences.push_back(
-          fmt::format("{} was renamed to {} later. Under its former name, the grants on {} apply "
-                      "to it again",
-                      name, present->second, fmt::join(left, " and ")));
-    }
-  }
-  return sentences;
 }
 
 }  // namespace quorate::archive

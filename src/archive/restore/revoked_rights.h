@@ -37,9 +37,4 @@ struct Revoked {
 std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const ServerRecords& later,
                                            const LastStates& deleted, std::int64_t now_unix);
 
-// Sentences about the repositories that have since been renamed out of a prefix with grants.
-std::vector<std::string> DescribeMovesFromGrants(const ServerRecords& moment,
-                                                 const ServerRecords& later,
-                                                 const LastStates& deleted);
-
 }  // namespace quorate::archive

@@ -13,6 +13,7 @@
 #include "access/mirrors.h"
 #include "access/ownership.h"
 #include "access/records.h"
+#include "access/renaming.h"
 #include "archive/format/purge_records.h"
 #include "archive/restore/hook_positions.h"
 #include "archive/restore/revocations.h"
@@ -114,6 +115,7 @@ class ServerRestorer {
     chosen_ = use_ ? std::map<PartitionId, PartitionId>() : ChooseOrigins(contents);
     if (options_.with_consumers && !use_) {
       hooks_.emplace(contents);
+      recorded_names_ = FindRepositoryNames(contents.server.records);
     }
     std::map<PartitionId, const ArchivedRepository*> left;
     for (const ArchivedRepository& archived : contents.repositories) {
@@ -185,6 +187,17 @@ class ServerRestorer {
     return use_ ? use_(archived, restored) : Ok();
   }
 
+  // After a repeated move, the repository's own hooks still have the recorded name as their scope.
+  std::map<std::string, Lsn> FindHookPositions(const ArchivedHooks& hooks,
+                                               const ArchivedRepository& archived) const {
+    std::map<std::string, Lsn> positions = hooks.PositionsIn(archived);
+    const auto recorded = recorded_names_.find({archived.partition, archived.identity.random});
+    if (recorded != recorded_names_.end() && recorded->second != archived.name) {
+      positions.merge(hooks.PositionsIn({.name = recorded->second, .position = archived.position}));
+    }
+    return positions;
+  }
+
   Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
     const auto origin = done_.find(OriginOf(archived));
     // Without changes, a fork would keep objects that are not its own.
@@ -196,7 +209,7 @@ class ServerRestorer {
     RestoreOptions options = options_;
     options.origin = source ? source->get() : nullptr;
     if (hooks_) {
-      options.hooks = hooks_->PositionsIn(archived);
+      options.hooks = FindHookPositions(*hooks_, archived);
     }
     Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
     // It has a pack for each segment, and each of its forks would join those again. A failure only costs that space.
@@ -213,8 +226,9 @@ class ServerRestorer {
   const OnRestored& on_restored_;
   const UseRestored& use_;
   std::map<PartitionId, const ArchivedRepository*> done_;  // Changes only between generations.
-  // These three do not change once the work has begun.
+  // These four do not change once the work has begun.
   std::optional<ArchivedHooks> hooks_;
+  std::map<RepositoryKey, std::string> recorded_names_;
   std::map<PartitionId, PartitionId> chosen_;
   std::set<PartitionId> origins_;
   Mutex mutex_;
@@ -291,6 +305,30 @@ Result<ServerRecords> WithoutRights(const ServerRecords& records, std::int64_t n
   return closed;
 }
 
+Result<std::set<std::string>> ListNamesBeforeMoves(const txn::Snapshot& meta,
+                                                   const std::vector<RepeatedMove>& moves) {
+  std::set<std::string> names;
+  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadCatalog(meta))) {
+    names.insert(name);
+  }
+  for (auto move = moves.rbegin(); move != moves.rend(); ++move) {
+    if (names.erase(move->to) > 0) {
+      names.insert(move->from);
+    }
+  }
+  return names;
+}
+
+Status MoveSettings(cluster::Node& node, const std::vector<RepeatedMove>& moves) {
+  for (const RepeatedMove& move : moves) {
+    QUORATE_TRY(node.ChangeAccess("quorate").Run([&move](txn::Transaction& transaction) {
+      return access::StageRenaming(transaction,
+                                   {.from = move.from, .to = move.to, .reuses_name = true});
+    }));
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
@@ -299,9 +337,10 @@ Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
   return ServerRestorer(files, options, node, on_restored, use).Run(contents);
 }
 
-Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros) {
+Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros,
+                     const std::vector<RepeatedMove>& moves) {
   KeyValues values;
-  // An interrupted attempt may have written keys that the archive has lost since.
+  // An interrupted attempt may have moved settings, or written keys that the archive has lost since.
   const txn::Snapshot before = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
   QUORATE_TRY(before.ForEachKey("", [&values](std::string_view key, std::string_view) {
     if (access::ParseKey(key)) {
@@ -309,10 +348,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
     }
     return true;
   }));
-  std::set<std::string> names;
-  for (const auto& [name, record] : QUORATE_TRY(cluster::ReadCatalog(before))) {
-    names.insert(name);
-  }
+  const std::set<std::string> names = QUORATE_TRY(ListNamesBeforeMoves(before, moves));
   ServerRecords records = server.damage.empty()
                               ? server.records
                               : QUORATE_TRY(WithoutRights(server.records, now_unix_micros));
@@ -330,7 +366,7 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
     }
     QUORATE_TRY(CommitKeys(node.meta(), some, {}));
   }
-  return Ok();
+  return MoveSettings(node, moves);
 }
 
 }  // namespace quorate::archive

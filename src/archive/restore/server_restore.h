@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <vector>
 
 #include "archive/format/archive_files.h"
 #include "archive/format/contents.h"
+#include "archive/restore/repeated_moves.h"
 #include "archive/restore/restore.h"
 #include "base/result.h"
 #include "cluster/node.h"
@@ -29,7 +31,9 @@ Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
                            const OnRestored& on_restored, const UseRestored& use = {});
 
 // Gives the node the users of the archive, with their tokens, grants, webhooks and hooks. A damaged file may have taken any
-// right away, so with damage the node gets only users and groups, and admits nobody.
-Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros);
+// right away, so with damage the node gets only users and groups, and admits nobody. The repositories already have the names
+// that `moves` give them, and get their own settings and former names here.
+Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros,
+                     const std::vector<RepeatedMove>& moves = {});
 
 }  // namespace quorate::archive

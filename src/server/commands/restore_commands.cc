@@ -14,6 +14,7 @@
 
 #include "archive/restore/check_files.h"
 #include "archive/restore/hook_positions.h"
+#include "archive/restore/repeated_moves.h"
 #include "archive/restore/revocations.h"
 #include "archive/restore/server_restore.h"
 #include "archive/write/manifest_ages.h"
@@ -104,9 +105,6 @@ void PrintRevocations(const archive::Revocations& revocations, bool revives) {
         "a later manifest is damaged, and may have revoked {}\n",
         revives ? "more of what is restored" : "any right. With --revive-access it does not count");
   }
-  for (const std::string& warning : revocations.warnings) {
-    cli::Print("warning: {}\n", warning);
-  }
 }
 
 void PrintNextSteps(const std::string& data, const archive::ServerState& server) {
@@ -138,9 +136,57 @@ void PrintServerDamage(const archive::ServerState& server) {
   }
 }
 
+using RepeatedMoves = std::vector<archive::RepeatedMove>;
+
+// Lists the moves among the revocations. Returns those that the restore repeats.
+RepeatedMoves RepeatMoves(bool revives, archive::Revocations& revocations,
+                          archive::Contents& contents) {
+  RepeatedMoves moves = archive::PlanMoves(contents, revocations.later_names);
+  for (const archive::RepeatedMove& move : moves) {
+    revocations.rights.push_back(move.Describe(revives));
+  }
+  if (revives) {
+    return {};
+  }
+  archive::ApplyMoves(moves, contents);
+  return moves;
+}
+
+std::string MovesFileOf(const std::string& data) {
+  return data + "/restoring-moves";
+}
+
+// A resumed restore finds its repositories by name. With other moves it would keep a copy in an open prefix, or continue
+// the wrong repository, so it fails with kAlreadyExists.
+Status PinMoves(const std::string& data, const RepeatedMoves& moves, cluster::Node& node) {
+  env::PosixFileSystem files;
+  const std::string path = MovesFileOf(data);
+  std::string lines;
+  for (const archive::RepeatedMove& move : moves) {
+    lines += fmt::format("{}\t{}\n", move.from, move.to);
+  }
+  const std::string pinned = files.Exists(path) ? QUORATE_TRY(files.ReadFile(path)) : std::string();
+  if (lines == pinned) {
+    return Ok();
+  }
+  if (!QUORATE_TRY(node.ListRepositories()).empty()) {
+    return Error(
+        Code::kAlreadyExists,
+        fmt::format(
+            "the restore into {} began with other names for its repositories, because one was "
+            "renamed since or --revive-access differs. Empty the directory, and restore again",
+            data));
+  }
+  QUORATE_TRY(files.WriteFile(path, lines));
+  QUORATE_TRY(files.Sync(path));
+  return files.Sync(data);
+}
+
 Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles& files,
-                           const archive::Contents& contents, archive::RestoreOptions options) {
+                           const archive::Contents& contents, archive::RestoreOptions options,
+                           const RepeatedMoves& moves = {}) {
   const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
+  QUORATE_TRY(PinMoves(data, moves, local->node()));
   options.with_consumers = true;
   if (::isatty(STDERR_FILENO) == 1) {
     options.on_step = [](std::string_view step) { fmt::print(stderr, "\x1b[K{}", step); };
@@ -151,7 +197,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
     NoteRestored(archived.name, restored, totals);
   };
   QUORATE_TRY(archive::RestoreRepositories(files, contents, options, local->node(), count));
-  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(), NowInMicroseconds()));
+  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(), NowInMicroseconds(), moves));
   PrintServerDamage(contents.server);
   if (contents.rights_unix_micros != 0) {
     cli::Print(
@@ -269,9 +315,10 @@ Status Restore(const ArchiveArguments& arguments) {
   until.now_unix_micros = NowInMicroseconds();
   until.is_approximate = arguments.approximate;
   archive::Contents contents = QUORATE_TRY(ChooseContents(archived, until, arguments));
-  const archive::Revocations revocations = QUORATE_TRY(archive::RepeatRevocations(
+  archive::Revocations revocations = QUORATE_TRY(archive::RepeatRevocations(
       archived, {.now_unix_micros = until.now_unix_micros, .revives = arguments.revive_access},
       contents.server));
+  const RepeatedMoves moves = RepeatMoves(arguments.revive_access, revocations, contents);
   if (begun) {
     cli::Print("continuing the restore into {}{}\n", arguments.data,
                contents.newest_unix_micros != until.manifest_unix_micros
@@ -282,14 +329,19 @@ Status Restore(const ArchiveArguments& arguments) {
     until.manifest_unix_micros = contents.newest_unix_micros;
     QUORATE_TRY(BeginRestore(arguments.data, what, until, files));
   }
-  const Result<Totals> totals = RestoreInto(arguments.data, archived, contents,
-                                            {.until = until, .gives_up = arguments.skip_failing});
+  const Result<Totals> totals =
+      RestoreInto(arguments.data, archived, contents,
+                  {.until = until, .gives_up = arguments.skip_failing}, moves);
+  if (!totals && totals.error().code() == Code::kAlreadyExists) {
+    return totals.error();
+  }
   if (!totals) {
     return Error(totals.error().code(), totals.error().message() +
                                             ". Repeat the command to resume. If one repository "
                                             "fails each time, add --skip-failing");
   }
   QUORATE_TRY(EndRestore(arguments.data, files));
+  QUORATE_TRY(files.RemoveAll(MovesFileOf(arguments.data)));
   if (!arguments.until.empty() || arguments.lsn != 0) {
     PrintBoundary(*totals);
   }

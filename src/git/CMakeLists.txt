@@ -20,6 +20,7 @@ quorate_module(git
     config/config_value.h
     config/config_variables.h
     config/import_marks.h
+    config/mirror_marks.h
     config/lfs_config.h
     config/repository_config.h
     config/repository_settings.h

@@ -11,14 +11,13 @@
 
 #include "base/bytes.h"
 #include "git/config/import_marks.h"
+#include "git/config/mirror_marks.h"
 #include "txn/actors.h"
 #include "txn/blocking.h"
 #include "txn/run_transaction.h"
 
 namespace quorate::mirror {
 namespace {
-
-constexpr std::string_view kAgreementVariable = "quorate.mirror";
 
 std::string ActorOfMirror(const access::Mirror& mirror) {
   return "mirror/" + mirror.name;
@@ -33,7 +32,7 @@ std::string EncodeAgreement(const Agreement& agreement) {
 // An administrator can edit the variable. A malformed value covers no reference.
 Result<std::optional<Agreement>> FindStoredAgreement(const txn::Snapshot& snapshot,
                                                      RepositoryId repository) {
-  const auto values = QUORATE_TRY(snapshot.FindConfig(repository, kAgreementVariable));
+  const auto values = QUORATE_TRY(snapshot.FindConfig(repository, git::kMirrorAgreementVariable));
   if (values.empty()) {
     return std::optional<Agreement>();
   }
@@ -89,7 +88,7 @@ Result<Agreement> AgreementAfterRun(const txn::Snapshot& snapshot, RepositoryId 
 Status WriteAgreement(cluster::Repository& repository, const access::Mirror& mirror,
                       const Agreement& agreement) {
   const auto stage = [&](txn::Transaction& transaction) {
-    return transaction.StageConfig(repository.id(), kAgreementVariable, std::nullopt,
+    return transaction.StageConfig(repository.id(), git::kMirrorAgreementVariable, std::nullopt,
                                    {EncodeAgreement(agreement)});
   };
   return txn::StatusOf(

@@ -69,7 +69,7 @@ test_expect_success 'wider patterns do not adopt what was pushed meanwhile' '
 test_expect_success 'without an agreement, as release 0.4 leaves it, the last pull vouches for older values' '
   begin early && git -C early branch found && git -C early push --quiet "$url/early.git" main found && test_commit early two &&
   ln -s "$PWD/early/.git" old/early.git && q mirror add early old --every 1d --from "$old/early.git" && q mirror sync early old &&
-  q repo config unset early quorate.mirror && git -C early branch -D found && q mirror sync early old && equal early early'
+  prints_nothing q repo config list early && q repo config unset early quorate.mirror && git -C early branch -D found && q mirror sync early old && equal early early'
 
 test_expect_success 'a web page is no empty repository, in either direction and even with force' '
   begin paged && follows paged && q mirror sync paged old && git init --quiet --bare old/blank.git &&

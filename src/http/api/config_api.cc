@@ -7,6 +7,7 @@
 
 #include "access/prefix_rules.h"
 #include "base/bytes.h"
+#include "git/config/mirror_marks.h"
 #include "git/config/repository_config.h"
 #include "git/rules/ref_protection.h"
 #include "http/common/json_request.h"
@@ -120,7 +121,9 @@ Result<Json> ListConfig(Request& request) {
   const std::string prefix = FindQueryValue(request.query, "prefix").value_or("");
   Json list = Json::array();
   const auto add = [&](const git::ConfigEntry& entry) {
-    list.push_back(VariableJson(request, entry));
+    if (entry.name != git::kMirrorAgreementVariable) {
+      list.push_back(VariableJson(request, entry));
+    }
     return true;
   };
   QUORATE_TRY(view.snapshot.ForEachConfig(view.info.id, prefix, add));

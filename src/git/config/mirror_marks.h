@@ -1,0 +1,11 @@
+// How a pull mirror marks its repository (docs/formats/access.md).
+#pragma once
+
+#include <string_view>
+
+namespace quorate::git {
+
+// The variable with the mirror's agreement. It is the mirror's own state, so listings of the configuration omit it.
+inline constexpr std::string_view kMirrorAgreementVariable = "quorate.mirror";
+
+}  // namespace quorate::git

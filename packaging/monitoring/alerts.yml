@@ -138,6 +138,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a job of the kind {{ $labels.kind }} that is more than three days overdue."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratejoboverdue
+      - alert: QuorateClockDoubted
+        expr: quorate_clock_doubted > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} may have the wrong time."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quorateclockdoubted
       # Retries are up to 64 minutes apart, and the alert must last from one to the next.
       - alert: QuorateUpkeepFails
         expr: increase(quorate_upkeep_failures_total[6h]) > 2 and increase(quorate_upkeep_failures_total[75m]) > 0

@@ -129,6 +129,22 @@ TEST_F(ClusterClockTest, ANodeThatIsBehindDatesChangesLikeTheOthers) {
   EXPECT_GT(dated, nodes_[1]->wall.Now() - std::chrono::days(1));
 }
 
+TEST_F(ClusterClockTest, ASingleNodeWarnsOfAStartFarFromItsLastReading) {
+  World& node = Start(0);
+  const auto has_stored = [&](const std::string& before) {
+    const Result<std::string> text = node.files.ReadFile(node.options.data_directory + "/clock");
+    return text && !text->empty() && *text != before;
+  };
+  std::string stored;
+  for (const int days : {5, 365, 0}) {
+    ASSERT_TRUE(Eventually([&] { return has_stored(stored); }));
+    stored = node.files.ReadFile(node.options.data_directory + "/clock").value();
+    Restart(0, std::chrono::days(days));
+  }
+  ASSERT_TRUE(Eventually([&] { return has_stored(stored); }));
+  EXPECT_EQ(node.logger.Count("clock in doubt"), 2);
+}
+
 TEST(ClockWatchTest, NeitherHalfOfTheNodesIsRightAgainstTheOther) {
   const std::chrono::microseconds none(0);
   const std::chrono::microseconds far = std::chrono::days(20);

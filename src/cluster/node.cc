@@ -159,7 +159,8 @@ void Node::Impl::StoreRunningTime() {
 }
 
 void Node::Impl::WatchClock() {
-  clock_watch_.Poll(others_ == nullptr
+  clock_watch_.Poll(data_->path(),
+                    others_ == nullptr
                         ? std::vector<std::chrono::microseconds>()
                         : others_->services().health().table().ListClockDifferences());
 }

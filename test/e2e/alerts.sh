@@ -225,8 +225,9 @@ fi
 test_expect_success 'derived: the oldest check of a pack is 22 days old' '
   derive used unchecked a "s/^(quorate_scrub_age_seconds) .*/\1 $((22 * 86400))/" && check healthy unchecked --after 1 --fire QuorateScrubbingBehind'
 
-test_expect_success 'derived: a pruning is four days overdue' '
-  derive used overdue a "s/^(quorate_job_overdue_seconds.*prune.*) .*/\1 $((4 * 86400))/" && check healthy overdue --after 360 --fire QuorateJobOverdue'
+test_expect_success 'derived: a pruning is four days overdue, and a node doubts its clock' '
+  derive used overdue a "s/^(quorate_job_overdue_seconds.*prune.*) .*/\1 $((4 * 86400))/" && check healthy overdue --after 360 --fire QuorateJobOverdue &&
+  derive used doubted a "s/^(quorate_clock_doubted) .*/\1 1/" && check healthy doubted --after 15 --fire QuorateClockDoubted'
 
 test_expect_success 'derived: a node is slow, has lost contact three times, and misses a port' '
   derive used grey a "s/^(quorate_(node_handicap|peer_ports_unreachable).*) .*/\1 1/; s/^(quorate_peer_recent_losses.*) .*/\1 3/" &&

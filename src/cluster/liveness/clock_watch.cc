@@ -1,7 +1,13 @@
 #include "cluster/liveness/clock_watch.h"
 
-#include <algorithm>
+#include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <tuple>
+
+#include "base/time_span.h"
 #include "cluster/liveness/node_health.h"
 
 namespace quorate::cluster {
@@ -27,18 +33,61 @@ void WarnOfClock(const env::WallClock& clock, std::vector<std::string>& warnings
   }
 }
 
-void ClockWatch::Poll(const std::vector<microseconds>& ahead_of_others) {
+void ClockWatch::Poll(const std::string& data, const std::vector<microseconds>& ahead_of_others) {
   env_.wall.NoteDifference(JudgeClock(ahead_of_others));
   if (ahead_of_others.size() >= 2) {  // Otherwise the last majority counts on.
     env_.wall.NoteMajority(AheadOfMost(ahead_of_others));
   }
-  const std::optional<std::string> difference = env_.wall.Warning();
-  if (difference && !reported_) {
-    env_.logger.Warn("clock differs", {{"reason", *difference}});
-  } else if (!difference && reported_) {
-    env_.logger.Info("clock agrees again", {});
+  const std::string path = data + "/clock";
+  if (!started_) {
+    started_ = env_.clock.Monotonic();
+    CompareWithStored(path);
   }
-  reported_ = difference.has_value();
+  if (!ahead_of_others.empty() || env_.clock.Monotonic() - *started_ > std::chrono::days(1)) {
+    gap_.reset();
+  }
+  Report(gap_ ? gap_ : env_.wall.Warning());
+  if (std::chrono::abs(env_.wall.Now() - stored_) >= std::chrono::minutes(10)) {
+    Store(path);
+  }
+}
+
+// A file that is missing or cut gives no reason for a warning.
+void ClockWatch::CompareWithStored(const std::string& path) {
+  const Result<std::string> text = env_.files.ReadFile(path);
+  if (!text || !text->ends_with('\n')) {
+    return;
+  }
+  std::int64_t micros = 0;
+  const auto [rest, error] = std::from_chars(text->data(), text->data() + text->size(), micros);
+  if (error != std::errc() || micros <= 0) {
+    return;
+  }
+  stored_ = microseconds(micros);
+  rest_of_file_ = rest;
+  const auto ahead = std::chrono::floor<std::chrono::seconds>(env_.wall.Now() - stored_);
+  if (ahead > std::chrono::days(30) || ahead < -std::chrono::minutes(15)) {
+    gap_ = fmt::format("its clock is {} {} its last reading before this start",
+                       DescribeTimeSpan(std::chrono::abs(ahead)),
+                       ahead.count() > 0 ? "ahead of" : "behind");
+  }
+}
+
+// Not synced, and errors are ignored, because a lost reading costs only a warning.
+void ClockWatch::Store(const std::string& path) {
+  stored_ = env_.wall.Now();
+  std::ignore = env_.files.WriteFile(path, fmt::format("{}{}", stored_.count(), rest_of_file_));
+}
+
+void ClockWatch::Report(const std::optional<std::string>& doubt) {
+  if (doubt && !reported_) {
+    env_.logger.Warn("clock in doubt", {{"reason", *doubt}});
+  } else if (!doubt && reported_) {
+    env_.logger.Info("clock trusted again", {});
+  }
+  reported_ = doubt.has_value();
+  env_.metrics.GetGauge("quorate_clock_doubted", "1 while this node's clock may be wrong.", {})
+      .Set(doubt ? 1 : 0);
 }
 
 }  // namespace quorate::cluster

@@ -1,6 +1,7 @@
-// ClockWatch gives a node's env::WallClock its difference from other nodes, and logs when the clocks disagree.
+// ClockWatch gives a node's env::WallClock its difference from other nodes, and warns of a clock that may be wrong. While no
+// other node answers, the only witness is the node's last reading before its start. The warning changes nothing else.
 //
-// For one thread at a time. Nothing blocks.
+// For one thread at a time. Poll() may block on the disk.
 #pragma once
 
 #include <chrono>
@@ -26,12 +27,21 @@ class ClockWatch {
   // `env` outlives it.
   explicit ClockWatch(const NodeEnv& env) : env_(env) {}
 
-  // Every second.
-  void Poll(const std::vector<std::chrono::microseconds>& ahead_of_others);
+  // Every second. `data` is the path of the data directory.
+  void Poll(const std::string& data, const std::vector<std::chrono::microseconds>& ahead_of_others);
 
  private:
+  void CompareWithStored(const std::string& path);
+  void Store(const std::string& path);
+  void Report(const std::optional<std::string>& doubt);
+
   const NodeEnv& env_;
-  bool reported_ = false;  // The log has the present difference.
+  std::optional<std::chrono::nanoseconds> started_;  // Monotonic.
+  std::optional<std::string>
+      gap_;  // Describes an implausible time between the last run and this one.
+  std::chrono::microseconds stored_{};
+  std::string rest_of_file_ = " 0 0 0 0\n";
+  bool reported_ = false;  // The log has the present doubt.
 };
 
 }  // namespace quorate::cluster

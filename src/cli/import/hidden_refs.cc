@@ -57,7 +57,7 @@ Result<HideRules> ReadHideRules(const GitFolder& folder, const RefIds& refs) {
 HideRules MergeHideRules(HideRules stored, const HideRules& source) {
   for (const auto& [name, values] : source) {
     std::vector<std::string>& merged = stored[name];
-    if (std::ranges::search(merged, values).empty()) {
+    if (std::search(merged.begin(), merged.end(), values.begin(), values.end()) == merged.end()) {
       merged.insert(merged.begin(), values.begin(), values.end());
     }
   }

@@ -78,7 +78,8 @@ void Node::Impl::StartTasks() {
       housekeeping_->Poll(repositories_->OpenPartitions());
     }
   });
-  local_tasks_.Add("watch_clock", {std::chrono::seconds(1)}, [this] { WatchClock(); });
+  local_tasks_.Add("watch_clock", {.period = std::chrono::seconds(1), .first = {}},
+                   [this] { WatchClock(); });
   local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
   local_tasks_.Add("confirm_access", round, [this] {
     ConfirmAccess();

@@ -113,6 +113,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_registry.h
     partition/partition_times.h
     partition/reached_lfs_files.h
+    partition/released_lfs_files.h
     partition/unsettled_copies.h
     partition/removal_witness.h
     placement/arrival.h
@@ -292,6 +293,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_storage.cc
     partition/partition_usage.cc
     partition/reached_lfs_files.cc
+    partition/released_lfs_files.cc
     partition/removal_witness.cc
     placement/arrival.cc
     placement/balance_plan.cc

@@ -17,8 +17,6 @@
 #include "cluster/partition/history_age.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/reached_lfs_files.h"
-#include "git/config/lfs_config.h"
-#include "git/object/parsed_object.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
 #include "txn/run_transaction.h"
@@ -81,39 +79,7 @@ Status NarrowUntilConfirmed(objects::UnusedLfsFiles& unused, const ConfirmLfsRem
   }
 }
 
-Result<bool> HeadNamesLfsStore(const txn::Snapshot& snapshot, objects::ObjectStore& objects) {
-  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
-  std::optional<txn::RefValue> head = info ? std::optional(info->head) : std::nullopt;
-  if (head && !head->symref.empty()) {
-    head = QUORATE_TRY(snapshot.FindRef(kFirstRepository, head->symref));
-  }
-  const auto find = [&objects](const git::ObjectId& id) {
-    return objects.Find(id, git::kParsedObjectBytesMax);
-  };
-  return head && head->symref.empty() && !QUORATE_TRY(git::FindLfsUrls(find, head->id)).empty();
-}
-
 }  // namespace
-
-Result<std::set<Sha256Digest>> FindReleasedLfsFiles(const txn::Snapshot& snapshot,
-                                                    objects::ObjectStore& objects,
-                                                    const objects::DropPlan& plan,
-                                                    const Retention& retention,
-                                                    const std::stop_token& cancelled) {
-  std::set<Sha256Digest> ids;
-  if (!QUORATE_TRY(snapshot.HasHadLfsFiles()) ||
-      (!retention.purges() && QUORATE_TRY(HeadNamesLfsStore(snapshot, objects)))) {
-    return ids;
-  }
-  const auto add = [&](const git::LfsPointer& pointer, const git::ObjectId&) -> Status {
-    if (QUORATE_TRY(txn::FindLfsFile(snapshot, pointer.id))) {
-      ids.insert(pointer.id);
-    }
-    return Ok();
-  };
-  QUORATE_TRY(objects.ForEachLfsPointerAmong(plan.names(), add, cancelled));
-  return ids;
-}
 
 Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                      const std::set<Sha256Digest>* candidates, const Retention& retention,

@@ -18,15 +18,6 @@ namespace quorate::cluster {
 using ConfirmLfsRemoval = std::function<Result<bool>(
     const std::set<Sha256Digest>& ids, const std::function<Result<bool>()>& still_holds)>;
 
-// Returns the stored files that the objects of `plan` point to. Only these may be pruned without a request, because the
-// pointers of any other file may be in another repository. The same holds for all files if the default branch has a
-// .lfsconfig with a URL, which its copies share. A purge ignores that. Blocks.
-Result<std::set<Sha256Digest>> FindReleasedLfsFiles(const txn::Snapshot& snapshot,
-                                                    objects::ObjectStore& objects,
-                                                    const objects::DropPlan& plan,
-                                                    const Retention& retention,
-                                                    const std::stop_token& cancelled);
-
 // These block, add their results to `report`, and work on every replica.
 
 // Removes those of `candidates` that no blob of `objects` points to, unless `retention` keeps them for their age or for

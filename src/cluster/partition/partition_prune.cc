@@ -18,6 +18,7 @@
 #include "cluster/partition/kept_tips.h"
 #include "cluster/partition/lfs_prune.h"
 #include "cluster/partition/partition.h"
+#include "cluster/partition/released_lfs_files.h"
 #include "cluster/partition/removal_witness.h"
 #include "cluster/partition/unsettled_copies.h"
 #include "env/wait.h"
@@ -178,19 +179,29 @@ Result<PruneReport> Partition::PruneObjects(const PruneOptions& options) {
   Status files = report.still_reached.empty()
                      ? PurgeLfsFiles(*transactions_, options.named_lfs_files, report)
                      : Ok();
-  // The pointers go first, so a crash or a failure here only keeps files.
-  if (files && (options.lfs_without_pointers || !released.empty())) {
+  // The pointers go first. After a crash or a failure here, the next pruning removes the files.
+  const auto prune_files = [&]() -> Status {
+    if (!purges) {
+      released = QUORATE_TRY(FindPrunableLfsFiles(*transactions_, *objects_, std::move(released),
+                                                  cancelled.get_token()));
+    }
+    if (!options.lfs_without_pointers && released.empty()) {
+      return Ok();
+    }
     QUORATE_FAULT("cluster.prune_before_lfs");
     const auto confirm = [&](const std::set<Sha256Digest>& ids,
                              const std::function<Result<bool>()>& still_holds) {
       return AskWitness(retention, {.lfs_files = ids}, still_holds, cancelled.get_token());
     };
     // A purge does not wait for the archive.
-    files =
-        PruneLfsFiles(*transactions_, *objects_, options.lfs_without_pointers ? nullptr : &released,
-                      purges ? Retention{.last_old = Retention::kPurge} : retention, confirm,
-                      cancelled.get_token(), report);
-  }
+    QUORATE_TRY(PruneLfsFiles(*transactions_, *objects_,
+                              options.lfs_without_pointers ? nullptr : &released,
+                              purges ? Retention{.last_old = Retention::kPurge} : retention,
+                              confirm, cancelled.get_token(), report));
+    static_cast<void>(ForgetRemovedLfsFiles(*transactions_));  // An obsolete key does no harm.
+    return Ok();
+  };
+  files = files ? prune_files() : files;
   QUORATE_TRY(report.entry != Lsn{} && !files && files.error().code() == Code::kUnavailable
                   ? txn::AfterCommit(files)
                   : files);
@@ -299,8 +310,6 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
     }
     QUORATE_CHECK(std::ranges::none_of(tips.references,
                                        std::bind_front(&objects::DropPlan::Contains, plan.get())));
-    std::set<Sha256Digest> released =
-        QUORATE_TRY(FindReleasedLfsFiles(snapshot, *objects_, *plan, retention, cancelled));
     const auto still_holds = [&]() -> Result<bool> {
       return IsUnused(*plan, snapshot.lsn(), QUORATE_TRY(transactions_->LocalSnapshot()));
     };
@@ -308,9 +317,12 @@ Result<PruneReport> Partition::DropObjects(const PruneOptions& options, const Re
         !QUORATE_TRY(AskWitness(retention, {.objects = plan->names()}, still_holds, cancelled))) {
       continue;
     }
+    LfsRelease release = QUORATE_TRY(RecordLfsRelease(*transactions_, *objects_, *plan, cancelled));
     if (const std::optional<Lsn> entry = QUORATE_TRY(CommitDrop(*plan, snapshot.lsn()))) {
       report.entry = *entry;
-      released_lfs_files = std::move(released);
+      if (retention.purges() || !release.names_store) {
+        released_lfs_files = std::move(release.files);
+      }
       env_.logger.Info(
           "objects removed",
           {{"partition", id().value}, {"objects", report.objects}, {"entry", entry->value}});

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -11,11 +12,14 @@
 #include "archive/format/purge_records.h"
 #include "archive/restore/restore.h"
 #include "cluster/housekeeping/remember_purged.h"
+#include "cluster/partition/released_lfs_files.h"
 #include "git/object/lfs_pointer.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
+#include "txn/lfs_records.h"
 #include "txn/purge_list.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -51,22 +55,64 @@ git::ObjectId IdOfLfsFile(const Sha256Digest& file) {
   return git::ObjectId::FromHex(git::ObjectFormat::kSha256, file.ToHex()).value();
 }
 
-// Returns the LFS files to which the blobs among `ids` point, except those that are among `ids` too.
-Result<std::set<git::ObjectId>> FindFilesOfPointers(cluster::Repository& repository,
-                                                    const std::vector<git::ObjectId>& ids,
-                                                    const std::stop_token& cancelled) {
+std::string KeyOfPurgedPointer(const git::ObjectId& blob) {
+  return "purged-pointer/" + blob.ToHex();
+}
+
+// Returns the file of each pointer among `ids`. A pointer that is gone is known from an earlier purge, or by its id.
+Result<std::map<git::ObjectId, Sha256Digest>> FindPointers(cluster::Repository& repository,
+                                                           const txn::Snapshot& snapshot,
+                                                           const std::vector<git::ObjectId>& ids,
+                                                           const std::stop_token& cancelled) {
+  std::map<git::ObjectId, Sha256Digest> pointers;
   std::string names;
   for (const git::ObjectId& id : ids) {
-    if (id.format() == repository.format() && QUORATE_TRY(repository.objects().Contains(id))) {
+    const auto recorded = QUORATE_TRY(snapshot.FindKey(KeyOfPurgedPointer(id)));
+    if (const std::optional<Sha256Digest> file = git::ParseLfsId(recorded.value_or(""))) {
+      pointers.emplace(id, *file);
+    } else if (id.format() == repository.format() &&
+               QUORATE_TRY(repository.objects().Contains(id))) {
       names.append(id.raw());
     }
   }
-  std::set<git::ObjectId> files;
-  const auto add = [&files](const git::LfsPointer& pointer, const git::ObjectId&) {
-    files.insert(IdOfLfsFile(pointer.id));
+  const auto add = [&pointers](const git::LfsPointer& pointer, const git::ObjectId& blob) {
+    pointers.emplace(blob, pointer.id);
     return Ok();
   };
   QUORATE_TRY(repository.objects().ForEachLfsPointerAmong(names, add, cancelled));
+  const std::set<git::ObjectId> named(ids.begin(), ids.end());
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) -> Status {
+    const git::ObjectId blob = QUORATE_TRY(cluster::IdOfUsualPointer(repository.format(), file));
+    if (named.contains(blob)) {
+      pointers.emplace(blob, file.id);
+    }
+    return Ok();
+  }));
+  return pointers;
+}
+
+// Returns the LFS files to which the blobs among `ids` point, except those that are among `ids` too. Records the pointers,
+// so that a repeated purge knows their files.
+Result<std::set<git::ObjectId>> RecordPointers(cluster::Repository& repository,
+                                               const std::vector<git::ObjectId>& ids,
+                                               const std::stop_token& cancelled) {
+  const std::map<git::ObjectId, Sha256Digest> pointers = QUORATE_TRY(FindPointers(
+      repository, QUORATE_TRY(txn::AwaitSnapshot(repository.transactions())), ids, cancelled));
+  std::set<git::ObjectId> files;
+  for (const auto& [blob, file] : pointers) {
+    files.insert(IdOfLfsFile(file));
+  }
+  const auto stage = [&pointers](txn::Transaction& change) -> Status {
+    for (const auto& [blob, file] : pointers) {
+      QUORATE_TRY(change.StageKey(KeyOfPurgedPointer(blob), std::nullopt, file.ToHex()));
+    }
+    return Ok();
+  };
+  const Status written =
+      pointers.empty() ? Ok()
+                       : txn::StatusOf(txn::RunTransaction(repository.transactions(), {}, stage));
+  // A full disk needs the purge all the more.
+  QUORATE_TRY(!written && written.error().code() == Code::kResourceExhausted ? Ok() : written);
   for (const git::ObjectId& id : ids) {
     files.erase(id);
   }
@@ -89,7 +135,7 @@ Result<Purged> Purge(const Services& services, cluster::Repository& repository,
                      const std::function<void(std::string_view)>& on_step) {
   cluster::Node& node = services.deps.node;
   // A client uploads a file before its push is refused, so the purge list needs the id of the file too.
-  std::set<git::ObjectId> files = QUORATE_TRY(FindFilesOfPointers(repository, ids, cancelled));
+  std::set<git::ObjectId> files = QUORATE_TRY(RecordPointers(repository, ids, cancelled));
   Purged purged;
   do {
     purged.ids = ids;

@@ -210,6 +210,7 @@ class ArchiveExport {
       for (const git::ObjectId& id : archived.purged) {
         image.purged[id] = TimeOfPurge(archived, id);
       }
+      image.refused = archived.refused;
       image.knows_removals = contents_.server.damage.empty();
       // A damaged manifest may not show a fork, but then nothing is searched.
       image.may_have_foreign_objects =

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -13,6 +14,8 @@
 #include "env/posix/hard_link.h"
 #include "exporter/selection.h"
 #include "git/config/import_marks.h"
+#include "git/config/purge_list_file.h"
+#include "git/object/lfs_pointer.h"
 #include "git/ref_name.h"
 #include "git/view.h"
 #include "objects/git_lfs_layout.h"
@@ -43,7 +46,7 @@ class BareWriter {
       Step(fmt::format("LFS file {} of {}", report_.lfs_files + 1, image_.lfs_files.size()));
       QUORATE_TRY(AddLfsFile(id));
     }
-    return Ok();
+    return WritePurgeList(*objects);
   }
 
  private:
@@ -115,6 +118,18 @@ class BareWriter {
     // Otherwise ext4 would write the new file to the disk at once.
     QUORATE_TRY(env_.files.RemoveAll(path_ + "/config"));
     return env_.files.WriteFile(path_ + "/config", text);
+  }
+
+  // Leaves out what the result has, because an import would refuse the result otherwise.
+  Status WritePurgeList(const objects::ReachedObjects& objects) {
+    std::string text;
+    for (const git::ObjectId& id : image_.refused) {
+      const std::optional<Sha256Digest> file = git::ParseLfsId(id.ToHex());
+      if (!objects.Contains(id) && !(file && image_.lfs_files.contains(*file))) {
+        text += id.ToHex() + "\n";
+      }
+    }
+    return text.empty() ? Ok() : env_.files.WriteFile(path_ + "/" + git::kPurgeListFile, text);
   }
 
   Status AddLfsFile(const Sha256Digest& id) {

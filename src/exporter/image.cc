@@ -5,9 +5,15 @@
 
 #include "git/rules/held_refs.h"
 #include "txn/lfs_records.h"
+#include "txn/purge_list.h"
 
 namespace quorate::exporter {
 namespace {
+
+std::optional<git::ObjectId> IdOfPurgeListKey(std::string_view key) {
+  const std::string prefix = std::string(txn::kPurgeListKey) + "/";
+  return key.starts_with(prefix) ? txn::ParsePurgedId(key.substr(prefix.size())) : std::nullopt;
+}
 
 void ApplyTail(const txn::StoredTail& tail, Image& image) {
   for (const txn::RefEvent& move : tail.moves) {
@@ -29,6 +35,11 @@ void ApplyTail(const txn::StoredTail& tail, Image& image) {
       image.lfs_files.insert(*id);
     } else if (id) {
       image.lfs_files.erase(*id);
+    }
+    if (const std::optional<git::ObjectId> id = IdOfPurgeListKey(key); id && value) {
+      image.refused.insert(*id);
+    } else if (id) {
+      image.refused.erase(*id);
     }
   }
 }
@@ -66,6 +77,11 @@ std::vector<std::string> Image::Read(const txn::Snapshot& snapshot,
          return Ok();
        }));
   has_lost_refs = has_lost_refs || !errors.empty();
+  const Result<std::vector<git::ObjectId>> listed = txn::ReadPurgeList(snapshot);
+  note("the purge list", listed);
+  if (listed) {
+    refused.insert(listed->begin(), listed->end());
+  }
   note("the end of the log", stored_tail.end);
   ApplyTail(stored_tail, *this);
   return errors;

@@ -35,6 +35,7 @@ struct Image {
   std::map<std::string, std::vector<std::string>> config{};
   std::set<Sha256Digest> lfs_files{};
   std::map<git::ObjectId, std::int64_t> purged{};  // When, in microseconds since 1970.
+  std::set<git::ObjectId> refused{};               // The purge list.
   std::vector<txn::RefEvent> tail{};
   std::vector<txn::RefEvent> salvaged{};  // Moves after `state`, without what tags name.
   std::optional<txn::Snapshot> state{};

@@ -22,6 +22,7 @@ quorate_module(git
     config/import_marks.h
     config/mirror_marks.h
     config/lfs_config.h
+    config/purge_list_file.h
     config/repository_config.h
     config/repository_settings.h
     history/ancestry.h

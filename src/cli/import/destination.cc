@@ -148,6 +148,25 @@ Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
   return answer ? Ok() : Status(answer.error());
 }
 
+Result<std::set<std::string>> Destination::ReadPurgeList() {
+  const Json answer = Json::parse(
+      QUORATE_TRY(Classify(client_.Request("GET", RepositoryApiPath(name_, "purged"), ""))));
+  return answer.at("objects").get<std::set<std::string>>();
+}
+
+Status Destination::Purge(std::span<const std::string> ids) {
+  constexpr std::size_t kIdsPerPurge = 500;
+  for (std::size_t at = 0; at < ids.size(); at += kIdsPerPurge) {
+    const auto some = ids.subspan(at, std::min(kIdsPerPurge, ids.size() - at));
+    const Json body = {{"objects", std::vector(some.begin(), some.end())}};
+    const Result<Json> result = RunJob(client_, name_, "purge", /*quiet=*/true, body.dump());
+    if (!result) {
+      return Classify(result.error()).error();
+    }
+  }
+  return Ok();
+}
+
 Result<Destination::Refusals> Destination::Push(std::span<const RefMove> moves,
                                                 const std::string& format,
                                                 const ApiClient::NextPiece& pack) {

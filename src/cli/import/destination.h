@@ -35,6 +35,10 @@ class Destination {
   // kPermissionDenied: the caller may not configure the repository. kConflict: it no longer has the rules `before`.
   Status WriteHideRules(HideRules before, const HideRules& after);
 
+  // Both fail with kPermissionDenied if the caller does not administer the repository.
+  Result<std::set<std::string>> ReadPurgeList();
+  Status Purge(std::span<const std::string> ids);
+
   // Returns the reason for each name that was refused. `pack` is null if all moves are deletions.
   // kResourceExhausted: the server or a proxy takes only smaller packs.
   using Refusals = std::map<std::string, std::string>;

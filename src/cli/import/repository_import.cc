@@ -20,6 +20,7 @@
 #include "cli/import/ref_sender.h"
 #include "cli/import/source.h"
 #include "env/wait.h"
+#include "git/config/purge_list_file.h"
 
 namespace quorate::cli {
 namespace {
@@ -63,6 +64,8 @@ class RepositoryImport {
   Result<std::vector<LfsFile>> ChooseLfsFiles(const ImportPlan& plan);
   Status Rehearse(const ImportPlan& plan);
   Status Open();
+  Result<std::vector<std::string>> FindUnlisted();
+  Status CopyPurgeList();
   Status Hide(const ImportPlan& plan);
   Status CheckStaysHidden(const ImportPlan& plan, const HideRules& here,
                           std::string_view cause) const;
@@ -124,6 +127,7 @@ Status RepositoryImport::Attempt() {
     return Rehearse(plan);
   }
   QUORATE_TRY(Open());
+  QUORATE_TRY(CopyPurgeList());
   QUORATE_TRY(Hide(plan));
   stored_files_ = QUORATE_TRY(files_.Send(QUORATE_TRY(ChooseLfsFiles(plan))));
   QUORATE_TRY(SendAll(plan));
@@ -169,6 +173,44 @@ Status RepositoryImport::Open() {
   }
   stored_ = QUORATE_TRY(std::move(opened));
   report_.warning = stored_.warning;
+  return Ok();
+}
+
+// Returns the ids of the source's purge list that the server does not refuse.
+Result<std::vector<std::string>> RepositoryImport::FindUnlisted() {
+  const std::set<std::string> listed = QUORATE_TRY(destination_.ReadPurgeList());
+  std::vector<std::string> ids = source_.purged;
+  std::erase_if(ids, [&listed](const std::string& id) { return listed.contains(id); });
+  return ids;
+}
+
+// Only a new repository is purged. An existing one may have the objects, or its administrator may have lifted the purge.
+Status RepositoryImport::CopyPurgeList() {
+  if (source_.purged.empty()) {
+    return Ok();
+  }
+  Result<std::vector<std::string>> unlisted = FindUnlisted();
+  if (unlisted && !unlisted->empty() && stored_.is_new()) {
+    QUORATE_TRY(destination_.Purge(*unlisted));
+    unlisted = FindUnlisted();
+  }
+  if (!unlisted && unlisted.error().code() != Code::kPermissionDenied) {
+    return unlisted.error();
+  }
+  if (unlisted && unlisted->empty()) {
+    return Ok();
+  }
+  std::string_view cause = "only an administrator of the repository can copy the purge list";
+  if (unlisted) {
+    cause = stored_.is_new() ? "the server has no purge lists until its upgrade is final"
+                             : "an update does not change the purge list";
+  }
+  report_.left_out.push_back(
+      {.kind = Omission::Kind::kSettings,
+       .name = git::kPurgeListFile,
+       .reason =
+           fmt::format("{}. `quorate repo purge` with the ids in this file refuses them", cause),
+       .is_missing = stored_.is_new()});
   return Ok();
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <set>
 #include <string>
@@ -16,6 +17,8 @@
 
 #include "cli/common/git_process.h"
 #include "cli/import/clone_failure.h"
+#include "git/config/purge_list_file.h"
+#include "git/object/object_id.h"
 
 namespace quorate::cli {
 namespace {
@@ -218,6 +221,28 @@ Status ListSource(ImportSource& source) {
   return Ok();
 }
 
+Result<std::vector<std::string>> ReadExportedPurgeList(const GitFolder& folder) {
+  const fs::path path = folder.common_dir / git::kPurgeListFile;
+  std::vector<std::string> ids;
+  if (std::error_code error; !fs::exists(path, error) && !error) {
+    return ids;
+  }
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    if (!git::ObjectId::FromHex(git::ObjectFormat::kSha1, line) &&
+        !git::ObjectId::FromHex(git::ObjectFormat::kSha256, line)) {
+      return Error(Code::kInvalidArgument,
+                   fmt::format("line {} of {} is not an id; correct or delete it", ids.size() + 1,
+                               path.string()));
+    }
+    ids.push_back(std::move(line));
+  }
+  if (!file.eof()) {
+    return Error(Code::kInvalidArgument, fmt::format("cannot read {}", path.string()));
+  }
+  return ids;
+}
+
 // An empty repository would look like a success.
 Status CheckSomeRefIsIntact(const RefListing& listing) {
   for (const auto& [name, skipped] : listing.skipped) {
@@ -254,6 +279,7 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
     NoteHooks(source);
     NoteSettings(source);
     NoteInnerRepositories(source);
+    source.purged = QUORATE_TRY(ReadExportedPurgeList(source.folder));
     source.hide_rules = QUORATE_TRY(ReadHideRules(source.folder, source.listing.refs));
   }
   HistoryScan scan = QUORATE_TRY(ScanHistory(source.folder, source.listing));

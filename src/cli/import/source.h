@@ -25,7 +25,8 @@ struct ImportSource {
   GitConfig config{};
   std::string format{};  // sha1 or sha256.
   RefListing listing{};
-  HideRules hide_rules{};  // Only of a folder. A server does not list what it hides.
+  HideRules hide_rules{};             // Only of a folder. A server does not list what it hides.
+  std::vector<std::string> purged{};  // The purge list of an export.
   std::vector<LfsFile> lfs_files{};
   std::vector<SourceAddress> lfs_servers{};  // Those that the configuration and .lfsconfig name.
   std::vector<Omission> left_out{};          // Besides RefListing::skipped.

@@ -76,6 +76,12 @@ Result<Caller> AccessTable::FindAuthenticated(std::string_view name) const {
   if (!user || !users_.contains(*user)) {
     return Error(Code::kInvalidArgument, fmt::format("there is no user {}", Printable(name)));
   }
+  if (users_.at(*user).suspended) {  // The web UI is closed to this caller, too.
+    return Error(Code::kPermissionDenied,
+                 fmt::format("{} is suspended, because the last sign-in was refused. Sign in again "
+                             "at /api/v1/session/provider, or ask an administrator",
+                             *user));
+  }
   return Caller{.user = *user};
 }
 
@@ -206,7 +212,7 @@ Status AccessTable::CheckStillValid(const Caller& caller) const {
   if (!has_record || !has_session || !users_.contains(caller.user)) {
     return Error(Code::kUnauthenticated, "the credential is unknown or was revoked");
   }
-  return caller.record.empty() ? Ok() : CheckNotSuspended(caller.user, users_.at(caller.user));
+  return CheckNotSuspended(caller.user, users_.at(caller.user));
 }
 
 std::vector<std::string> AccessTable::RecordsOf(const Caller& caller) const {

@@ -281,7 +281,10 @@ TEST_F(AccessTableTest, ASuspensionStopsTokensKeysAndChangesUnderWay) {
   EXPECT_EQ(table_.AuthenticateKey("ab").error().code(), Code::kPermissionDenied);
   EXPECT_FALSE(table_.AuthenticateRecord(caller.record));
   EXPECT_FALSE(table_.CheckStillValid(caller));
+  EXPECT_EQ(table_.FindAuthenticated("Bob").error().code(), Code::kPermissionDenied);
+  EXPECT_FALSE(table_.CheckStillValid({.user = "bob"}));
   AddUser("bob");
+  EXPECT_TRUE(table_.FindAuthenticated("Bob"));
   EXPECT_TRUE(table_.Authenticate(token));
   EXPECT_TRUE(table_.AuthenticateKey("ab"));
 }

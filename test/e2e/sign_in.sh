@@ -26,7 +26,8 @@ groups = { "R & D" = "developers", Ops = ["developers", "operators"] }
 EOF
 
 start() {
-  { cat "$work/quorate.toml" && printf '[ssh]\nsocket = "%s"\n' "$work/$1.sock"; } >"$work/$1.toml" && start_member "$1" --config "$work/$1.toml"
+  { cat "$work/quorate.toml" && printf '[ssh]\nsocket = "%s"\n' "$work/$1.sock"; } >"$work/$1.toml" &&
+    printf '[auth]\nproxy_header = "X-Remote-User"\nproxy_from = "127.0.0.1"\n' >>"$work/$1.toml" && start_member "$1" --config "$work/$1.toml"
 }
 restart() { kill -INT "${pid[$1]}" && wait "${pid[$1]}" && start "$1"; }
 quorate() { "$QUORATE" "$@" --server "unix:$work/data-1/admin.sock"; }
@@ -109,6 +110,12 @@ test_expect_success 'the tokens and keys of that person are suspended on all nod
 test_expect_success 'a sign-in ends the suspension, and so does an administrator' '
   with_provider 303 7 married && git ls-remote "$remote" && by_key && with_provider 403 7 married "" && test_must_fail git ls-remote "$remote" &&
   quorate user resume bea@acme.org && git ls-remote "$remote"'
+
+test_expect_success 'a proxy cannot name a suspended user, who can still sign in through it' '
+  named=(--header "X-Remote-User: bea@acme.org") && with_provider 403 7 married "" &&
+  gets 403 "$proxy/tool.git/raw/main/one" "${named[@]}" && grep "is suspended.*/api/v1/session/provider" body && person 7 married &&
+  gets 303 "$proxy/api/v1/session/provider" "${named[@]}" && gets 302 "$(location)" && gets 303 "$(location)" "${named[@]}" &&
+  rm jar && gets 200 "$proxy/tool.git/raw/main/one" "${named[@]}"'
 
 test_expect_success 'a refused person loses the earlier sessions, and others keep theirs' '
   with_provider 303 20 stays && mv jar stays && with_provider 303 21 leaves && mv jar leaves && with_provider 403 21 leaves "" &&

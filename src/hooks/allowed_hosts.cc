@@ -41,6 +41,9 @@ Status CheckWebhookUrl(const std::string& url) {
     return Error(Code::kInvalidArgument,
                  "listings hide the user and password of a URL; write the URL with them");
   }
+  if (url.find(http_client::kHiddenQuery) != std::string::npos) {
+    return Error(Code::kInvalidArgument, "listings hide the query of a URL; write the URL with it");
+  }
   const HostPort endpoint = QUORATE_TRY(http_client::EndpointOf(url));
   if (endpoint.port == 0) {
     return Error(Code::kInvalidArgument, "a webhook cannot call port 0");

@@ -35,6 +35,11 @@ std::string PartOf(CURLU* url, CURLUPart part, unsigned flags = CURLU_DEFAULT_PO
   return text == nullptr ? "" : text;
 }
 
+std::string HideQuery(const std::string& url) {
+  const std::size_t mark = url.find('?');
+  return mark == std::string::npos ? url : url.substr(0, mark).append(kHiddenQuery);
+}
+
 }  // namespace
 
 Result<HostPort> EndpointOf(const std::string& url) {
@@ -48,7 +53,9 @@ Result<HostPort> EndpointOf(const std::string& url) {
   // The fault may be in the hidden part.
   const std::string shown = HideCredential(url);
   const std::string_view advice =
-      shown == url ? "" : "; percent-encode its user and password, such as %40 for @ and %2F for /";
+      shown == HideQuery(url)
+          ? ""
+          : "; percent-encode its user and password, such as %40 for @ and %2F for /";
   return Error(Code::kInvalidArgument,
                fmt::format("'{}' is not an http:// or https:// URL{}", shown, advice));
 }
@@ -75,9 +82,11 @@ std::string HideCredential(const std::string& url) {
   const std::size_t end = ParseUrl(url) ? url.find_first_of("/?#", begin) : std::string::npos;
   const std::size_t at = url.rfind('@', end);
   if (at == std::string::npos || at < begin) {
-    return url;
+    return HideQuery(url);
   }
-  return fmt::format("{}{}{}", url.substr(0, begin), kHiddenCredential, url.substr(at + 1));
+  // After a "?", the "@" may end a password or be part of a query.
+  const std::string rest = url.find('?') < at ? "" : HideQuery(url.substr(at + 1));
+  return fmt::format("{}{}{}", url.substr(0, begin), kHiddenCredential, rest);
 }
 
 std::optional<std::string> PublicUrl(const std::string& url) {

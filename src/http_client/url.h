@@ -22,7 +22,9 @@ bool HasCredential(const std::string& url);
 
 // What HideCredential() puts in place of a user and password.
 inline constexpr std::string_view kHiddenCredential = "…@";
-// For listings: changes nothing else. A user name may be a token, so it is hidden too. Also takes a malformed URL.
+// What it puts in place of a query.
+inline constexpr std::string_view kHiddenQuery = "?…";
+// For listings: changes nothing else. A user name or any part of a query may be a token. Also takes a malformed URL.
 std::string HideCredential(const std::string& url);
 
 // For messages: without user, password, query and fragment, and with quotes percent-encoded. Nothing: it is

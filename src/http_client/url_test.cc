@@ -17,12 +17,14 @@ TEST(UrlTest, FindsHostAndPort) {
   EXPECT_EQ(Endpoint("http://0x7f.1/"), "127.0.0.1:80");
 }
 
-TEST(UrlTest, HidesOnlyTheUserAndPassword) {
-  EXPECT_EQ(HideCredential("https://ann:secret@host/a@b?c=@d"), "https://…@host/a@b?c=@d");
+TEST(UrlTest, HidesOnlyTheUserPasswordAndQuery) {
+  EXPECT_EQ(HideCredential("https://ann:secret@host/a@b?c=@d"), "https://…@host/a@b?…");
+  EXPECT_EQ(HideCredential("https://host?a@b"), "https://host?…");
+  EXPECT_EQ(HideCredential("ftp://host/?token=se@cret"), "ftp://…@");
   EXPECT_EQ(HideCredential("https://token@host"), "https://…@host");
   EXPECT_EQ(HideCredential("https://ann:se/cret@host/"), "https://…@host/");
   EXPECT_EQ(HideCredential("ann:secret@host/"), "…@host/");
-  for (const char* url : {"https://host/a@b", "https://host?a@b", "https://", ""}) {
+  for (const char* url : {"https://host/a@b", "https://", ""}) {
     EXPECT_EQ(HideCredential(url), url);
   }
 }

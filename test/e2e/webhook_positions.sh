@@ -75,6 +75,15 @@ test_expect_success 'no listing shows the password of a URL' '
   test_must_fail quorate webhook add odd "http://ci:open@sesame@$receiver/odd" 2>>said && grep "%40 for @" said &&
   grep "http://…@$receiver/locked" said && test_must_fail grep sesame said "$work/server.log"'
 
+test_expect_success 'no listing shows the query of a URL, and its hidden form does not replace it' '
+  push asks early && quorate webhook add asks "http://$receiver/asks?token=sesame" --scope asks >said &&
+  { quorate webhook list && quorate webhook list --json && quorate webhook list asks --json; } >>said &&
+  quorate webhook set asks --url "http://$receiver/asks?…" >>said &&
+  test_must_fail quorate webhook set asks --url "http://$receiver/other?…" 2>>said && grep "hide the query" said &&
+  test_must_fail quorate webhook set asks --url "ftp://$receiver/other?token=sesame" 2>>said &&
+  refuse "asks?token=sesame asks b" && push asks a b && eventually heard "asks?token=sesame asks" a &&
+  eventually lists asks "status 403" >>said && quorate webhook remove asks && test_must_fail grep sesame said "$work/server.log"'
+
 test_expect_success 'a restored server sends the events that waited, and no others' '
   push team/tool early && quorate webhook add slow "http://$receiver/slow" --scope team/ && quorate webhook add fast "http://$receiver/fast" --scope team/ &&
   printf "#!/bin/sh\nread -r _ _ ref\nline=\"script \$QUORATE_REPOSITORY \${ref##*/}\"\n! grep -qx \"\$line\" %s/refused && echo \"\$line\" >>%s/heard\n" "$work" "$work" >script &&

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <sstream>
@@ -19,14 +21,18 @@
 namespace quorate::mirror {
 namespace {
 
+constexpr std::string_view kActorPrefix = "mirror/";
+constexpr std::size_t kActorsMax = 20;
+
 std::string ActorOfMirror(const access::Mirror& mirror) {
-  return "mirror/" + mirror.name;
+  return std::string(kActorPrefix) + mirror.name;
 }
 
 std::string EncodeAgreement(const Agreement& agreement) {
-  return fmt::format("{:016x} {}{}{}", agreement.mirror,
+  return fmt::format("{:016x} {} {}{}{}", agreement.mirror,
                      agreement.transaction.empty() ? "-" : agreement.transaction,
-                     agreement.refs.empty() ? "" : " ", fmt::join(agreement.refs, " "));
+                     fmt::join(agreement.actors, " "), agreement.refs.empty() ? "" : " ",
+                     fmt::join(agreement.refs, " "));
 }
 
 // An administrator can edit the variable. A malformed value covers no reference.
@@ -39,8 +45,8 @@ Result<std::optional<Agreement>> FindStoredAgreement(const txn::Snapshot& snapsh
   Agreement agreement;
   std::istringstream words(values.back());
   words >> std::hex >> agreement.mirror >> agreement.transaction;
-  for (std::string pattern; words >> pattern;) {
-    agreement.refs.push_back(pattern);
+  for (std::string word; words >> word;) {
+    (word.starts_with(kActorPrefix) ? agreement.actors : agreement.refs).push_back(word);
   }
   return std::optional(std::move(agreement));
 }
@@ -64,11 +70,18 @@ Result<Agreement> FindAgreement(const txn::Snapshot& snapshot, RepositoryId repo
   return implied;
 }
 
-// The actors of a user named "mirror" look like those of mirrors.
-bool IsActorOfAnyMirror(const std::string& actor, const access::AccessTable& table,
-                        const access::Mirror& mirror) {
-  return actor == ActorOfMirror(mirror) ||
-         (actor.starts_with("mirror/") && !table.FindUser("mirror"));
+// The prefix alone proves nothing, because the actors of a user named "mirror" have it too.
+bool IsKnownMirror(const std::string& actor, const Agreement& agreement) {
+  return std::ranges::count(agreement.actors, actor) > 0;
+}
+
+std::vector<std::string> WithNewest(std::vector<std::string> actors, const std::string& actor) {
+  std::erase(actors, actor);
+  if (actors.size() >= kActorsMax) {
+    actors.erase(actors.begin());
+  }
+  actors.push_back(actor);
+  return actors;
 }
 
 }  // namespace
@@ -87,9 +100,12 @@ Result<Agreement> AgreementAfterRun(const txn::Snapshot& snapshot, RepositoryId 
 
 Status WriteAgreement(cluster::Repository& repository, const access::Mirror& mirror,
                       const Agreement& agreement) {
-  const auto stage = [&](txn::Transaction& transaction) {
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    const Agreement former = QUORATE_TRY(ReadAgreement(transaction.snapshot(), repository.id()));
+    Agreement next = agreement;
+    next.actors = WithNewest(former.actors, ActorOfMirror(mirror));
     return transaction.StageConfig(repository.id(), git::kMirrorAgreementVariable, std::nullopt,
-                                   {EncodeAgreement(agreement)});
+                                   {EncodeAgreement(next)});
   };
   return txn::StatusOf(
       txn::RunTransaction(repository.transactions(), {.actor = ActorOfMirror(mirror)}, stage));
@@ -97,11 +113,10 @@ Status WriteAgreement(cluster::Repository& repository, const access::Mirror& mir
 
 Status PinAgreement(cluster::Repository& repository, const access::Mirror& mirror) {
   const txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository.transactions()));
-  if (QUORATE_TRY(FindStoredAgreement(snapshot, repository.id()))) {
-    return Ok();
-  }
-  return WriteAgreement(repository, mirror,
-                        QUORATE_TRY(FindAgreement(snapshot, repository.id(), mirror)));
+  const Agreement agreement = QUORATE_TRY(FindAgreement(snapshot, repository.id(), mirror));
+  return IsKnownMirror(ActorOfMirror(mirror), agreement)
+             ? Ok()
+             : WriteAgreement(repository, mirror, agreement);
 }
 
 Status DetachAgreement(cluster::Repository& repository, const access::Mirror& before) {
@@ -114,9 +129,7 @@ Status DetachAgreement(cluster::Repository& repository, const access::Mirror& be
 }
 
 Result<std::set<std::string>> FindForeignRefs(const txn::Snapshot& snapshot,
-                                              RepositoryId repository,
-                                              const access::AccessTable& table,
-                                              const access::Mirror& mirror,
+                                              RepositoryId repository, const access::Mirror& mirror,
                                               std::set<std::string> names) {
   if (names.empty()) {
     return names;
@@ -133,7 +146,8 @@ Result<std::set<std::string>> FindForeignRefs(const txn::Snapshot& snapshot,
       has_reached_agreement = true;
       std::erase_if(names, [&agreed](const std::string& name) { return agreed.Covers(name); });
     }
-    if (names.erase(event.name) > 0 && !IsActorOfAnyMirror(event.actor, table, mirror)) {
+    if (names.erase(event.name) > 0 && event.actor != ActorOfMirror(mirror) &&
+        !IsKnownMirror(event.actor, agreement)) {
       set_by_others[event.lsn].insert(event.name);
     }
     return !names.empty();

@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "access/access_table.h"
 #include "access/mirrors.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
@@ -22,6 +21,8 @@ struct Agreement {
   std::uint64_t mirror = 0;   // This mirror has kept pushes from `refs` ever since. 0: unknown.
   std::string transaction{};  // The newest change of references by then, in hexadecimal; or empty.
   std::vector<std::string> refs{};  // Patterns.
+  // Of the last mirrors that have stored it. WriteAgreement() keeps this list itself.
+  std::vector<std::string> actors{};
 
   bool IsOf(const access::Mirror& one) const { return mirror == one.id && refs == one.refs; }
 };
@@ -43,9 +44,7 @@ Status DetachAgreement(cluster::Repository& repository, const access::Mirror& be
 // Returns those of `names` whose values no mirror or import has set, and no mirror has found at its source.
 // It walks the history back to the oldest of these values, or to the agreement.
 Result<std::set<std::string>> FindForeignRefs(const txn::Snapshot& snapshot,
-                                              RepositoryId repository,
-                                              const access::AccessTable& table,
-                                              const access::Mirror& mirror,
+                                              RepositoryId repository, const access::Mirror& mirror,
                                               std::set<std::string> names);
 
 }  // namespace quorate::mirror

@@ -320,8 +320,7 @@ Result<std::string> Puller::Spare(ScratchResults& results) {
 // The snapshot may be newer than `ours_`. A move whose reference has changed since then fails in Commit().
 Result<std::set<std::string>> Puller::FindForeign(std::set<std::string> names) {
   const txn::Snapshot snapshot = QUORATE_TRY(repository_->transactions().LocalSnapshot());
-  return FindForeignRefs(snapshot, repository_->id(), run_.node().access(), run_.mirror(),
-                         std::move(names));
+  return FindForeignRefs(snapshot, repository_->id(), run_.mirror(), std::move(names));
 }
 
 // Merging deletes branches, so some do not count while the default branch keeps its commits.

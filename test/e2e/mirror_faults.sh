@@ -182,4 +182,11 @@ test_expect_success 'the push mirror of a deleted user waits for its adoption, n
   is tool paused && q mirror list tool | grep "owner bob was deleted" && prints_nothing git -C old/home.git for-each-ref &&
   q mirror set tool out --adopt && eventually git -C old/home.git cat-file -e "$(git -C w rev-parse main)" && same "$(shown tool added_by)" ann'
 
+test_expect_success 'a later mirror owns what a removed one has pulled, but not the pushes of a deleted user named mirror' '
+  begin named && follows named && q mirror sync named old && git -C named branch pulled && q mirror sync named old && q mirror remove named old &&
+  token=$(q user create mirror --admin | sed -n "s/^token: //p") && git -C named push --quiet "${url/\/\//\/\/x:$token@}/named.git" main:pushed &&
+  q user delete mirror && git -C named branch -D pulled && q mirror add named new --every 1d --from "$old/named.git" &&
+  fails_with "deletes refs/heads/pushed" q mirror sync named new && git ls-remote --heads "${url/\/\//\/\/x:$ann@}/named.git" >heads &&
+  grep pushed heads && test_must_fail grep pulled heads'
+
 test_done

@@ -14,6 +14,7 @@ quorate_module(mirror COLD
     lfs_client.h
     lfs_config.h
     lfs_files.h
+    lost_owners.h
     mirrors.h
     missing_files.h
     own_refs.h
@@ -39,6 +40,7 @@ quorate_module(mirror COLD
     lfs_client.cc
     lfs_config.cc
     lfs_files.cc
+    lost_owners.cc
     mirrors.cc
     missing_files.cc
     own_refs.cc

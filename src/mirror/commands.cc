@@ -13,6 +13,7 @@
 #include "mirror/calls.h"
 #include "mirror/host_rule.h"
 #include "mirror/leases.h"
+#include "mirror/lost_owners.h"
 #include "mirror/missing_files.h"
 #include "mirror/own_refs.h"
 #include "mirror/records.h"
@@ -80,7 +81,7 @@ Status CheckMayHaveMirror(const access::AccessTable& table, const std::string& r
 // The caller has chosen the URL, so the mirror gets its name and its right to call hosts.
 Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   const hooks::AllowedHosts& allowed = subject.services.options.webhook_hosts;
-  mirror.added_by = subject.context.caller.user;
+  SetOwner(subject.services.deps.node.access(), mirror, subject.context.caller.user);
   const Status calls_any_host = AuthorizeSubject(subject, Action::kCallAnyHost);
   mirror.calls_any_host = calls_any_host.has_value();
   const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
@@ -206,7 +207,8 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
     mirror = QUORATE_TRY(Redefine(*stored, change, is_privileged));
     // A pull writes with the rights of the mirror's user, so no other user may choose its references.
     const bool chooses_refs = !mirror.pushes && mirror.refs != stored->refs;
-    const bool is_orphan = !stored->calls_any_host && !node.access().FindUser(stored->added_by);
+    const bool is_orphan = HasLostOwner(node.access(), *stored) ||
+                           (!stored->calls_any_host && !node.access().FindUser(stored->added_by));
     if (access::AwaitsAdoption(*stored)) {
       QUORATE_TRY(ClaimUrl(subject, mirror));
       mirror.paused = false;

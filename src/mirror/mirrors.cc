@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "mirror/lost_owners.h"
+
 namespace quorate::mirror {
 
 Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::StrandPool& pool)
@@ -25,6 +27,7 @@ void Mirrors::Start() {
   tasks_.Add("survey_mirrors", {.period = 5s, .first = 1s}, [this] {
     Survey();
     UpdateMetrics();
+    return DisownLost();
   });
   tasks_.Start();
   loop_.Start();
@@ -81,6 +84,14 @@ void Mirrors::Survey() {
   if (!question.mirrors.empty()) {
     Collect(AskAll(deps_.node, question), board_);
   }
+}
+
+// Not only at the start: a node of release 0.4.0 may delete a user later.
+Status Mirrors::DisownLost() {
+  for (const auto& [repository, partition] : partitions_) {
+    QUORATE_TRY(DisownLostMirrors(deps_.node, partition));
+  }
+  return Ok();
 }
 
 // Listing all repositories is too slow for every round, so only a new or changed name causes it.

@@ -29,6 +29,7 @@ class Mirrors {
   Answer AnswerTo(const Question& question);
   std::map<std::string, Replica> FindReplicas(const std::set<std::string>& repositories) const;
   void Survey();
+  Status DisownLost();
   void UpdateMetrics();
   void UpdatePartitions();
 

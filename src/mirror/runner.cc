@@ -6,6 +6,7 @@
 
 #include "base/catch_exceptions.h"
 #include "env/wait.h"
+#include "mirror/lost_owners.h"
 #include "mirror/missing_files.h"
 #include "mirror/pull.h"
 #include "mirror/push.h"
@@ -34,7 +35,8 @@ Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
 
 void Runner::Start(const Order& order) {
   Result<access::Mirror> found = FindMirror(node_, order.repository, order.mirror);
-  if (!found || found->paused || (!found->stopped.empty() && !order.force)) {
+  if (!found || found->paused || (!found->stopped.empty() && !order.force) ||
+      (found->pushes && HasLostOwner(node_.access(), *found))) {
     return;
   }
   const Result<service::RemoteAccess> access = service::AccessOf({.url = found->url});

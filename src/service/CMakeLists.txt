@@ -21,6 +21,7 @@ quorate_module(service
     commands/import_state.h
     commands/move_refs.h
     commands/purge.h
+    commands/name_preparation.h
     commands/rename.h
     commands/repository_commands.h
     commands/restoration.h
@@ -140,6 +141,7 @@ quorate_module(service
     commands/import_state.cc
     commands/move_refs.cc
     commands/purge.cc
+    commands/name_preparation.cc
     commands/rename.cc
     commands/repository_commands.cc
     commands/restoration.cc

@@ -11,6 +11,7 @@
 #include "archive/restore/restore.h"
 #include "query/common/repo.h"
 #include "service/authorize.h"
+#include "service/commands/name_preparation.h"
 #include "service/push/commit_rules.h"
 #include "service/push/protections.h"
 #include "service/push/pusher.h"
@@ -112,14 +113,16 @@ Status Fork(const Services& services, const RequestContext& context,
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
     return push.StageCopy(transaction, std::move(refs.peeled), pusher);
   };
-  return node.Fork({.from = origin.name(),
-                    .meant = origin.partition(),
-                    .to = name,
-                    .actor = context.actor,
-                    .stage_refs = stage,
-                    .removes_inherited_objects = choices.removes_inherited_objects,
-                    .is_complete = !context.is_gitlab,
-                    .cancelled = choices.cancelled});
+  QUORATE_TRY(node.Fork({.from = origin.name(),
+                         .meant = origin.partition(),
+                         .to = name,
+                         .actor = context.actor,
+                         .stage_refs = stage,
+                         .removes_inherited_objects = choices.removes_inherited_objects,
+                         .is_complete = !context.is_gitlab,
+                         .cancelled = choices.cancelled}));
+  EndPreparationEarly(node, context.actor, name);
+  return Ok();
 }
 
 }  // namespace quorate::service

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "access/access_changes.h"
-#include "access/reserved_names.h"
 #include "base/bytes.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/meta/catalog.h"
 #include "env/wait.h"
 #include "service/authorize.h"
+#include "service/commands/name_preparation.h"
 #include "service/commands/rename.h"
 #include "service/commands/transact.h"
 #include "service/push/default_branch.h"
@@ -51,23 +51,6 @@ Result<PartitionId> FindForDeletion(cluster::Node& node, const RequestContext& c
   return record->partition;
 }
 
-// From now on, settings of this name reserve it once it is free. That does no harm if the deletion then fails. A creation
-// leaves the name prepared, because a refused first push removes its repository again.
-Status ReserveName(cluster::Node& node, const RequestContext& context, const std::string& name) {
-  if (!node.access().IsPrepared(name)) {
-    return Ok();
-  }
-  const Status ended = node.ChangeAccess(context.actor).Run([&name](txn::Transaction& transaction) {
-    return access::StageEndOfPreparation(transaction, name);
-  });
-  if (!ended) {
-    return Error(Code::kUnavailable,
-                 fmt::format("{} is not deleted: {}", name, ended.error().message()));
-  }
-  node.ShareAccess();
-  return Ok();
-}
-
 }  // namespace
 
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
@@ -92,6 +75,7 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
     node.ShareAccess();
     QUORATE_TRY(txn::AfterCommit(applied));
   }
+  EndPreparationEarly(node, context.actor, made->name());
   return cluster::HoldReplica(std::move(made));  // An import or a restore goes on to fill it.
 }
 
@@ -118,7 +102,10 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                      archived.error().message() +
                      "). Try again later. An administrator can add --without-archive");
   }
-  QUORATE_TRY(ReserveName(node, context, name));
+  if (const Status ended = EndPreparation(node, context.actor, name); !ended) {
+    return Error(Code::kUnavailable,
+                 fmt::format("{} is not deleted: {}", name, ended.error().message()));
+  }
   return env::Await<Status>([&](Callback<Status> done) {
     node.DeleteRepository(name, std::move(done), options.without_majority, meant);
   });

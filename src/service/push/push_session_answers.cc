@@ -6,6 +6,7 @@
 #include "base/fault_point.h"
 #include "net/hop.h"
 #include "service/authenticate.h"
+#include "service/commands/name_preparation.h"
 #include "service/push/first_push.h"
 #include "service/push/push_session_impl.h"
 #include "txn/usage.h"
@@ -124,6 +125,14 @@ Awaitable<void> PushSession::MakeReport() {
     // Before the report, so that a repository that only this push needed is gone when the client
     // looks for it.
     co_await EndUnchanged();
+  } else if (cluster::Node& node = services_.deps.node;
+             node.access().IsPrepared(repository_->name())) {
+    // Not at the creation, because a refused first push removes its repository again.
+    auto end = [&node, actor = context_.actor, name = repository_->name()] {
+      EndPreparationEarly(node, actor, name);
+      return true;
+    };
+    co_await net::OnPool(services_.deps.git, std::move(end));
   }
 }
 

@@ -87,6 +87,7 @@ quorate_module(objects
     internal/unsafe_options.h
     index_copy.h
     inventory.h
+    lfs_doubt.h
     lfs_pointers.h
     lfs_store.h
     lru_map.h
@@ -183,6 +184,7 @@ quorate_module(objects
     index_copy.cc
     inventory.cc
     lfs_receiver.cc
+    lfs_doubt.cc
     lfs_sharing.cc
     lfs_store.cc
     lfs_sweep.cc

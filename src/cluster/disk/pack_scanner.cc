@@ -12,6 +12,7 @@
 #include "env/device_error.h"
 #include "env/posix/hard_link.h"
 #include "objects/derived_indexes.h"
+#include "objects/lfs_doubt.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "objects/store_folders.h"
@@ -297,6 +298,7 @@ void PackScanner::EndLfsFile(const std::string& path, const Result<bool>& intact
     const Result<txn::Snapshot> now = txn::Snapshot::Take(number_, deps_.store);
     const auto file = now ? txn::FindLfsFile(*now, lfs_files_.front()) : now.error();
     if (intact && (!file || *file)) {
+      objects::DoubtLfsFile(path);
       deps_.on_damaged_lfs_file(number_, Error(Code::kCorruption, path + " does not match its id"));
     } else if (!file || *file) {
       deps_.on_suspicion(number_, intact.error());

@@ -17,6 +17,7 @@
 #include "cluster/transfer/transfer.h"
 #include "env/device_error.h"
 #include "env/wait.h"
+#include "objects/lfs_doubt.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
 
@@ -83,6 +84,7 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
 }
 
 Status Partition::RepairLfsFile(const Sha256Digest& id) {
+  objects::DoubtLfsFile(objects_->lfs().PathOf(id));
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   // A file from another node would be a second one on this disk, and a copy of a relative might link that one.
   const auto link = [&]() -> Result<bool> {

@@ -19,6 +19,7 @@
 #include "cluster/node.h"
 #include "net/hop.h"
 #include "net/side_tasks.h"
+#include "objects/lfs_doubt.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 #include "service/authorize.h"
@@ -41,6 +42,23 @@ void CountLfsBytes(const Services& services, const std::string& operation, std::
       .GetCounter("quorate_lfs_bytes_total", "Bytes of LFS files that clients sent or got.",
                   {{"operation", operation}})
       .Add(static_cast<double>(bytes));
+}
+
+// Hashes the file if a reader has found it damaged, here or in a fork that links it. Blocks.
+bool IsDamaged(cluster::Repository& repository, const Sha256Digest& id) {
+  const objects::LfsStore& store = repository.objects().lfs();
+  const std::string path = store.PathOf(id);
+  if (!objects::IsLfsFileDoubted(path)) {
+    return false;
+  }
+  const auto proceed = [closing = repository.closing()](std::size_t) {
+    return closing.stop_requested() ? Status(Error(Code::kCancelled, "the replica closes")) : Ok();
+  };
+  if (!store.Check(id, proceed)) {
+    return true;
+  }
+  objects::TrustLfsFile(path);
+  return false;
 }
 
 // Blocks.
@@ -278,8 +296,9 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
   if (!permit) {
     co_return std::move(permit).error();
   }
-  const bool is_here = co_await net::OnPool(
-      services.deps.lfs_bytes, [&] { return HasLfsBytes(services, repository, id, size); });
+  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
+    return HasLfsBytes(services, repository, id, size) && !IsDamaged(repository, id);
+  });
   LfsDownload download(services, repository, id, size, *std::move(permit));
   if (!is_here) {
     const Status repaired = co_await download.Repair();

@@ -570,12 +570,13 @@ class Planner {
   }
 
   // A follower in the zone with most voters, if possible one that is full or lags. One that is both would never catch
-  // up, so it goes whatever its zone. The rank spreads the relief over the nodes.
+  // up, so it goes whatever its zone. So does a node whose takeover can be undone. The rank spreads the relief over the nodes.
   ReplicaId ChooseSurplus(const std::vector<ReplicaId>& voters) const {
     const std::vector<NodeId> members = NodesOf(voters);
     return std::ranges::max(voters, {}, [&](ReplicaId voter) {
       const bool is_full = Has(nodes_.full, voter);
       return std::tuple(voter != group_.leader, is_full && !MayVote(voter),
+                        nodes_.namesakes.contains(NodeOf(voter)),
                         CountInZoneOf(NodeOf(voter), members, nodes_.zones), is_full,
                         !MayVote(voter), Rank(NodeOf(voter), SaltOf(group_)));
     });

@@ -105,6 +105,44 @@ TEST_F(MemberPlanTest, ASuccessorTakesAnotherVoteOnlyIfTheGroupWouldStayShort) {
   EXPECT_EQ(Voters(), (std::vector{NodeId{1}, NodeId{2}, NodeId{5}}));
 }
 
+// Nodes 6 and 7 take over from 2 and 4. Without the vote on node 7, the return of node 2 would stop the group.
+TEST_F(MemberPlanTest, TakeoversCanBeUndoneInTurnIfTheSuccessorsAreAMajority) {
+  Settle(3);
+  const auto run = [this](NodeId one, NodeId other, std::vector<NodeId> gone) {
+    const NodesForReplicas nodes{.usable = {NodeId{1}, one, other},
+                                 .leaving = {},
+                                 .gone = std::move(gone),
+                                 .namesakes = {{NodeId{2}, {NodeId{6}}},
+                                               {NodeId{6}, {NodeId{2}}},
+                                               {NodeId{4}, {NodeId{7}}},
+                                               {NodeId{7}, {NodeId{4}}}}};
+    const auto runs = [&nodes](NodeId node) { return std::ranges::count(nodes.usable, node) > 0; };
+    EXPECT_EQ(std::ranges::count_if(Voters(), runs), 2);
+    EXPECT_TRUE(Settle(nodes).complete);
+    EXPECT_EQ(Voters(), nodes.usable);
+  };
+  run(NodeId{3}, NodeId{6}, {NodeId{2}, NodeId{4}});
+  run(NodeId{6}, NodeId{7}, {NodeId{2}, NodeId{3}, NodeId{4}});
+
+  run(NodeId{2}, NodeId{7}, {NodeId{3}, NodeId{4}, NodeId{6}});
+  run(NodeId{2}, NodeId{4}, {NodeId{3}, NodeId{6}, NodeId{7}});
+}
+
+TEST_F(MemberPlanTest, FewerReplicasLeaveTheSuccessorsFirst) {
+  NodesForReplicas nodes = Nodes(5);
+  for (std::uint64_t successor = 2; successor < 5; ++successor) {
+    nodes.replicas = 5;
+    nodes.namesakes.clear();
+    Settle(nodes);
+    nodes.replicas = 3;
+    nodes.namesakes = {{NodeId{successor}, {NodeId{8}}}, {NodeId{5}, {NodeId{9}}}};
+    Settle(nodes);
+    EXPECT_EQ(Voters().size(), 3U);
+    EXPECT_EQ(std::ranges::count(Voters(), NodeId{successor}), 0);
+    EXPECT_EQ(std::ranges::count(Voters(), NodeId{5}), 0);
+  }
+}
+
 TEST_F(MemberPlanTest, OnlyItsOwnSuccessorTakesTheVoteOfAFormerId) {
   Settle(3);
   NodesForReplicas nodes = Nodes(20);

@@ -196,6 +196,14 @@ TEST_F(CommandsTest, ATransferEndsWhenTheNodeLeads) {
   EXPECT_EQ(requests_.size(), 3U);
 }
 
+TEST_F(CommandsTest, ATransferIsRepeatedAndFailsIfTheNodeNeverLeads) {
+  const std::vector<env::HttpReply> unchanged(1000, {R"({"partitions":[{"id":2,"leader":1}]})"});
+  EXPECT_EQ(Call({"cluster", "transfer-leader", "2", "3"}, unchanged), 1);
+  EXPECT_THAT(printed_, HasSubstr("node 3 does not lead partition 2"));
+  EXPECT_THAT(printed_, Not(HasSubstr("takes over")));
+  EXPECT_THAT(requests_, testing::Contains(HasSubstr("POST ")).Times(testing::Gt(1)));
+}
+
 TEST_F(CommandsTest, ADrainFailsWhileAMajorityNeedsTheNode) {
   const std::string status = R"({"nodes":[{"id":1,"alive":true},{"id":2,"alive":true}],
                                  "partitions":[{"id":2,"voters":[1,2,3]}]})";

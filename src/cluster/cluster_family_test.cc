@@ -385,6 +385,7 @@ TEST_F(ClusterFamilyTest, AllLinksOfADamagedPackAreDivertedAlsoAfterARestartOrAF
   ASSERT_NO_FATAL_FAILURE(MakeFamily());
   Stop(1);  // No replica is replaced while a voter is down.
   ASSERT_NO_FATAL_FAILURE(RotAndNotice(2));
+  EXPECT_FALSE(nodes_[2]->Find("b")) << "also before the damaged file is known";
   ASSERT_TRUE(CountsDamaged(2, 3));
   EXPECT_FALSE(nodes_[2]->Find("b"));
 

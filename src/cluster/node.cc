@@ -302,6 +302,12 @@ void Node::Impl::FindKnown(const std::string& name, const Status& current, FindD
       std::move(answer)(std::move(found));
     };
   }
+  done = [this, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
+    if (found) {
+      scrubber_->PassVerdictTo(**found);
+    }
+    std::move(done)(std::move(found));
+  };
   repositories_->Find(name, others_ == nullptr
                                 ? std::move(done)
                                 : others_->services().locator().Wrap(name, std::move(done)));
@@ -459,6 +465,9 @@ std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
   if (open != nullptr && impl_->others() != nullptr &&
       impl_->others()->services().lagging().Lags(open->partition())) {
     return nullptr;
+  }
+  if (open != nullptr) {
+    impl_->scrubber().PassVerdictTo(*open);
   }
   return open;
 }

@@ -57,6 +57,15 @@ bool DamageWatch::MayBeDamage(const Error& error) {
          code == Code::kCorruption;
 }
 
+Status DamageWatch::CheckMayTrustGit() const {
+  if (!is_known_) {
+    return Ok();
+  }
+  return Error(Code::kCorruption,
+               "the repository is damaged on this node, which cannot verify this answer. Intact "
+               "files can still be fetched one by one; see `quorate repo fsck`");
+}
+
 void DamageWatch::Examine(std::string_view failure) {
   if (!context_.inventory.Compare()) {
     return;  // It has reported the difference, or can open no file now.

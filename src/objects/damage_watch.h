@@ -7,6 +7,7 @@
 // Safe from any thread. Calls may block on the disk.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -29,6 +30,13 @@ class DamageWatch {
   // Both outlive it.
   DamageWatch(internal::StoreContext& context, const StoreOwner& owner)
       : context_(context), owner_(owner) {}
+
+  // The owner's verdict. While the store is known to be damaged, its readers pass on only what they can verify
+  // (docs/decisions/0086).
+  void set_known(bool is_known) { is_known_ = is_known; }
+  bool is_known() const { return is_known_; }
+  // kCorruption if is_known(). For a `git` process whose output neither this server nor the client can verify.
+  Status CheckMayTrustGit() const;
 
   // Stored bytes have failed a check.
   void Report(const Error& damage) const { owner_.on_damage(damage); }
@@ -74,6 +82,7 @@ class DamageWatch {
 
   internal::StoreContext& context_;
   const StoreOwner& owner_;
+  std::atomic<bool> is_known_{false};
   Mutex mutex_;  // Guards the rotations. Not held while a file is read.
   Rotation indexes_;
   Rotation packs_;

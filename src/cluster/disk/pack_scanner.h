@@ -60,6 +60,8 @@ class PackScanner {
 
   // Reads about `bytes_max` more, if a pass is due or under way.
   Status Continue(std::uint64_t bytes_max);
+  // Whether a pass is under way. On the thread of Continue().
+  bool is_in_pass() const { return listed_; }
 
   // Every pack was read, or has arrived, since this time. Nothing: no pass has ended yet.
   std::optional<std::chrono::microseconds> checked_since() const;

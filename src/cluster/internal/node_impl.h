@@ -96,6 +96,7 @@ class Node::Impl {
   const DiskGuard& guard() const { return guard_; }
   Repositories& repositories() { return *repositories_; }
   const Catalog& catalog() const { return *catalog_; }
+  const Scrubber& scrubber() const { return *scrubber_; }
   txn::TransactionManager& meta() { return meta_->transactions(); }
   KeyWatches& key_watches() { return *key_watches_; }
   access::AccessTable& access() { return access_; }

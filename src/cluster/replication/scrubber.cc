@@ -12,6 +12,8 @@
 #include "cluster/rpc/proto_calls.h"
 #include "env/device_error.h"
 #include "env/wait.h"
+#include "objects/damage_watch.h"
+#include "objects/object_store.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {
@@ -204,6 +206,27 @@ std::vector<PartitionId> Scrubber::TakeDoubtedRelatives() {
   return KeepInUse({doubted.begin(), doubted.end()});
 }
 
+// The tracer may need minutes to find the damaged file, and clones of the relatives must not break off meanwhile.
+void Scrubber::DivertRelatives(PartitionId number) {
+  if (may_link_damage_.contains(number)) {
+    return;  // With its family.
+  }
+  for (const PartitionId relative : KeepInUse(ListRelatives(number))) {
+    may_link_damage_.insert(relative);
+    Divert(LocalRecords::PartitionOf(relative));
+  }
+}
+
+void Scrubber::ReleaseRelatives() {
+  const MutexLock lock(mutex_);
+  if (tracer_.is_in_pass() || !untraced_.empty()) {
+    return;
+  }
+  for (const PartitionId number : std::exchange(may_link_damage_, {})) {
+    Divert(LocalRecords::PartitionOf(number));
+  }
+}
+
 bool Scrubber::HasUntraced() const {
   const MutexLock lock(mutex_);
   return !untraced_.empty();
@@ -222,6 +245,7 @@ std::vector<PartitionId> Scrubber::TakeUntraced() {
 Status Scrubber::ScanFamilies() {
   Status traced = tracer_.Continue(kTracedBytesAtOnce);
   NoteDamagedLinks(damaged_packs_.FindNewLinks(), "it has got a link to a damaged file");
+  ReleaseRelatives();
   QUORATE_TRY(family_scanner_.Continue(deps_.options.scrub_bytes_per_second));
   return traced;
 }
@@ -344,6 +368,7 @@ bool Scrubber::Change(PartitionId number,
     newly_damaged_.insert(number);
     if (suspect->second.verdict.damage == KnownDamage::kObjects) {
       untraced_.insert(number);
+      DivertRelatives(number);
     }
   }
   if (Diverts(suspect->second.verdict) != Diverts(before)) {
@@ -358,8 +383,11 @@ bool Scrubber::Change(PartitionId number,
 
 // Only the verdict on the replica in use counts.
 void Scrubber::Divert(PartitionId partition) {
-  const auto suspect = suspects_.find(deps_.records.StoredAs(partition));
-  deps_.divert(partition, suspect != suspects_.end() && Diverts(suspect->second.verdict));
+  const PartitionId number = deps_.records.StoredAs(partition);
+  const auto suspect = suspects_.find(number);
+  const bool has_verdict = suspect != suspects_.end() && suspect->second.verdict.needs_copy();
+  deps_.divert(partition,
+               has_verdict ? Diverts(suspect->second.verdict) : may_link_damage_.contains(number));
 }
 
 void Scrubber::NoteReported(PartitionId number, KnownDamage damage, std::string_view reason) {
@@ -396,6 +424,15 @@ DamageVerdict Scrubber::VerdictOn(PartitionId partition) const {
   const MutexLock lock(mutex_);
   const auto suspect = suspects_.find(deps_.records.StoredAs(partition));
   return suspect == suspects_.end() ? DamageVerdict() : suspect->second.verdict;
+}
+
+void Scrubber::PassVerdictTo(Repository& repository) const {
+  const PartitionId number = deps_.records.StoredAs(repository.partition());
+  const MutexLock lock(mutex_);
+  const auto suspect = suspects_.find(number);
+  repository.objects().damage().set_known(
+      may_link_damage_.contains(number) ||
+      (suspect != suspects_.end() && suspect->second.verdict.damage == KnownDamage::kObjects));
 }
 
 // An intact suspect stays one, and Confirm() compares it with the other replicas next.

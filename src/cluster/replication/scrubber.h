@@ -9,8 +9,9 @@
 // If no other replica is better, the damaged one continues serving what it can.
 //
 // The damaged file may have other names in origins and forks, which may sleep. So a second PackScanner reads the packs of a
-// newly damaged replica at once, and each replica that links a damaged one is diverted too. After the first repair,
-// DamagedPacks replaces the other links. A third PackScanner reads the rest of the family at the usual rate.
+// newly damaged replica at once. Until it has ended, the whole family is diverted, and then each replica that links a
+// damaged pack. After the first repair, DamagedPacks replaces the other links.
+// A third PackScanner reads the rest of the family at the usual rate.
 //
 // Suspects and verdicts are durable (disk/suspects_file.h). A verdict lasts until a check finds the replica whole, or
 // its data is deleted. After a start, Confirm() checks each suspect again.
@@ -84,6 +85,8 @@ class Scrubber {
   void AddSuspect(PartitionId number, const Error& why);
   Status Examine() { return audit_.ExamineNext(cancel_.get_token()); }
   void Note(PartitionId number, Finding finding, std::string_view reason);
+  // Before each request: sets objects::DamageWatch::is_known().
+  void PassVerdictTo(Repository& repository) const;
   // These four are for ReplicaChecks::Deps.
   DamageVerdict VerdictOn(PartitionId partition) const;
   void NoteChecked(PartitionId partition, KnownDamage damage);
@@ -119,6 +122,8 @@ class Scrubber {
   void DoubtRelatives(PartitionId number);
   bool DoubtsRelatives() const;
   std::vector<PartitionId> TakeDoubtedRelatives();
+  void DivertRelatives(PartitionId number) QUORATE_REQUIRES(mutex_);
+  void ReleaseRelatives();
   bool HasUntraced() const;
   std::vector<PartitionId> TakeUntraced();
   void NoteDamagedPack(PartitionId number, const std::string& path, const Error& why);
@@ -158,6 +163,8 @@ class Scrubber {
   // The same. Their relatives wait for family_scanner_.
   std::set<PartitionId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> untraced_ QUORATE_GUARDED_BY(mutex_);  // The same. They wait for tracer_.
+  // The same. Their relatives, which are diverted meanwhile.
+  std::set<PartitionId> may_link_damage_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -9,8 +9,43 @@
 #include <string_view>
 
 #include "git/object/parsed_object.h"
+#include "git/pack/pack_format.h"
+#include "objects/damage_watch.h"
 
 namespace quorate::query {
+namespace {
+
+// `git cat-file` hashes nothing, and meets zlib's checksum only at the end. So the last wanted piece waits for the hash.
+// REQUIRES: 0 < bytes <= size.
+Status StreamVerified(Repo& repo, const GitCommand& command, const ObjectId& id, std::uint64_t size,
+                      std::uint64_t bytes, const Sink& sink) {
+  git::PackHasher hasher(id.format());
+  hasher.Update("blob " + std::to_string(size) + '\0');
+  std::string last;
+  Status taken;
+  QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
+    hasher.Update(piece);
+    piece = piece.substr(0, bytes);
+    bytes -= piece.size();
+    if (bytes == 0) {
+      last += piece;
+    } else {
+      taken = sink(piece);
+    }
+    return taken ? Ok() : Enough();
+  })));
+  QUORATE_TRY(taken);
+  if (hasher.Finish() == id.raw()) {
+    return sink(last);
+  }
+  // Only the files count as evidence.
+  if (objects::DamageWatch* const damage = repo.objects().damage()) {
+    damage->Examine(id.ToHex());
+  }
+  return Error(Code::kCorruption, "object " + id.ToHex() + " does not hash to its name");
+}
+
+}  // namespace
 
 Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint64_t bytes,
                   const Sink& sink) {
@@ -32,6 +67,10 @@ Status StreamBlob(Repo& repo, const ObjectId& id, std::uint64_t size, std::uint6
                     "core.packedGitLimit=16m", "cat-file", "blob", id.ToHex()},
       .is_download = bytes > kInProcessBytesMax || (is_delta && size > Repo::kObjectBytesMax),
       .memory_bytes = is_delta ? 2 * size : 0};
+  const objects::DamageWatch* const damage = repo.objects().damage();
+  if (bytes == size || (damage != nullptr && damage->is_known())) {
+    return StreamVerified(repo, command, id, size, bytes, sink);
+  }
   Status taken;
   QUORATE_TRY(UntilEnough(repo.RunGit(command, [&](std::string_view piece) -> Status {
     piece = piece.substr(0, bytes);

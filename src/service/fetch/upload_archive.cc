@@ -50,6 +50,7 @@ Result<ArchiveSource> PrepareArchive(const Services& services, cluster::Reposito
                                      const RepositoryView& read) {
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(read));
   QUORATE_TRY(CheckNotImporting(*settings));
+  QUORATE_TRY(repository.objects().damage().CheckMayTrustGit());
   auto view = QUORATE_TRY(services.views.MakeOwn([&](const std::string& path) {
     return txn::WriteGitView(services.deps.files, read.snapshot, read.info, path,
                              {repository.objects().objects_directory()},

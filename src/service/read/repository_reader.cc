@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string>
@@ -21,6 +22,15 @@
 
 namespace quorate::service {
 namespace {
+
+// Whether the command prints only objects, which their reader hashes.
+bool PrintsObjects(const query::GitCommand& command) {
+  std::size_t at = 0;
+  while (at + 2 < command.arguments.size() && command.arguments[at] == "-c") {
+    at += 2;
+  }
+  return command.arguments[at] == "cat-file" || command.arguments[at] == "pack-objects";
+}
 
 std::optional<query::Ref> RefOf(const git::AdvertisedRef& shown) {
   return shown.id.IsZero()
@@ -139,6 +149,7 @@ Result<std::optional<git::ObjectId>> RepositoryReader::RecentHead() {
 
 Result<query::GitOutcome> RepositoryReader::RunGit(const query::GitCommand& command,
                                                    const query::Sink& output) {
+  QUORATE_TRY(PrintsObjects(command) ? Ok() : repository_->objects().damage().CheckMayTrustGit());
   const bool is_first = !grant_;
   if (is_first) {
     const WorkClass work = in_quarantine_        ? WorkClass::kQuarantineProcess

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "git/pack/zlib.h"
+
 namespace quorate::objects::internal {
 namespace {
 
@@ -14,9 +16,21 @@ class StoreFetchSource final : public QuerySource {
 
   Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
                                            std::uint64_t size_max) override {
-    return context_.reader.FindQuickly(id, size_max);
+    if (!context_.damage.is_known()) {
+      return context_.reader.FindQuickly(id, size_max);
+    }
+    // zlib's checksum covers neither the offset in the index nor the base of a delta.
+    std::optional<git::Object> hashed = QUORATE_TRY(context_.reader.Find(id, size_max));
+    return hashed ? std::optional(SharedObject::Of(hashed->type, std::move(hashed->content)))
+                  : std::nullopt;
   }
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id) override {
+    if (context_.damage.is_known()) {
+      const std::optional<PackedForm> form = QUORATE_TRY(context_.reader.FindForm(id));
+      if (form && !form->entry.empty() && git::Crc32(form->entry) != form->crc) {
+        return WrongCrc(id);
+      }
+    }
     return context_.reader.FindHead(id);
   }
   Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) override {

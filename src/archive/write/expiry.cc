@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "archive/format/contents.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"
 #include "archive/format/server_records.h"
@@ -68,6 +69,37 @@ std::optional<RetentionStart> FindRetentionStart(const std::vector<ManifestFileN
   return std::nullopt;
 }
 
+// The repositories that the manifests up to `last` list, and their origins. Skips damaged files.
+Result<std::set<PartitionId>> FindOnceListed(const ArchiveFiles& files,
+                                             const std::vector<ManifestFileName>& names,
+                                             std::size_t last) {
+  std::set<PartitionId> listed;
+  for (std::size_t i = 0; i <= last; ++i) {
+    const Result<ManifestFile> file = ReadManifestFile(files, names[i]);
+    if (!file && file.error().code() != Code::kCorruption) {
+      return file.error();
+    }
+    ServerRecords records;
+    if (file) {
+      file->ApplyTo(records);
+    }
+    std::set<PartitionId> origins;
+    for (const auto& [key, value] : records) {
+      const auto parsed = ParseRepository(key, value);
+      if (const auto repository = parsed ? *parsed : std::nullopt) {
+        listed.insert(repository->partition);
+        // The packs of a deleted origin outlast the manifests that list it.
+        for (PartitionId origin = repository->identity.forked_from;
+             origin != PartitionId{} && origins.insert(origin).second;) {
+          origin = cluster::FindOriginOfDeletedFork(records, origin);
+        }
+      }
+    }
+    listed.merge(origins);
+  }
+  return listed;
+}
+
 class ExpiryPlanner {
  public:
   ExpiryPlanner(const ArchiveFiles& files, std::chrono::seconds keep,
@@ -89,6 +121,9 @@ class ExpiryPlanner {
       return ExpiryPlan();
     }
     QUORATE_TRY(PlanServer(names, *start));
+    if (!witnesses_.is_live) {
+      once_listed_ = QUORATE_TRY(FindOnceListed(files_, names, start->index));
+    }
     for (const PartitionId partition : partitions) {
       const std::size_t refusals = plan_.refusals.size();
       QUORATE_TRY(PlanPartition(partition));
@@ -219,7 +254,7 @@ class ExpiryPlanner {
          QUORATE_TRY(files_.List(FolderOf(partition), Storage::Sizes::kWanted))) {
       if (std::optional<SegmentName> name = SegmentName::Parse(file.name)) {
         name->bytes = file.bytes;
-        written = std::max(written, IsDatedFalsely(*name) ? 0 : name->written);
+        written = std::max(written, IsFarAhead(*name) ? 0 : name->written);
         timelines[name->timeline].push_back(*name);
       }
     }
@@ -242,11 +277,6 @@ class ExpiryPlanner {
     return MicrosOfSeconds(name.written) > now_ + kClockSlack;
   }
 
-  // Without a server, a folder that is dated after all manifests may be that of a repository which they do not list yet.
-  bool IsDatedFalsely(const SegmentName& name) const {
-    return witnesses_.is_live && IsFarAhead(name);
-  }
-
   bool IsLive(PartitionId partition) const {
     return witnesses_.is_live && witnesses_.is_live(partition);
   }
@@ -255,6 +285,10 @@ class ExpiryPlanner {
   bool IsDeleted(PartitionId partition, std::int64_t written) {
     if (listed_.contains(partition) || written > since_) {
       return false;
+    }
+    // Without a server, only a manifest shows that the repository is not too new for all of them.
+    if (!witnesses_.is_live) {
+      return once_listed_.contains(partition);
     }
     if (IsLive(partition)) {
       Refuse(partition, "the server has it, but no manifest lists it");
@@ -445,7 +479,8 @@ class ExpiryPlanner {
   ServerRecords old_records_;  // At its start.
   std::string archive_;        // Its id.
   std::map<PartitionId, Listed> listed_;
-  std::set<PartitionId> existing_;                         // In the newest manifest.
+  std::set<PartitionId> once_listed_;  // Before the retention time. Only without a server.
+  std::set<PartitionId> existing_;     // In the newest manifest.
   std::map<std::string, std::uint32_t> oldest_timelines_;  // By the key of the position.
   std::set<std::string> needed_;                           // By a proof, or by a file that stays.
   std::vector<std::pair<PartitionId, SegmentName>>

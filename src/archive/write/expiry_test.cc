@@ -447,6 +447,19 @@ TEST_F(ExpiryTest, AFolderThatIsNewerThanAllManifestsStays) {
   EXPECT_EQ(CountPacks(Plan(), unlisted->partition()), 0);
 }
 
+TEST_F(ExpiryTest, AnUnlistedFolderStaysEvenIfItIsDatedBehind) {
+  Push(*world_.Create("a").value(), "first");
+  ArchiveAll();
+  world_.PassTo(days(31));
+  const Handle unlisted = world_.Create("unlisted").value();
+  Push(*unlisted, "first");
+  ASSERT_TRUE(Renew(files_, *world_.node, *unlisted, world_.clock.WallUnix() - days(365), {}));
+
+  const ExpiryPlan plan = Plan();
+  EXPECT_TRUE(plan.since);
+  EXPECT_EQ(CountPacks(plan, unlisted->partition()), 0);
+}
+
 // The origin "a" has one archived commit.
 class PurgedForkTest : public ExpiryTest {
  protected:

@@ -348,16 +348,16 @@ void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&
 }
 
 // After the start every replica is measured. Then, and each day, each is compared with the archive, which notices lost
-// files and a history that was rolled back.
+// files and a history that was rolled back. A new cluster version may record more in the positions, so it begins a sweep.
 Status Archiver::ContinueSweep() {
-  const bool manifests = HasManifests();
+  const std::uint32_t version = deps_.node.version_in_use();
   if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
-                                             manifests != swept_with_manifests_))) {
+                                             version != swept_version_))) {
     to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
     to_measure_ = swept_at_ ? to_measure_ : to_compare_;
     is_first_sweep_ = !swept_at_;
     swept_at_ = Now();
-    swept_with_manifests_ = manifests;
+    swept_version_ = version;
   }
   for (std::size_t i = 0; i < kMeasuredAtOnce && !to_measure_.empty();
        ++i, to_measure_.pop_front()) {

@@ -214,7 +214,7 @@ class Archiver {
   std::deque<PartitionId> to_measure_;  // After the start.
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
-  bool swept_with_manifests_ = false;
+  std::uint32_t swept_version_ = 0;
   bool is_first_sweep_ = true;
   std::shared_ptr<cluster::KeyWatch> position_watch_;
   std::shared_ptr<cluster::KeyWatch> renewal_watch_;

@@ -27,8 +27,10 @@ quorate_module(archive COLD
     format/words.h
     restore/check_files.h
     restore/hook_positions.h
+    restore/later_rules.h
     restore/lfs_restore.h
     restore/purge_list_restore.h
+    restore/purged_tips.h
     restore/rehearser.h
     restore/repeated_moves.h
     restore/replay.h
@@ -36,6 +38,7 @@ quorate_module(archive COLD
     restore/revocations.h
     restore/revoked_rights.h
     restore/server_restore.h
+    restore/tightened_rules.h
     restore/trial.h
     storage/bucket.h
     storage/bucket_credentials.h
@@ -86,8 +89,10 @@ quorate_module(archive COLD
     format/words.cc
     restore/check_files.cc
     restore/hook_positions.cc
+    restore/later_rules.cc
     restore/lfs_restore.cc
     restore/purge_list_restore.cc
+    restore/purged_tips.cc
     restore/rehearser.cc
     restore/repeated_moves.cc
     restore/replay.cc
@@ -95,6 +100,7 @@ quorate_module(archive COLD
     restore/revocations.cc
     restore/revoked_rights.cc
     restore/server_restore.cc
+    restore/tightened_rules.cc
     restore/trial.cc
     storage/bucket.cc
     storage/bucket_credentials.cc
@@ -138,6 +144,7 @@ quorate_module(archive COLD
     restore/rehearser_test.cc
     restore/restore_test.cc
     restore/revocations_test.cc
+    restore/tightened_rules_test.cc
     storage/bucket_test.cc
     storage/cipher_test.cc
     storage/folder_test.cc

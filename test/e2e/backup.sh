@@ -80,6 +80,33 @@ test_expect_success 'a restore revives no revoked access unless it is told to' '
   "$QUORATE" restore "$work/rights_archive" --data "$work/revived" --until "$moment" --revive-access | grep "but restored: user eve" &&
   start_node revived "$work/revived" && other_pids+=("$node_pid") && git ls-remote "${node_url/:\/\//://eve:$stolen@}/a.git"'
 
+test_expect_success 'nor does it open references that were hidden or protected later, or serve what was purged later' '
+  mkdir "$work/rules_archive" && printf "[backup]\ntarget = \"%s\"\n" "$work/rules_archive" >"$work/rules_config" &&
+  start_node rules "$work/rules" --create-on-push true --config "$work/rules_config" && other_pids+=("$node_pid") &&
+  there() { "$QUORATE" "$@" --server "$node_url"; } && send() { git -C r push --quiet "$node_url/t/a.git" "$@"; } &&
+  git init --quiet r && test_commit r clean && send main main:private main:release && test_commit r password && git -C r tag -a -m tag v1 && send main v1 &&
+  password=$(git -C r rev-parse main:password) && before_purge=$(date --utc "+%F %T") && sleep 1.1 && send +main~:main :v1 && there repo purge t/a "$password" &&
+  there repo config set t/a transfer.hideRefs refs/heads/private && there repo protect t/a main && there repo protect t/ release &&
+  eventually grep -r "^config protect" "$work/rules_archive/repositories" && test_must_fail there repo restore t/a --as t/copy --until "$before_purge" >said 2>&1 &&
+  grep "purged later.*: refs/heads/main, refs/tags/v1" said && grep "not restored: the right to fetch refs/heads/private" said &&
+  is_closed() {
+    same "$(refs "$1" | grep refs/ | xargs)" "$(git -C r rev-parse main~) refs/heads/main $(git -C r rev-parse main~) refs/heads/release" &&
+      test_must_fail git -C r push "$1" main:again 2>said && grep "was purged" said &&
+      test_must_fail git -C r push "$1" :release 2>said && grep protected said &&
+      git init --quiet --bare reader.git && test_must_fail git -C reader.git fetch "$1" "$password"
+  } && is_closed "$node_url/t/copy.git" && there repo fsck t/copy && there repo protect t/copy | grep main &&
+  there repo purged lift t/a "$password" && there repo restore t/a --as t/lifted --until "$before_purge" && refs "$node_url/t/lifted.git" | grep v1 &&
+  there repo purge t/a "$password" && kill "$node_pid" && wait "$node_pid" &&
+  test_must_fail "$QUORATE" restore "$work/rules_archive" --data "$work/tight" --until "$before_purge" >said 2>&1 && grep -e --revive-purged said &&
+  grep "not restored: the right of writers to delete refs/heads/release in t/$" said && grep "to force-push refs/heads/main in t/a$" said &&
+  start_node tight "$work/tight" && other_pids+=("$node_pid") && is_closed "$node_url/t/a.git" &&
+  "$QUORATE" restore "$work/rules_archive" --data "$work/exact" --until "$before_purge" --revive-access --revive-purged | grep "but restored: the right to fetch" &&
+  start_node exact "$work/exact" && other_pids+=("$node_pid") && same "$(refs "$node_url/t/a.git" | grep -c "private\|v1$")" 2 && send :release'
+
+test_expect_success 'a restore closes an unused data directory to other accounts' '
+  start_node unused "$work/unused" && kill "$node_pid" && wait "$node_pid" && chmod 755 "$work/unused" &&
+  "$QUORATE" restore "$work/rules_archive" --data "$work/unused" && same "$(stat --format %a "$work/unused")" 750'
+
 test_expect_success 'a damaged later manifest may have revoked anything, and fails the listing' '
   manifests=("$work"/rights_archive/server/*) && truncate --size 9 "${manifests[-1]}" &&
   test_must_fail "$QUORATE" restore "$work/rights_archive" --data "$work/doubted" --until "$moment" | grep "a later manifest is damaged" &&

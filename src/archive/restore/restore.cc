@@ -1,6 +1,7 @@
 #include "archive/restore/restore.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -16,8 +17,10 @@
 #include "archive/format/segment_chain.h"
 #include "archive/format/timelines.h"
 #include "archive/format/words.h"
+#include "archive/restore/later_rules.h"
 #include "archive/restore/lfs_restore.h"
 #include "archive/restore/purge_list_restore.h"
+#include "archive/restore/purged_tips.h"
 #include "archive/restore/replay.h"
 #include "archive/storage/bucket.h"
 #include "archive/write/positions.h"
@@ -220,10 +223,20 @@ class Restorer {
       const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
       restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
     }
+    const bool is_served = !options_.keeps_all_objects && !options_.is_trial;
+    if (is_served) {
+      later_.restored = at();
+      QUORATE_TRY(RepeatLaterRules(files_, archived_, later_, options_.revives_access, repository_,
+                                   restored_));
+    }
+    // The last state reaches a purged object only if a push has brought it back.
+    withholds_purged_ =
+        is_served && !options_.revives_purged && (ended_ || restored_.omitted || !applied);
     QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, "1") : Ok());
     QUORATE_TRY(Mark(cluster::kRestoreKey, std::nullopt));
     QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
-    if (!options_.keeps_all_objects && !options_.is_trial) {
+    if (is_served) {
+      QUORATE_TRY(ReportSetBack());
       QUORATE_TRY(RestorePurgeList(archived_, node_, repository_, options_.origin));
     }
     // The later time makes a new base due, after which the archived bytes expire.
@@ -304,6 +317,10 @@ class Restorer {
           fmt::format(
               "{} has begun a new timeline since this restore began; start the restore again",
               archived_.name));
+    }
+    later_.own = names;
+    if (chosen.unfinished == 0) {  // Otherwise its last settings may be older than the moment.
+      later_.newest = chosen.newest;
     }
     const Routes routes(names);
     while (!ended_ && at() < routes.last()) {
@@ -626,6 +643,9 @@ class Restorer {
            !QUORATE_TRY(repository_.objects().SharesAnyOf(purged)))) {
         break;
       }
+      if (QUORATE_TRY(WithholdPurged(report.removed))) {
+        continue;
+      }
       for (const git::ObjectId& id : report.removed.still_reached) {
         // It keeps an LFS file, which is here only if it was uploaded again.
         if (const auto pointer = report.removed.reached_pointers.find(id);
@@ -641,6 +661,43 @@ class Restorer {
         still_needed_.insert(id);
       }
     }
+    return Ok();
+  }
+
+  // Returns whether it has set references back, so that the purge can be repeated. An id whose purge was lifted stays.
+  Result<bool> WithholdPurged(const cluster::PruneReport& report) {
+    std::set<git::ObjectId> ids;
+    for (const git::ObjectId& id : report.still_reached) {
+      if (!withholds_purged_ || !archived_.refused.contains(id) ||
+          report.reached_pointers.contains(id)) {
+        continue;
+      }
+      if (withheld_.contains(id)) {
+        return Error(Code::kCorruption,
+                     fmt::format("the purged object {} cannot be removed", id.ToHex()));
+      }
+      ids.insert(id);
+    }
+    withheld_.insert(ids.begin(), ids.end());
+    QUORATE_TRY(ids.empty() ? Ok() : SetBackPurgedTips(repository_, ids, archived_.default_branch));
+    return !ids.empty();
+  }
+
+  Status ReportSetBack() {
+    constexpr std::size_t kNamesMax = 20;
+    std::vector<std::string> names = QUORATE_TRY(ListSetBackTips(repository_));
+    if (names.empty()) {
+      return Ok();
+    }
+    if (const std::size_t count = names.size(); count > kNamesMax) {
+      names.resize(kNamesMax);
+      names.push_back(fmt::format("and {} more", count - kNamesMax));
+    }
+    restored_.has_set_back = true;
+    restored_.warnings.push_back(
+        fmt::format("these references reached an object that was purged later, so each has its "
+                    "last value without it, or is left out: {}",
+                    fmt::join(names, ", ")));
     return Ok();
   }
 
@@ -665,6 +722,9 @@ class Restorer {
   Lsn resumed_at_{};                      // Where an earlier attempt has ended.
   std::set<std::string> shared_added_;    // Packs of origins, which several segments may need.
   std::set<git::ObjectId> still_needed_;  // Purged objects that a reference reaches.
+  std::set<git::ObjectId> withheld_;      // Those for which references were set back.
+  LaterSegments later_;
+  bool withholds_purged_ = false;
   bool has_expired_ = false;
   bool ended_ = false;
   bool left_out_ = false;  // The last change had values that its writer left out.
@@ -675,6 +735,11 @@ class Restorer {
 std::string Restored::DescribeInexact() const {
   if (has_earlier_values) {
     return "references have earlier values, because the archive lacks the objects of that moment";
+  }
+  if (has_set_back) {
+    return "references have earlier values, because those of that moment reach a purged object. To "
+           "get it back, run `quorate repo purged lift` first, or `quorate restore "
+           "--revive-purged`";
   }
   return may_have_successor ? "a newer repository may have had this name" : "";
 }

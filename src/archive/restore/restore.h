@@ -41,6 +41,10 @@ struct RestoreOptions {
   bool is_trial = false;
   // The result keeps purged objects and those of its origin. For a caller that serves nothing, and leaves them out itself.
   bool keeps_all_objects = false;
+  // The repository keeps the hideRefs and protect.* of the moment, even if they were tightened later.
+  bool revives_access = false;
+  // The references keep their values, even if they reach an object that was purged later.
+  bool revives_purged = false;
   // Only these segments of one timeline are used. Empty: all that the archive has.
   std::vector<SegmentName> segments{};
   // Precedes the writing of each piece of a pack or LFS file. It may wait, and its error ends the restore.
@@ -70,9 +74,12 @@ struct Restored {
   bool is_behind = false;
   // The objects of the moment were removed before they were archived, so references have earlier values.
   bool has_earlier_values = false;
+  bool has_set_back =
+      false;  // References have earlier values, because they reached a purged object.
   bool may_have_successor = false;  // ArchivedRepository::MayHaveSuccessor()
   std::optional<OmittedChange> omitted{};
   std::vector<std::string> warnings{};  // Sentences without the repository's name.
+  std::vector<std::string> revoked{};   // The rights that later settings took away, for people.
   std::set<std::string> packs_read{};   // With the copies of LFS files. Their digests were right.
   Lsn compared{};       // The last entry after which the references had the archived digest.
   StateDigest state{};  // Only of a trial.

@@ -528,8 +528,27 @@ TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {
     EXPECT_TRUE(Restore({.unix_micros = moment})["a"].end);
     EXPECT_FALSE(RestoredHas("a", secret));
   }
-  EXPECT_THAT(Restore({.unix_micros = while_needed})["a"].warnings,
-              ElementsAre(HasSubstr("was purged")));
+  const Restored earlier = Restore({.unix_micros = while_needed})["a"];
+  EXPECT_THAT(earlier.warnings, ElementsAre(HasSubstr(kMain)));
+  EXPECT_THAT(earlier.DescribeInexact(), HasSubstr("purged object"));
+  EXPECT_EQ(RestoredMain("a"), std::nullopt);
+  EXPECT_FALSE(RestoredHas("a", secret));
+  EXPECT_TRUE(RestoreAgain(files_, {.unix_micros = while_needed}).value()["a"].has_set_back);
+}
+
+TEST_F(RestoreTest, ALaterRuleIsListedAgainByAResumedRestore) {
+  Push(*repository_, "first");
+  ArchiveAll();
+  const Until moment{.unix_micros = Now()};
+  Commit(*repository_, [this](txn::Transaction& transaction) {
+    return transaction.StageConfig(repository_->id(), "uploadpack.hiderefs", std::nullopt,
+                                   {"refs/x"});
+  });
+  ArchiveAll();
+
+  EXPECT_THAT(Restore(moment)["a"].revoked, ElementsAre("the right to fetch refs/x in a"));
+  EXPECT_THAT(RestoreAgain(files_, moment).value()["a"].revoked,
+              ElementsAre("the right to fetch refs/x in a"));
 }
 
 TEST_F(RestoreTest, ACopyThatWasArchivedBeforeItsPurgeComesBackWithoutTheObject) {

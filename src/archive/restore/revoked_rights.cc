@@ -10,7 +10,9 @@
 #include "access/names.h"
 #include "access/ownership.h"
 #include "access/records.h"
+#include "access/rule_records.h"
 #include "archive/format/contents.h"
+#include "archive/restore/tightened_rules.h"
 
 namespace quorate::archive {
 namespace {
@@ -25,6 +27,16 @@ std::optional<Record> FindRecord(const ServerRecords& records, const access::Key
   }
   Result<Record> record = decode(found->second);
   return record ? std::optional(*std::move(record)) : std::nullopt;
+}
+
+Variables FindRuleVariables(const ServerRecords& records, const access::Key& key) {
+  Variables variables;
+  if (const auto found = records.find(key.Encode()); found != records.end()) {
+    for (git::ConfigEntry& entry : access::DecodeRuleVariables(found->second)) {
+      variables[entry.name] = std::move(entry.values);
+    }
+  }
+  return variables;
 }
 
 class RightsComparison {
@@ -235,6 +247,20 @@ class RightsComparison {
     return access::Encode(kept) == access::Encode(before) ? Verdict() : revoked;
   }
 
+  Verdict CompareRules(const Key& key) const {
+    Variables variables = FindRuleVariables(moment_, key);
+    TightenedRules tightened = FindTightenedRules(variables, FindRuleVariables(later_, key));
+    if (tightened.rights.empty()) {
+      return std::nullopt;
+    }
+    tightened.changes.merge(variables);
+    for (std::string& right : tightened.rights) {
+      right += " in " + key.first;
+    }
+    return Revoked{.value = access::EncodeRuleVariables(tightened.changes),
+                   .rights = tightened.rights};
+  }
+
   const ServerRecords& moment_;
   const ServerRecords& later_;
   const std::int64_t now_unix_;
@@ -262,11 +288,12 @@ std::optional<Revoked> RightsComparison::Compare(const access::Key& key) const {
       return CompareScript(key);
     case Kind::kMirrors:
       return CompareMirrors(key);
+    case Kind::kRules:
+      return CompareRules(key);
     case Kind::kStorage:
     case Kind::kFormerName:
     case Kind::kPreparedName:
     case Kind::kQuota:
-    case Kind::kRules:
     case Kind::kSession:  // No manifest has one.
       break;
   }
@@ -291,10 +318,21 @@ std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const Se
                                            const LastStates& deleted, std::int64_t now_unix) {
   const RightsComparison comparison(moment, later, deleted, now_unix);
   std::map<std::string, Revoked> found;
-  for (const auto& [key, value] : moment) {
+  const auto compare = [&](const std::string& key) {
     const std::optional<access::Key> parsed = access::ParseKey(key);
     if (std::optional<Revoked> revoked = parsed ? comparison.Compare(*parsed) : std::nullopt) {
       found.emplace(key, *std::move(revoked));
+    }
+  };
+  for (const auto& [key, value] : moment) {
+    compare(key);
+  }
+  // Rules are the only records whose addition takes a right away.
+  const std::string rules = access::KeyPrefix(access::Key::Kind::kRules);
+  for (auto record = later.lower_bound(rules);
+       record != later.end() && record->first.starts_with(rules); ++record) {
+    if (!moment.contains(record->first)) {
+      compare(record->first);
     }
   }
   return found;

@@ -33,7 +33,7 @@ struct Revoked {
   friend bool operator==(const Revoked&, const Revoked&) = default;
 };
 
-// By the key in `moment`. A deleted repository that `deleted` lacks is presumed to have kept its name, and no mirror.
+// By the key of the record. A deleted repository that `deleted` lacks is presumed to have kept its name, and no mirror.
 std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const ServerRecords& later,
                                            const LastStates& deleted, std::int64_t now_unix);
 

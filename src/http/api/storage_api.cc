@@ -277,6 +277,9 @@ Result<Json> RestoredJson(const archive::Restored& restored) {
                {"lsn", restored.last.value},
                {"unix_micros", restored.unix_micros},
                {"warnings", restored.warnings}};
+  for (const std::string& right : restored.revoked) {
+    json["warnings"].push_back("revoked later, not restored: " + Printable(right));
+  }
   if (!restored.end) {
     json["incomplete"] = restored.end.error().message();
   } else if (const std::string inexact = restored.DescribeInexact(); !inexact.empty()) {

@@ -20,6 +20,7 @@ struct ArchiveArguments {
   bool approximate = false;
   bool skip_failing = false;
   bool revive_access = false;
+  bool revive_purged = false;
   bool dry_run = false;
   bool in_full = false;
 };

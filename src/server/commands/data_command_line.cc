@@ -110,8 +110,12 @@ void AddRestore(cli::CommandLine& line) {
   restore->add_flag("--skip-failing", arguments.skip_failing, kSkipFailingHelp);
   restore->add_flag("--revive-access", arguments.revive_access,
                     "Also restore the tokens, keys, users, rights, webhooks and push mirrors that "
-                    "were revoked after the moment, and keep the name of a repository that has "
+                    "were revoked after the moment. Keep its hidden and protected references, and "
+                    "the name of a repository that has "
                     "since left a prefix with grants.");
+  restore->add_flag("--revive-purged", arguments.revive_purged,
+                    "Keep an object that was purged later if a reference reaches it at the moment. "
+                    "Otherwise that reference gets an earlier value.");
   CLI::App* backup = cli::AddGroup(line.app(), "backup", "Inspect, verify and expire an archive.");
   CLI::App* verify = backup->add_subcommand(
       "verify", "Restore everything into a scratch directory, compare, and remove it.");

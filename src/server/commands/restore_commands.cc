@@ -41,6 +41,7 @@ struct Totals {
   ChangeLine last_taken;
   ChangeLine first_omitted;
   std::set<std::string> packs_read;
+  std::vector<std::string> revoked;
 };
 
 void NoteBoundary(const std::string& name, const archive::Restored& restored, Totals& totals) {
@@ -63,6 +64,7 @@ void NoteBoundary(const std::string& name, const archive::Restored& restored, To
 void NoteRestored(const std::string& name, const archive::Restored& restored, Totals& totals) {
   totals.changes += restored.changes;
   totals.packs_read.insert(restored.packs_read.begin(), restored.packs_read.end());
+  totals.revoked.insert(totals.revoked.end(), restored.revoked.begin(), restored.revoked.end());
   NoteBoundary(name, restored, totals);
   for (const std::string& warning : restored.warnings) {
     cli::Print("{}: warning: {}\n", name, warning);
@@ -174,7 +176,7 @@ Status PinMoves(const std::string& data, const RepeatedMoves& moves, cluster::No
         Code::kAlreadyExists,
         fmt::format(
             "the restore into {} began with other names for its repositories, because one was "
-            "renamed since or --revive-access differs. Empty the directory, and restore again",
+            "renamed since. Empty the directory, and restore again",
             data));
   }
   QUORATE_TRY(files.WriteFile(path, lines));
@@ -307,6 +309,8 @@ Status Restore(const ArchiveArguments& arguments) {
   std::string what = "archive " + QUORATE_TRY(archived.ReadId());
   what += arguments.until.empty() ? "" : " --until " + ShellWord(arguments.until);
   what += arguments.approximate ? " --approximate" : "";
+  what += arguments.revive_access ? " --revive-access" : "";
+  what += arguments.revive_purged ? " --revive-purged" : "";
   what += arguments.repository.empty() ? "" : " --repository " + arguments.repository;
   what += arguments.lsn == 0 ? "" : fmt::format(" --lsn {}", arguments.lsn);
   const std::optional<archive::Until> begun =
@@ -329,9 +333,12 @@ Status Restore(const ArchiveArguments& arguments) {
     until.manifest_unix_micros = contents.newest_unix_micros;
     QUORATE_TRY(BeginRestore(arguments.data, what, until, files));
   }
-  const Result<Totals> totals =
-      RestoreInto(arguments.data, archived, contents,
-                  {.until = until, .gives_up = arguments.skip_failing}, moves);
+  const Result<Totals> totals = RestoreInto(arguments.data, archived, contents,
+                                            {.until = until,
+                                             .gives_up = arguments.skip_failing,
+                                             .revives_access = arguments.revive_access,
+                                             .revives_purged = arguments.revive_purged},
+                                            moves);
   if (!totals && totals.error().code() == Code::kAlreadyExists) {
     return totals.error();
   }
@@ -345,6 +352,8 @@ Status Restore(const ArchiveArguments& arguments) {
   if (!arguments.until.empty() || arguments.lsn != 0) {
     PrintBoundary(*totals);
   }
+  revocations.rights.insert(revocations.rights.end(), totals->revoked.begin(),
+                            totals->revoked.end());
   PrintRevocations(revocations, arguments.revive_access);
   cli::Print("entries have new numbers{}{}\n",
              LacksWaitingEvents(archived, contents)

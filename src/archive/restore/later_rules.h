@@ -1,0 +1,28 @@
+// Gives a restored repository the hideRefs and protect.* by which later segments have taken rights away. Calls block, and
+// may be repeated after an interruption.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "archive/format/archive_files.h"
+#include "archive/format/contents.h"
+#include "archive/format/segment.h"
+#include "archive/restore/restore.h"
+#include "base/result.h"
+#include "cluster/common/repository.h"
+
+namespace quorate::archive {
+
+struct LaterSegments {
+  std::vector<SegmentName> own{};     // The timeline of the moment.
+  Lsn restored{};                     // The last entry of it that the repository has.
+  std::vector<SegmentName> newest{};  // Another timeline that has replaced it, or none.
+};
+
+// Sets Restored::revoked. With `revives` it changes no setting. It skips a damaged segment with a warning.
+Status RepeatLaterRules(const ArchiveFiles& files, const ArchivedRepository& archived,
+                        const LaterSegments& later, bool revives, cluster::Repository& repository,
+                        Restored& restored);
+
+}  // namespace quorate::archive

@@ -1,0 +1,22 @@
+// Finds the rights that hideRefs and protect.* have taken away since a moment.
+// docs/decisions/0081-a-restore-repeats-revocations.md.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace quorate::archive {
+
+// The values of a repository or a prefix, by canonical name.
+using Variables = std::map<std::string, std::vector<std::string>>;
+
+struct TightenedRules {
+  Variables changes{};                // A variable without values is removed.
+  std::vector<std::string> rights{};  // For people.
+};
+
+// With the changes, `moment` allows only what both states allow. Users and groups are compared by name, not by members.
+TightenedRules FindTightenedRules(const Variables& moment, const Variables& later);
+
+}  // namespace quorate::archive

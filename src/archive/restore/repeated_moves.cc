@@ -21,7 +21,7 @@ class MovePlanner {
  public:
   MovePlanner(const Contents& contents, const LaterNames& later) {
     for (const auto& [key, value] : contents.server.records) {
-      NoteSetting(key);
+      NoteSetting(key, value);
     }
     // A repository that the restore leaves out keeps its name too, because its settings are restored.
     for (const auto& [repository, name] : FindRepositoryNames(contents.server.records)) {
@@ -57,10 +57,15 @@ class MovePlanner {
     bool is_deleted = false;
   };
 
-  void NoteSetting(const std::string& encoded) {
+  void NoteSetting(const std::string& encoded, const std::string& value) {
     const std::optional<access::Key> key = access::ParseKey(encoded);
     if (key && key->kind == access::Key::Kind::kGrant && access::IsPrefix(key->second)) {
       granted_prefixes_.insert(key->second);
+    } else if (key && key->kind == access::Key::Kind::kToken) {
+      // Its user may have rights on both names.
+      if (const auto token = access::DecodeToken(value); token && access::IsPrefix(token->scope)) {
+        granted_prefixes_.insert(token->scope);
+      }
     } else if (key && key->kind == access::Key::Kind::kScript) {
       script_events_[key->second].insert(key->first);
     }
@@ -128,8 +133,9 @@ class MovePlanner {
 }  // namespace
 
 std::string RepeatedMove::Describe(bool is_revived) const {
-  std::string right = fmt::format("access to {} through the grants on {}. It was renamed to {}",
-                                  from, fmt::join(prefixes, " and "), later);
+  std::string right =
+      fmt::format("access to {} through the grants or tokens for {}. It was renamed to {}", from,
+                  fmt::join(prefixes, " and "), later);
   if (is_revived) {
     return right;
   }

@@ -304,6 +304,18 @@ TEST_F(RevocationsTest, AMoveOutOfAnOpenPrefixIsRepeated) {
   EXPECT_THAT(ArchiveAndPlanMoves(), ElementsAre("public/z private/a", "public/a private/a.moved"));
 }
 
+TEST_F(RevocationsTest, AMoveOutOfTheScopeOfATokenIsRepeated) {
+  ASSERT_TRUE(world_.Create("ci/a") && world_.Create("other/b"));
+  Set({{"user/ann", User(true)},
+       {"token/1", access::Encode(access::Token{.user = "ann", .name = "ci", .scope = "ci/"})},
+       {"token/2", Token("ann", "all")}});
+  TakeMoment();
+  Rename("ci/a", "private/a");
+  Rename("other/b", "private/b");
+
+  EXPECT_THAT(ArchiveAndPlanMoves(), ElementsAre("ci/a private/a"));
+}
+
 TEST_F(RevocationsTest, AMoveTakesNoNameThatIsInUse) {
   const std::string read = access::Encode(Level::kRead);
   const std::string script = access::Encode(access::Script{.text = "#!/bin/sh"});

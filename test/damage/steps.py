@@ -88,9 +88,9 @@ class Steps:
         subject.pushes.append(push)
 
     def prune(self, subject: Subject) -> None:
-        """Removes objects and LFS files from all replicas, and repacks that of the leader. A repetition may find a file without its pointer."""
+        """Removes objects and LFS files from all replicas, and repacks that of the leader."""
         node = self._leader(subject)
-        node.post(f"repositories/{subject.name}/gc", prune_seconds=0, lfs_without_pointers=True)
+        node.post(f"repositories/{subject.name}/gc", prune_seconds=0)
         self._require_gone(node, subject, self.content.garbage)
 
     def purge(self, subject: Subject) -> None:

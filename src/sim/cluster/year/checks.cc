@@ -8,8 +8,6 @@
 #include <iterator>
 #include <memory>
 #include <optional>
-#include <set>
-#include <string>
 #include <utility>
 
 #include "archive/format/contents.h"
@@ -236,7 +234,6 @@ UnixTime YearChecks::FindExpiryCutoff(UnixTime due) const {
 }
 
 void YearChecks::AddUnpruned(UnixTime cutoff, Overdue& overdue) const {
-  std::set<std::string> with_lfs_files;
   for (const YearRepository& repository : ledger_.repositories) {
     std::vector<YearRepository::Push> old;
     for (const YearRepository::Abandoned& abandoned : repository.abandoned) {
@@ -254,21 +251,11 @@ void YearChecks::AddUnpruned(UnixTime cutoff, Overdue& overdue) const {
         return found;
       };
       if (!has_any("has not pruned", [&](const auto& one) { return files->Serves(one.commit); })) {
-        has_any("keeps pruned bytes of",
-                [&](const auto& one) { return !one.is_shared && files->HasBytes(one.commit); });
+        has_any("keeps pruned bytes of", [&](const auto& one) {
+          return (!one.is_shared && files->HasBytes(one.commit)) ||
+                 (one.lfs_file && files->HasLfsFile(*one.lfs_file));
+        });
       }
-      const auto has_file = [&](const auto& one) {
-        return one.lfs_file && files->HasLfsFile(*one.lfs_file);
-      };
-      if (files && std::ranges::any_of(old, has_file)) {
-        with_lfs_files.insert(repository.name);
-      }
-    }
-  }
-  // A stop between the removal of pointers and that of their files keeps the files. That is too rare to happen twice.
-  if (with_lfs_files.size() > 1) {
-    for (const std::string& name : with_lfs_files) {
-      overdue.push_back(name + " keeps the LFS files of abandoned commits");
     }
   }
 }

@@ -91,6 +91,14 @@ test_expect_success 'a purge removes one held commit, and leaves the other' '
   second=$(upkeep "$outsider" squash second) && eventually admin 1 repo purge $name "$second" && is_refused "$second" && fetches "$held" &&
   eventually admin 1 repo fsck $name'
 
+test_expect_success 'neither a push nor a commit of GitLab brings a purged object back' '
+  git -C w checkout --quiet -b leak && test_commit w secret.env password && git -C w checkout --quiet main &&
+  eventually admin 1 repo purge $name "$(git -C w rev-parse leak:secret.env)" && before=$(checksum) &&
+  for protocol in http git; do
+    test_must_fail git -C w push "$(via $protocol "$outsider" project.git)" leak 2>said && grep "was purged from this repository" said || return 1
+  done && test_must_fail upkeep "$outsider" commit_file leak:secret.env 2>said && grep "was purged from this repository" said &&
+  same "$(checksum)" "$before" && upkeep "$outsider" commit_file main:a'
+
 test_expect_success 'one pruning after the grace removes the commit' '
   eventually admin 1 repo archive $name && prune 1 now && is_refused "$held"'
 

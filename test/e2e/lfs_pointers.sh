@@ -18,6 +18,12 @@ kept() { same "$(repo info "$1" --json | lfs_member storage.lfs_files_without_po
 abandon() {
   lfs_commit "$1" "$3" 2000 && cp "$1/$3" . && lfs_push "$1" "$url/$2.git" && git -C "$1" reset --quiet --hard HEAD~ && send "$1" "$2"
 }
+pointer_of() { git lfs pointer --file "$1" | git hash-object --stdin; }
+# crashes POINT COMMAND...: the server dies there, and starts again.
+crashes() {
+  stop_server && printf '[unsafe]\nfault_points = "%s=crash"\n' "$1" >crash.toml && start_server --config "$PWD/crash.toml" &&
+    test_must_fail "${@:2}" && wait_for_server_death && start_server
+}
 
 free_port >"$work/server.http"
 start_server --create-on-push true || exit 1
@@ -70,7 +76,7 @@ test_expect_success 'that includes a file which came after its pointer' '
   repo config unset art pushRule.lfs && git -C art reset --quiet --hard HEAD~ && send art art && repo gc art --prune now && lacks art late.bin'
 
 test_expect_success 'a purge of the last pointer takes its file along' '
-  abandon art art secret.bin && repo purge art "$(git lfs pointer --file secret.bin | git hash-object --stdin)" >said &&
+  abandon art art secret.bin && repo purge art "$(pointer_of secret.bin)" >said &&
   grep "^removed 1 LFS file" said && lacks art secret.bin && has art foreign'
 
 test_expect_success 'a fork that has inherited .lfsconfig pushes, and its origin keeps what it needs' '
@@ -78,9 +84,22 @@ test_expect_success 'a fork that has inherited .lfsconfig pushes, and its origin
   repo fork tool fork && git clone --quiet "$url/fork.git" mine && lfs_commit mine own.bin 2000 && lfs_push mine "$url/fork.git" &&
   git -C tool reset --quiet --hard HEAD~ && send tool tool && repo gc tool --prune now && kept tool 2 && lfs_clones "$url/fork.git" mine'
 
-test_on_one_node 'a crash after the removal of a pointer keeps its file' '
-  abandon art art crash.bin && stop_server && printf "[unsafe]\nfault_points = \"cluster.prune_before_lfs=crash\"\n" >crash.toml &&
-  start_server --config "$PWD/crash.toml" && test_must_fail repo gc art --prune now && wait_for_server_death && start_server &&
-  repo gc art --prune now && has art crash.bin && kept art 2'
+test_expect_success 'so does the origin of a fork whose .lfsconfig is on another branch, also after that branch is gone' '
+  lfs_commit lib a.bin 2000 && lfs_push lib "$url/lib.git" && git -C lib branch plain && uses lib "$url/lib" &&
+  git -C lib branch stored && git -C lib reset --quiet --hard plain && send lib lib stored &&
+  abandon lib lib first.bin && repo gc lib --prune now && has lib first.bin && git -C lib checkout --quiet stored &&
+  lfs_commit lib b.bin 2000 && lfs_push lib "$url/lib.git" && repo fork lib lib-fork && send lib lib :stored &&
+  repo gc lib --prune now && repo gc lib --prune now && git clone --quiet --branch stored "$url/lib-fork.git" theirs && cmp theirs/b.bin lib/b.bin'
+
+test_expect_success 'a purge of a pointer that pruning has removed finds its file' '
+  repo purge lib "$(pointer_of first.bin)" | grep "^removed 1 LFS file" && lacks lib first.bin && has lib lib/b.bin'
+
+test_on_one_node 'the next pruning removes the file of a pointer that went before a crash, but no later upload' '
+  abandon art art crash.bin && crashes cluster.prune_before_lfs repo gc art --prune now && has art crash.bin &&
+  repo gc art --prune now && lacks art crash.bin && upload art crash.bin && repo gc art --prune now && has art crash.bin && kept art 2'
+
+test_on_one_node 'a purge of a pointer that is repeated after a crash still refuses the file' '
+  abandon art art torn.bin && crashes cluster.before_purge_list repo purge art "$(pointer_of torn.bin)" &&
+  repo purge art "$(pointer_of torn.bin)" && lacks art torn.bin && same "$(lfs_put "$url/art.git" torn.bin)" 400'
 
 test_done

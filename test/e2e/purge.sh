@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/mirror_lib.sh"
 
 mkdir "$work/faults"
-printf '[timeouts]\nhooks_ms = 120000\n[unsafe]\nfault_points = "cluster.before_purge_list=files:%s"\n' "$work/faults" >>"$work/config"
+printf '[timeouts]\nhooks_ms = 120000\n[unsafe]\nfault_points = "cluster.before_purge_list=files:%s,lfs.before_place=files:%s"\n' "$work/faults"{,} >>"$work/config"
 start_server --create-on-push true --config "$work/config" || exit 1
 send() { git -C "$1" push --quiet --force "$url/$2.git" "${3:-main}"; }
 # leak DIR NAME: pushes a commit with a new secret, and sets $secret. DIR then has that commit as the branch `leak`, and not in main.
@@ -70,6 +70,17 @@ test_on_one_node 'a lost LFS file can be uploaded again, also after a repeated p
   q repo purge lost "$id" | grep "^removed 1 LFS file" && q repo purge lost "$id" && prints_nothing q repo purged list lost &&
   same "$(lfs_put "$url/lost.git" lost/lost.bin)" 200'
 
+test_expect_success 'a purge outlasts the repair of its LFS file' '
+  head -c 300000 /dev/urandom >mended.bin && id=$(lfs_id mended.bin) && same "$(lfs_put "$url/art.git" mended.bin)" 200 &&
+  copies() { find "$data"* -name "*$id*" -type f; } && is_on_all() { same "$(copies | wc -l)" "${QUORATE_NODES:-1}"; } &&
+  eventually is_on_all && eventually is_up_to_date && find "$data" -name "$id" -delete &&
+  exec 8>>"$work/faults/lfs.before_place" && flock 8 &&
+  { { lfs_get "$url/art.git" mended.bin && lfs_put "$url/art.git" mended.bin; } 8>&- & } && repair=$! &&
+  eventually test -s "$work/faults/lfs.before_place" && { q repo purge art "$id" 8>&- & } && purge=$! &&
+  is_listed() { q repo purged list art | grep "$id"; } && eventually is_listed && copies | grep incoming && kill -0 "$purge" &&
+  flock --unlock 8 && rm "$work"/faults/* && wait "$purge" && prints_nothing copies &&
+  { wait "$repair" || true; } && prints_nothing copies && same "$(lfs_get "$url/art.git" mended.bin)" 404'
+
 test_expect_success 'a purge names the forks and restored copies that have the object, and no others' '
   git init --quiet s && test_commit s one && send s site && q repo fork site early && q repo gc early && leak s site && q repo fork site late &&
   eventually is_up_to_date && q repo restore site --as site-before && q repo restore late --as late-before && q repo delete late &&
@@ -111,6 +122,25 @@ test_on_one_node 'a purge fails while a push that has the object, or an upload o
 test_expect_success 'a restored copy refuses what its source or the origin of its source refuses' '
   q repo fork tool heir && eventually is_up_to_date && q repo restore heir --as heir-again && refused send w heir-again leak &&
   q repo restore later --as later-again && prints_nothing q repo purged list later-again'
+
+test_on_one_node 'an export has no purged object, and a repository that is imported from it refuses them' '
+  eventually is_up_to_date && stop_server &&
+  for source in archive data; do
+    from=$work/archive && if [[ $source == data ]]; then from=$data; fi &&
+    for name in tool heir art; do "$QUORATE" export "$from" --to "from-$source" --repository $name || return 1; done &&
+    for name in tool heir; do test_must_fail git -C "from-$source/$name.git" cat-file -e "$first" || return 1; done &&
+    prints_nothing find "from-$source" -name "$(lfs_id secret.bin)" || return 1
+  done && start_server --create-on-push true --config "$work/config" &&
+  for source in archive data; do
+    q repo import "from-$source/heir.git" --as "back/$source" && refused send w "back/$source" leak &&
+      q repo import "from-$source/art.git" --as "back/art-$source" && same "$(lfs_put "$url/back/art-$source.git" secret.bin)" 400 || return 1
+  done'
+
+test_on_one_node 'an update leaves the purge list alone, and a damaged list fails the import' '
+  q repo purged lift back/data "$first" && q repo import from-data/heir.git --as back/data --update | grep "does not change the purge list" &&
+  prints_nothing q repo purged list back/data && echo torn >>from-data/heir.git/quorate-export-purged &&
+  fails_with "is not an id" q repo import from-data/heir.git --as back/torn &&
+  for name in {,art-}{archive,data}; do q repo delete back/$name || return 1; done'
 
 test_on_one_node 'the lists and the relations outlast two restores of the server' '
   restored() {

@@ -23,6 +23,14 @@ def squash(message)
                           timestamp: { seconds: 1_700_000_000 }).squash_sha
 end
 
+# Commits a copy of a blob of the clone.
+def commit_file(blob)
+  header = { repository: REPOSITORY.merge(gl_repository: 'project-1'), user: USER, branch_name: 'main', commit_message: 'copy' }
+  CLIENT.call('UserCommitFiles', [{ header: header },
+                                  { action: { header: { action: :CREATE, file_path: 'copy' } } },
+                                  { action: { content: git('cat-file', 'blob', blob) } }])
+end
+
 def hidden(commit)
   same has?(commit), true
   check('ListRefs') { same names, ['refs/heads/main'] }

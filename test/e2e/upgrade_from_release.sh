@@ -166,6 +166,13 @@ else
     at 1 repo archive tool && for n in 1 2 3; do end "$n" || return; done &&
     restores 5 "$former" "$present" && restores 6 "$present" "$present"'
 
+  ((former_version <= 4)) || test_expect_success 'finalizing keeps every push and the archive, and shuts out the former release' '
+    founder=1 && for n in 1 2 3; do run "$n" "$present" || return; done && eventually is_whole 1 && at 2 cluster finalize &&
+    for n in 1 2 3; do eventually says "$n" "s[\"version\"]" "$newest_version" && has_every_push "$n" || return; done &&
+    test_commit w finalized && git -C w push --quiet "${url_of[3]}/tool.git" main && at 1 repo archive tool &&
+    for n in 1 2 3; do end "$n" || return; done &&
+    test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && restores 12 "$present" "$present"'
+
   test_expect_success 'a single node goes back, too' '
     founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
     end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'

@@ -88,6 +88,43 @@ test_expect_success 'an LFS file that no other replica has' '
   stored=$(find "$work/data-a/partitions/$(partition_of art)/lfs" -name "$(lfs_id art)") && chmod u+w "$stored" && damage "$stored" &&
   { lfs_get "$url/art.git" art || true; } && is_reported art'
 
+# misdirect INDEX ID OTHER: the index gets the offset of OTHER for ID. zlib's checksum holds there.
+misdirect() {
+  chmod u+w "$1" && python3 -c 'import os, sys
+file = os.open(sys.argv[1], os.O_RDWR)
+index = os.read(file, 1 << 20)
+count = int.from_bytes(index[1028:1032], "big")
+one, other = (1032 + 24 * count + (index.index(bytes.fromhex(name)) - 1032) // 5 for name in sys.argv[2:])
+os.pwrite(file, index[other : other + 4], one)' "$@"
+}
+
+test_expect_success 'a replica with known damage serves only what it can verify, and so do its forks' '
+  git init --quiet twins && for name in one two; do head -c 300000 /dev/urandom >twins/$name || return 1; done && git -C twins add . && test_commit twins small &&
+  git -C twins push --quiet "$url/twins.git" main && eventually file_of a twins .idx && q repo fork twins twins2 &&
+  index=$(file_of a twins .idx) && cp "$index" intact.idx && misdirect "$index" $(git -C twins rev-parse main:one main:two) &&
+  test_must_fail q repo fsck twins && for name in twins twins2; do
+    test_must_fail get "$name.git/file?path=one" && test_must_fail get "$name.git/archive" &&
+    get "$name.git/file?path=small" && cmp got twins/small || return 1
+  done && test_must_fail clones "$url/twins.git"'
+
+test_expect_success 'a partial clone rescues the intact files, and a file that is put back ends the refusals' '
+  git clone --quiet --filter=blob:none --no-checkout "$url/twins.git" rescued && git -C rescued cat-file blob main:small | cmp - twins/small &&
+  cat intact.idx >"$index" && q repo fsck twins && get "twins.git/archive" && get "twins.git/file?path=one" && cmp got twins/one'
+
+test_expect_success 'a part of a large file with known damage' '
+  git init --quiet huge && head -c 9000000 /dev/urandom >huge/file && git -C huge add . && test_commit huge small &&
+  git -C huge push --quiet "$url/huge.git" main && eventually file_of a huge .pack && get "huge.git/file?path=file" && cmp got huge/file &&
+  rot a huge && test_must_fail get "huge.git/file?path=file" && is_reported huge && test_must_fail get "huge.git/file?path=file&bytes=4000000"'
+
+test_expect_success 'no part of a damaged LFS file is sent again, nor by a fork' '
+  head -c 3000000 /dev/urandom >film && git -C w push --quiet "$url/film.git" main && same "$(lfs_put "$url/film.git" film)" 200 &&
+  printf "version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize 3000000\n" "$(lfs_id film)" >pointer &&
+  git init --quiet pointing && mv pointer pointing/film &&
+  git -C pointing add film && test_commit pointing small && git -C pointing push --quiet "$url/film.git" main:pointing && q repo fork film film2 &&
+  damage "$(find "$work/data-a/partitions/$(partition_of film)/lfs" -name "$(lfs_id film)")" && test_must_fail lfs_get "$url/film.git" film &&
+  for name in film2 film; do same "$(lfs_get "$url/$name.git" film --range 0-1999999)" 503 || return 1; done &&
+  same "$(lfs_put "$url/film.git" film)" 200 && same "$(lfs_get "$url/film2.git" film)" 200 && cmp got film'
+
 test_expect_success 'in a cluster the next request goes to an intact replica, and the damaged one is replaced' '
   test_must_fail is_reported good && founder= && for node in x y z; do start_member $node --config "$work/config" || return 1; done &&
   eventually has_voters 3 && git -C w push --quiet "$url/tool.git" main && eventually file_of z tool .pack && rot z tool &&

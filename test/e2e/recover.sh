@@ -115,4 +115,10 @@ test_expect_success 'survivors recover although the one that decides dies twice'
   dies_at recover_before_decision && dies_at recover_after_decision && launch n5 &&
   eventually has_nodes n5 "4 5" && eventually has_nodes n4 "4 5" && push_through n5 new && push_through n4 new'
 
+test_expect_success 'a recovery fails if its result cannot be compared with the plan' '
+  end_cluster && start_cluster 3 && eventually has_voters 3 && eventually sees n3 one && lose n1 && lose n2 &&
+  { python3 "$source_dir/test/e2e/hide.py" "${url_of[n3]}" /api/v1/cluster/recovery/result >front 2>/dev/null & } && pid[front]=$! &&
+  eventually grep http front && { "$QUORATE" recover --yes --server "$(<front)" >said 2>&1; same $? 1; } && lose front && cat said &&
+  grep "not compared with all of the plan" said && test_must_fail grep "agrees with the plan" said && push_through n3 new'
+
 test_done

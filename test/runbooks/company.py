@@ -6,6 +6,7 @@ import threading
 
 import comparison
 import sizes
+from expectations import need
 from programs import git, token_in
 from repository import HIDDEN, MAIN, Repository
 
@@ -15,6 +16,7 @@ class Company:
         self.cluster, self.random = cluster, random
         self.repositories = {}
         self.rights = {}  # For each token, the statuses of a fetch from team/tool and of a push to it.
+        self.suspended_token = None
         self.settings = {}  # Answers of the API, by path.
         self.secrets = []  # Purged bytes, which no node may have.
         self.pushed_meanwhile = []  # The bytes of each push in the background of this runbook.
@@ -108,8 +110,24 @@ class Company:
         cluster.shell(f"quorate mirror add vendor/library old --from {cluster.other_server}/{self['vendor/library'].folder.name}")
         cluster.shell(f"quorate mirror add team/old public --to {cluster.other_server}/{self.mirror_target.name}")
         comparison.lfs_request(cluster.any_node(), "team/art", "locks", {"path": "poster.psd"})
+        self.reserve_name()
+        self.suspend_person()
         self.rights = {}
         self.change_staff()
+
+    def reserve_name(self):
+        """Both free names have a grant, but only one has had a repository."""
+        for name in (comparison.RESERVED_NAME, comparison.PREPARED_NAME):
+            self.cluster.shell(f"quorate grant set anonymous read {name}")
+        self.create(comparison.RESERVED_NAME).push(self.cluster.any_node())
+        self.delete(comparison.RESERVED_NAME)
+
+    def suspend_person(self):
+        cluster = self.cluster
+        need(cluster.sign_in("leaver", ["staff"]) == 303, "a member of the staff cannot sign in")
+        cluster.shell("quorate group add developers leaver")
+        self.suspended_token = token_in(cluster.shell("quorate token create laptop --user leaver"))
+        need(cluster.sign_in("leaver", ["alumni"]) == 403, "a person who has left is not refused")
 
     def change_staff(self):
         """A new developer replaces the former one."""

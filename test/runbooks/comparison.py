@@ -10,9 +10,10 @@ from expectations import is_whole, last_line, mending_in, need
 from programs import git, references, run
 from repository import MAIN, lfs_path
 
+RESERVED_NAME, PREPARED_NAME = "team/gone", "team/planned"
 # Lists of the API, and the members of their items that no runbook may change. None stands for all.
 SETTINGS = {
-    "/users": ("users", ["name", "administrator", "groups"]),
+    "/users": ("users", ["name", "administrator", "groups", "suspended"]),
     "/groups": ("groups", None),
     "/grants": ("grants", None),
     "/rules?scope=team/": ("config", None),
@@ -94,10 +95,17 @@ def compare_repository(cluster, repository):
 def compare_access(company, node):
     for path, found in read_settings(node).items():
         need(found and found == company.settings[path], f"{node.name} answers {path} with {found} instead of {company.settings[path]}")
-    for token, expected in company.rights.items():
+    for token, expected in (company.rights | {company.suspended_token: [403, 403]}).items():
         targets = (f"/team/tool.git/info/refs?service=git-{service}-pack" for service in ("upload", "receive"))
         found = [clients.http(node, "GET", target, headers={"Authorization": f"Bearer {token}"}).status for target in targets]
         need(found == expected, f"{node.name} answers a developer with {found} instead of {expected}")
+
+
+def compare_free_names(node):
+    """The first request of a push creates no repository."""
+    reserved, prepared = (clients.http(node, "GET", f"/{name}.git/info/refs?service=git-receive-pack") for name in (RESERVED_NAME, PREPARED_NAME))
+    need(b"is reserved" in reserved.body, f"{node.name} does not reserve {RESERVED_NAME}: {reserved.body[:200]}")
+    need(prepared.status == 200, f"{node.name} refuses a push to {PREPARED_NAME}: {prepared.body[:200]}")
 
 
 def compare_rules(tool, node):
@@ -119,6 +127,7 @@ def compare_served(company):
     cluster = company.cluster
     for node in cluster.nodes:
         compare_access(company, node)
+        compare_free_names(node)
         need_same({one["name"] for one in node.api("/repositories")["repositories"]}, company.repositories.keys(), f"the names on {node.name}")
     for repository in company.repositories.values():
         compare_repository(cluster, repository)

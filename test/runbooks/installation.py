@@ -1,4 +1,4 @@
-"""The machines of a company: nodes with delay between them, a bucket, and the Git server at the other end of mirrors."""
+"""The machines of a company: nodes with delay between them, a bucket, a provider, and the Git server at the other end of mirrors."""
 
 import contextlib
 import os
@@ -8,9 +8,11 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.parse
 
 import clients
 from expectations import last_line, need
+from neighbours import Neighbours
 from nodes import reserve_port, wait_for
 from programs import from_manual, run, token_in
 from slow_links import SlowLinks
@@ -21,6 +23,10 @@ CONFIG = """
 open_partitions = 8  # Fewer than there are repositories, so some always sleep.
 [webhooks]
 allow = "127.0.0.1"
+[sign_in]
+issuer = "{issuer}"
+client_id = "quorate"
+allow_groups = ["staff"]
 [backup]
 target = "{archive}"
 key_file = "{folder}/backup.key"
@@ -44,7 +50,9 @@ class Node:
 
     def command(self):
         others = [node.address for node in self.cluster.nodes if node is not self]
-        command = ["quorate", "serve", "--data", self.data, "--config", self.cluster.folder / "quorate.toml", "--http", f"127.0.0.1:{self.http}"]
+        config = self.cluster.folder / f"{self.name}.toml"
+        config.write_text(f'[server]\nurl = "http://127.0.0.1:{self.http}"{self.cluster.config}')
+        command = ["quorate", "serve", "--data", self.data, "--config", config, "--http", f"127.0.0.1:{self.http}"]
         return command + ["--peer", f"127.0.0.1:{self.peer}", "--advertise", self.address] + (["--join", ",".join(others)] if others else [])
 
     def start(self, takes_clients=True):
@@ -127,11 +135,12 @@ class Installation:
         self.other_server = self.neighbours[-1].stdout.readline().decode().strip()
         url = wait_for("the bucket", lambda: endpoint.exists() and endpoint.read_text())
         self.endpoint = "http://" + self.bucket_link.relay(url.removeprefix("http://"))
+        self.provider = Neighbours()
         (self.folder / "backup.key").write_text(self.random.randbytes(32).hex())
 
     def begin_archive(self):
         self.archive = f"s3://backups/after-{len(self.machines)}-machines"
-        (self.folder / "quorate.toml").write_text(CONFIG.format(archive=self.archive, folder=self.folder, endpoint=self.endpoint))
+        self.config = CONFIG.format(archive=self.archive, folder=self.folder, endpoint=self.endpoint, issuer=self.provider.url)
 
     def archive_options(self):
         return f"{self.archive} --s3-endpoint {self.endpoint} --s3-credentials credentials"
@@ -141,6 +150,14 @@ class Installation:
         self.begin_archive()
         self.grow_to(3)
         self.token = token_in(self.follow("users", "quorate user create ann --admin"))
+
+    def sign_in(self, person, groups):
+        """Goes to the provider and back, as a browser does. Returns the last status."""
+        node, self.provider.more_claims = self.any_node(), {"groups": groups}
+        begun = clients.http(node, "GET", "/api/v1/session/provider").require()
+        asked = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(begun.headers["Location"]).query))
+        target = f"/api/v1/session/callback?state={asked['state']}&code={person}.{asked['nonce']}"
+        return clients.http(node, "GET", target, headers={"Cookie": begun.headers["Set-Cookie"].partition(";")[0]}).status
 
     def grow_to(self, count):
         while len(self.nodes) < count:

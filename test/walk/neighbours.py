@@ -16,6 +16,7 @@ class Neighbours(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.key = jwk.JWK.generate(kty="EC", crv="P-256", kid="walk")
+        self.more_claims = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def identity_token(self, code):
@@ -23,7 +24,7 @@ class Neighbours(http.server.ThreadingHTTPServer):
         person, _, nonce = code.partition(".")
         now = int(time.time())
         claims = {"iss": self.url, "aud": "quorate", "sub": person, "preferred_username": person, "nonce": nonce, "iat": now, "exp": now + 3600}
-        token = jwt.JWT(header={"alg": "ES256", "kid": "walk"}, claims=claims)
+        token = jwt.JWT(header={"alg": "ES256", "kid": "walk"}, claims=claims | self.more_claims)
         token.make_signed_token(self.key)
         return token.serialize()
 

@@ -172,6 +172,8 @@ foreach(release e5ee062 7161ae2c 0f12dd34 204431ef a4914435)
   quorate_e2e(upgrade_from_${release} SCRIPT upgrade_from_release.sh ARGUMENTS ${release} LABEL slow TIMEOUT 3600)
   set_tests_properties(e2e.upgrade_from_${release} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
+quorate_e2e(former_deletions SCRIPT former_deletions.sh LABEL slow TIMEOUT 3600)
+set_tests_properties(e2e.former_deletions PROPERTIES SKIP_RETURN_CODE 77)
 quorate_e2e(crash SCRIPT crash.sh ARGUMENTS 3 LABEL e2e TIMEOUT 1200)
 quorate_e2e(crash_long SCRIPT crash.sh ARGUMENTS 50 LABEL slow TIMEOUT 3600)
 # Builds the release, which takes as long as `tools/run` the first time.

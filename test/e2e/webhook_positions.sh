@@ -127,12 +127,6 @@ test_expect_success 'that also holds at cluster version 6, and does not raise it
   stop_server && data=$work/older && start former && version=$(<"$data/VERSION") && pauses_until_adopted older former &&
   same "$(<"$data/VERSION")" "$version"'
 
-test_expect_success 'the archive gets the waiting events of an idle repository when the version rises' '
-  stop_server && mv "$work/archive" "$work/earlier" && mkdir "$work/archive" && { cat "$work/config" && tail --lines 2 "$work/former"; } >"$work/rising" &&
-  data=$work/risen && start rising && quorate webhook add late "http://$receiver/late" --scope idle && refuse "late idle a" && push idle a &&
-  eventually tried "late idle a" && eventually grep --recursive archived/ "$work/archive/server" && stop_server && start &&
-  eventually quorate cluster health && test_must_fail waits late && quorate cluster finalize && eventually waits late'
-
 test_expect_success 'a running node that lags in the catalog prevents a new webhook, and a stopped one does not' '
   stop_server && mkdir faults && head --lines 2 "$work/config" | tee plain >lagging &&
   printf "[unsafe]\nfault_points = \"txn.before_apply=files:%s\"\n" "$PWD/faults" >>lagging &&

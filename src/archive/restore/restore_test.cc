@@ -13,6 +13,7 @@
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 #include "base/prng.h"
+#include "cluster/common/versions.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
 
@@ -534,6 +535,35 @@ TEST_F(RestoreTest, APurgeIsRepeatedAlsoForAnEarlierMoment) {
   EXPECT_EQ(RestoredMain("a"), std::nullopt);
   EXPECT_FALSE(RestoredHas("a", secret));
   EXPECT_TRUE(RestoreAgain(files_, {.unix_micros = while_needed}).value()["a"].has_set_back);
+}
+
+using RisingVersionTest = ArchiveFixture;
+
+TEST_F(RisingVersionTest, ThePositionOfAnIdleRepositoryGetsItsWaitingEvents) {
+  world_.Close();
+  world_.options.data_directory += "-former";
+  world_.options.version = cluster::kVersionOfEventStarts - 1;
+  ASSERT_TRUE(world_.Open());
+  const PartitionId partition = world_.Create("a").value()->partition();
+  const access::Key key{.kind = access::Key::Kind::kWebhook, .first = "ci"};
+  access::Webhook webhook;
+  webhook.url = "http://127.0.0.1/";
+  webhook.scope = "a";
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{key.Encode(), access::Encode(webhook)}}, {}));
+  Push(*world_.Find("a").value(), "first");
+  world_.Close();
+  world_.options.version = cluster::kVersionOfEventStarts;
+  ASSERT_TRUE(world_.Open());
+  const auto find_position = [&] {
+    const txn::Snapshot meta = world_.node->meta().LocalSnapshot().value();
+    return ArchivedPosition::Decode(meta.FindKey(PositionKeyOf(partition)).value().value_or(""));
+  };
+  Start();
+  ASSERT_TRUE(Eventually([&] { return find_position() && archiver_->Describe().seconds == 0; }));
+  EXPECT_THAT(find_position().value().hooks, ::testing::IsEmpty());
+
+  ASSERT_TRUE(world_.node->RequireVersion(cluster::kVersionOfEventStarts));
+  EXPECT_TRUE(Eventually([&] { return find_position().value().hooks.size() == 1; }));
 }
 
 TEST_F(RestoreTest, ALaterRuleIsListedAgainByAResumedRestore) {

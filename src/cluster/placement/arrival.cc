@@ -132,10 +132,14 @@ Result<Debtor> Arrival::DescribeSelf(const std::vector<NodeId>& witnesses) const
                                record.state == State::kReplaced || !deps_.takeover.has_name())) {
       self.replaces.insert(node);  // Without a name, any silent node may be its former id.
     }
-    if (record.state == State::kLeaving || std::ranges::count(witnesses, node) == 0) {
+    const bool is_witness = std::ranges::count(witnesses, node) > 0;
+    // A member whose disk hangs keeps its votes, like a full one. Its groups still need this node.
+    const bool hangs = !is_witness && record.state == State::kMember && !record.is_read_replica() &&
+                       self.alive.contains(node);
+    if (record.state == State::kLeaving || (!is_witness && !hangs)) {
       continue;
     }
-    if (deps_.health.FullAt(node)) {
+    if (hangs || deps_.health.FullAt(node)) {
       self.full.insert(node);
     } else {
       ++self.places;

@@ -1,10 +1,12 @@
 #include "hooks/new_commits.h"
 
 #include <algorithm>
+#include <functional>
 #include <string_view>
 #include <utility>
 
 #include "base/to_utf8.h"
+#include "git/history/ancestry.h"
 #include "git/history/history_walk.h"
 #include "git/object/parsed_object.h"
 #include "git/object/tree_diff.h"
@@ -200,18 +202,24 @@ class Summarizer {
   bool truncated_ = false;
 };
 
-// `walked` is the range from `before` to `tip`.
-bool IsRewritten(EventHistory& history, const EventHistory::Range& walked,
-                 const git::ObjectId& before, const git::CommitNode& tip) {
+// `walked` is the range from `before` to `tip`. Returns true if the commits that would show the opposite are unreadable.
+bool IsRewritten(const FindObject& find, const EventHistory::Range& walked,
+                 const git::ObjectId& before, const git::ObjectId& tip) {
   const auto follows_before = [&before](const git::CommitNode* node) {
     return std::ranges::count(node->parents, before, &git::CommitNode::id) > 0;
   };
-  if (before == tip.id || std::ranges::any_of(walked.commits, follows_before)) {
+  if (before == tip || std::ranges::any_of(walked.commits, follows_before)) {
     return false;
   }
-  // If the two are too far apart for the walk, their dates decide.
-  const git::CommitNode* const former = history.Find(before);
-  return walked.complete || former == nullptr || former->date > tip.date;
+  if (walked.complete) {
+    return true;
+  }
+  // The two are too far apart for the list of commits. Dates cannot decide, because a rebase renews them.
+  git::BoundedCommits commits(
+      [&find](const git::ObjectId& id) { return find(id, kEventObjectBytesMax); },
+      /*commits_max=*/1'000'000, /*bytes_max=*/1 << 30);
+  const Result<bool> forward = git::IsAncestor(std::ref(commits), before, tip);
+  return !forward || !*forward;
 }
 
 }  // namespace
@@ -224,6 +232,7 @@ NewCommits FindNewCommits(const CommitRange& range, const FindObject& find,
   git::CommitNode* const tip = history.Find(peeled);
   if (tip == nullptr) {
     found.truncated = !peeled;  // Otherwise it is a tree or a file.
+    found.rewritten = range.before && range.before != range.after;
     return found;
   }
   git::CommitNode* const before = history.Find(history.Peel(range.before));
@@ -231,7 +240,7 @@ NewCommits FindNewCommits(const CommitRange& range, const FindObject& find,
   EventHistory::Range walked = history.Walk(*tip, {before != nullptr ? before : default_tip});
   found.rewritten =
       range.before &&
-      IsRewritten(history, walked, before != nullptr ? before->id : *range.before, *tip);
+      IsRewritten(find, walked, before != nullptr ? before->id : *range.before, tip->id);
   found.truncated = !walked.complete || walked.commits.size() > limits.commits;
   walked.commits.resize(std::min(walked.commits.size(), limits.commits));
 

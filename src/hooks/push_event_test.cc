@@ -233,6 +233,23 @@ TEST_F(PushEventTest, SaysWhetherThePushWasForced) {
   EXPECT_EQ(Event(first, Commit("later", {first}))["forced"], true);
 }
 
+TEST_F(PushEventTest, ALongRewriteIsForcedWhateverItsDates) {
+  const ObjectId first = Commit("first");
+  const ObjectId former = Chain(first, 3, 1);
+  const ObjectId rebased = Chain(Commit("other", {first}), 10'100, 1);
+  EXPECT_EQ(Event(former, rebased)["forced"], true);
+
+  date_ -= 1'000'000;  // A wrong clock does not make a push forced.
+  EXPECT_EQ(Event(former, Chain(former, 10'100, 1))["forced"], false);
+}
+
+TEST_F(PushEventTest, AMoveToAPrunedCommitCountsAsForced) {
+  const ObjectId first = Commit("first");
+  const ObjectId other = Commit("other");
+  objects_.erase(other);
+  EXPECT_EQ(Event(first, other)["forced"], true);
+}
+
 TEST_F(PushEventTest, AChangeOfModeIsAModification) {
   const ObjectId plain = CommitOf(TreeWith("run"));
   const nlohmann::json event = Event(plain, CommitOf(TreeWith("run", "100755"), {plain}));

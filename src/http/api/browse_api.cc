@@ -136,6 +136,17 @@ Result<bool> HistoryHas(query::Repo& repo, const query::RevisionSet& set, const 
   return found;
 }
 
+// A walk with a base reads all its commits for the first page, so the node's cache has them by now.
+Result<std::uint64_t> CountListedCommits(query::Repo& repo, const query::RevisionSet& set,
+                                         const query::WalkOptions& options) {
+  std::uint64_t count = 0;
+  QUORATE_TRY(query::PageCommits(repo, set, options, {}, [&count](const query::Walked&) {
+    count += 1;
+    return Ok();
+  }));
+  return count;
+}
+
 // Git follows only files.
 Result<query::WalkOptions> HistoryOptionsOf(query::Repo& repo, const git::ObjectId& commit,
                                             const std::string& path, bool follows) {
@@ -357,6 +368,9 @@ Status ShowCommits(Browser& browser) {
     QUORATE_TRY(AddRefsToCommits(browser, commits));
   }
   Json page = PageAt(start, path);
+  if (start.base && start.offset == 0) {
+    page["commit_count"] = QUORATE_TRY(CountListedCommits(repo, set, options));
+  }
   page["commits"] = std::move(commits);
   page["next"] = NextJson(start, limit, has_more);
   browser.Answer(std::move(page));

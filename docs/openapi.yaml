@@ -490,7 +490,7 @@ paths:
           content:
             application/json:
               schema:
-                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
+                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commit_count: {type: integer, description: On the first page with `base`}, commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: commitFiles
@@ -703,11 +703,14 @@ paths:
       parameters:
         - {name: ref, in: query, description: 'A full name, or HEAD', schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 50}}
-        - {name: forced, in: query, description: Report for the first 50 events whether they dropped commits, schema: {type: boolean}}
+        - {name: filter, in: query, description: A part of the reference or of the actor, schema: {type: string}}
+        - {name: forced, in: query, description: Report whether each event dropped commits or moved a tag, schema: {type: boolean}}
+        - {name: only_forced, in: query, description: Omit the events that were not forced, schema: {type: boolean}}
+        - {$ref: '#/components/parameters/cursor'}
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {events: {type: array, items: {$ref: '#/components/schemas/Event'}}}}}}
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {events: {type: array, items: {$ref: '#/components/schemas/Event'}}}}]}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}/transactions/{id}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/id'}]
@@ -1942,7 +1945,7 @@ components:
         old: {$ref: '#/components/schemas/RefValue'}
         new: {$ref: '#/components/schemas/RefValue'}
         push_options: {type: array, items: {type: string}}
-        forced: {type: boolean, nullable: true}
+        forced: {type: boolean, nullable: true, description: Null if the commits that would show it are gone or unreadable}
     Outcome:
       type: object
       properties:

@@ -85,6 +85,16 @@ TEST_F(CommandsTest, ThePagesOfRepositoriesAreSortedByName) {
   EXPECT_EQ(printed_, "a\nz\n");
 }
 
+TEST_F(CommandsTest, TheLogContinuesAfterAPageThatEndsEarly) {
+  EXPECT_EQ(Call({"repo", "log", "a", "--limit", "3"},
+                 {{R"({"events":[{"actor":"ann","forced":true}],"next":"7.0"})"},
+                  {R"({"events":[{"actor":"bob","forced":false},{"actor":"cat"}],"next":"5.0"})"}}),
+            0);
+  EXPECT_THAT(requests_.back(), HasSubstr("limit=2&ref=&forced=true&cursor=7.0 "));
+  EXPECT_THAT(printed_, testing::AllOf(HasSubstr("ann  (forced)\n"), HasSubstr("bob\n"),
+                                       HasSubstr("cat  (perhaps forced)\n")));
+}
+
 TEST_F(CommandsTest, AnItemOfASummaryCountsForAllItsPartitions) {
   const env::HttpReply summary = {R"({"partitions":[{"id":1,"leader":1},
       {"id":2,"leader":1,"repositories":["a"],"replicas_missing":1,"count":900}]})"};

@@ -24,6 +24,7 @@ quorate_module(http
     api/cluster_api.h
     api/config_api.h
     api/consumers_api.h
+    api/forced_moves.h
     api/gitlab_api.h
     api/health.h
     api/history_api.h
@@ -109,6 +110,7 @@ quorate_module(http
     api/cluster_api.cc
     api/config_api.cc
     api/consumers_api.cc
+    api/forced_moves.cc
     api/gitlab_api.cc
     api/health.cc
     api/history_api.cc

@@ -103,7 +103,7 @@ std::span<const Route> Routes() {
 
     {"GET",    "/api/v1/repositories", kListRepositories, kAnywhere, &ListRepositories, kNoBody, 200, "after limit"},
     {"POST",   "/api/v1/repositories", kCreate, kAnywhere, &PostRepository, kJson, 201},
-    {"GET",    "/api/v1/repositories/{repository}/log", kRead, kAtCurrentReplica, &ShowLog, kNoBody, 200, "ref forced limit"},
+    {"GET",    "/api/v1/repositories/{repository}/log", kRead, kAtReplica, &ShowLog, kNoBody, 200, "ref filter forced only_forced limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}/changes", kRead, kAtReplica, &ShowChanges, kNoBody, 200, "consumer wait limit"},
     {"GET",    "/api/v1/repositories/{repository}/config", kRead, kAtCurrentReplica, &ListConfig, kNoBody, 200, "prefix"},
     {"PATCH",  "/api/v1/repositories/{repository}/config", kConfigure, kAtCurrentReplica, &ChangeConfig, kJson},

@@ -95,6 +95,32 @@ std::string_view ImportNote(const Json& event) {
   return git::IsImport(options) ? "  (import)" : "";
 }
 
+std::string_view ForcedNote(const Json& event) {
+  const Json forced = event.value("forced", Json());
+  if (!forced.is_boolean()) {
+    return "  (perhaps forced)";
+  }
+  return forced.get<bool>() ? "  (forced)" : "";
+}
+
+// The server ends a page early after long walks of the history.
+Result<Json> ReadLogEvents(ApiClient& client, const RepoLogArguments& arguments) {
+  Json events = Json::array();
+  for (std::string cursor;;) {
+    const Json page = QUORATE_TRY(Ask(
+        client, "GET",
+        fmt::format("{}?limit={}&ref={}&forced=true{}", RepositoryApiPath(arguments.name, "log"),
+                    arguments.limit - std::ssize(events), PercentEncode(arguments.ref), cursor)));
+    for (const Json& event : page.value("events", Json::array())) {
+      events.push_back(event);
+    }
+    if (std::ssize(events) >= arguments.limit || !page.value("next", Json()).is_string()) {
+      return events;
+    }
+    cursor = "&cursor=" + PercentEncode(Text(page, "next"));
+  }
+}
+
 }  // namespace
 
 Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
@@ -206,18 +232,15 @@ Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool w
 }
 
 Status RepoLog(ApiClient& client, const RepoLogArguments& arguments) {
-  const Json document =
-      QUORATE_TRY(Ask(client, "GET",
-                      fmt::format("{}?limit={}&ref={}", RepositoryApiPath(arguments.name, "log"),
-                                  arguments.limit, PercentEncode(arguments.ref))));
+  const Json events = QUORATE_TRY(ReadLogEvents(client, arguments));
   if (arguments.json) {
-    PrintJson(document);
+    PrintJson(Json{{"events", events}});
     return Ok();
   }
-  for (const Json& event : document.value("events", Json::array())) {
-    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}{}\n", Text(event, "lsn"), EventTime(event),
+  for (const Json& event : events) {
+    Print("{:>8}  {}  {:>12} -> {:<12}  {}  {}{}{}\n", Text(event, "lsn"), EventTime(event),
           ShortId(event, "old"), ShortId(event, "new"), Text(event, "ref"), Text(event, "actor"),
-          ImportNote(event));
+          ForcedNote(event), ImportNote(event));
   }
   return Ok();
 }

@@ -178,9 +178,9 @@ void AddRepoDelete(CommandLine& line, CLI::App& repo) {
 
 void AddRepoLog(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoLogArguments>();
-  CLI::App* log =
-      line.AddClientCommand(repo, "log", "Show the history of references, newest first.",
-                            [&arguments](ApiClient& c) { return RepoLog(c, arguments); });
+  CLI::App* log = line.AddClientCommand(
+      repo, "log", "Show the history of references, newest first, and mark force pushes.",
+      [&arguments](ApiClient& c) { return RepoLog(c, arguments); });
   log->add_option("NAME", arguments.name)->required();
   log->add_option("--ref", arguments.ref, "Only this reference (full name).");
   log->add_option("--limit", arguments.limit, "At most this many lines.")

@@ -94,7 +94,8 @@ std::string Cursor::ToText() const {
   return fmt::format("{}.{}{}", commit.ToHex(), offset, base ? "." + base->ToHex() : "");
 }
 
-Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler handler) {
+Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler handler,
+                               bool allows_import) {
   service::Admission& admission = request.services.admission;
   std::stop_source gone;
   std::unique_ptr<net::GoneWatch> watch = exchange.WatchGone([&gone] { gone.request_stop(); });
@@ -112,7 +113,7 @@ Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler han
     worker.emplace(request.services, fiber, exchange.client(), gone.get_token());
     worker->HoldPlace(*std::move(grant));
     const auto serve = [&]() -> Status {
-      answer = QUORATE_TRY(Serve(request, exchange, *worker, handler));
+      answer = QUORATE_TRY(Serve(request, exchange, *worker, handler, allows_import));
       return Ok();
     };
     const Status served =
@@ -137,11 +138,12 @@ Awaitable<Status> Browser::Run(Request& request, Exchange& exchange, Handler han
 }
 
 Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchange,
-                                       service::Worker& worker, Handler handler) {
+                                       service::Worker& worker, Handler handler,
+                                       bool allows_import) {
   const txn::Snapshot snapshot = QUORATE_TRY(worker.SnapshotOf(*request.repository));
-  const std::unique_ptr<service::RepositoryReader> reader =
-      QUORATE_TRY(service::RepositoryReader::Open(worker, request.context, request.repository,
-                                                  {.snapshot = &snapshot}));
+  const std::unique_ptr<service::RepositoryReader> reader = QUORATE_TRY(
+      service::RepositoryReader::Open(worker, request.context, request.repository,
+                                      {.snapshot = &snapshot, .allows_import = allows_import}));
   const bool restricts_ids =
       QUORATE_TRY(service::ReadSettings(snapshot, request.repository->id()))->checks_wants;
   const service::MayName may_name = service::MayNameOf(

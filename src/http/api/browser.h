@@ -35,7 +35,9 @@ class Browser {
   using Handler = Status (*)(Browser& browser);
 
   // Answers the request, or returns the error of `handler`. REQUIRES: the route runs at a replica.
-  static Awaitable<Status> Run(Request& request, Exchange& exchange, Handler handler);
+  // An unfinished import refuses the request, unless `allows_import` is set.
+  static Awaitable<Status> Run(Request& request, Exchange& exchange, Handler handler,
+                               bool allows_import = false);
 
   const Request& request() const { return request_; }
   query::Repo& repo() { return repo_; }
@@ -75,7 +77,7 @@ class Browser {
     query::GrowingCharge memory;
   };
   static Result<Served> Serve(const Request& request, Exchange& exchange, service::Worker& worker,
-                              Handler handler);
+                              Handler handler, bool allows_import);
   // `key` is the parameter that has the revision, or empty.
   Result<git::ObjectId> FindCommit(std::string_view revision, std::string_view key);
 

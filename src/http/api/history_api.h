@@ -2,10 +2,11 @@
 #pragma once
 
 #include "http/common/request.h"
+#include "http/transport/exchange.h"
 
 namespace quorate::http {
 
-Result<Json> ShowLog(Request& request);
+Awaitable<Status> ShowLog(Request& request, Exchange& exchange);
 Result<Json> ShowTransaction(Request& request);
 
 }  // namespace quorate::http

@@ -52,7 +52,9 @@ TEST_F(HistoryTest, HiddenReferencesAreShownToAdministratorsOnly) {
         testing::AllOf(HasSubstr(open), Not(HasSubstr(secret)), Not(HasSubstr("embargo/fix"))))
         << rest;
   }
-  EXPECT_EQ(As(bob_, "GET", path_ + "/log?ref=refs/embargo/fix"), "200 {\"events\":[]}\n");
+  for (const char* query : {"ref=refs/embargo/fix", "filter=embargo"}) {
+    EXPECT_THAT(As(bob_, "GET", path_ + "/log?" + query), HasSubstr(R"("events":[],"next":null)"));
+  }
 }
 
 TEST_F(HistoryTest, EachListedReferenceHasItsLastMove) {

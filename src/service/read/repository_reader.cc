@@ -74,7 +74,8 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   } else if (!skips_barrier) {
     QUORATE_TRY(reader->CatchUp());
   }
-  if (!context.is_gitlab) {  // Its repositories are not imported in this way.
+  // GitLab's repositories are not imported in this way.
+  if (!context.is_gitlab && !options.allows_import) {
     QUORATE_TRY(reader->CatchUp());
     QUORATE_TRY(CheckNotImporting(*QUORATE_TRY(ReadSettings(*reader->view_))));
   }

@@ -28,6 +28,8 @@ struct ReadOptions {
   const txn::Snapshot* snapshot = nullptr;
   // Not null: the reader uses these objects instead, and they outlive it.
   objects::QuerySource* objects = nullptr;
+  // The request shows no files or commits, so an unfinished import need not refuse it.
+  bool allows_import = false;
 };
 
 // Belongs to its worker. While it exists, the files of the repository stay.

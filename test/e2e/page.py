@@ -243,7 +243,7 @@ def code_begins_high_on_a_phone(page: Page) -> None:
 
 
 def search_leads_to_a_line(page: Page) -> None:
-    page.go("pushes")
+    page.go("history")
     page.press("/")
     page.enter("rates[")
     page.wait("one('.found mark')?.textContent === 'RATES['")

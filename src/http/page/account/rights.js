@@ -20,6 +20,12 @@ function administers(caller, scope) {
   return caller.administrator || (level === 'admin' && scopeCovers(limit, scope) && Boolean(isGranted));
 }
 
+function mayPush(caller, name) {
+  const allows = ({level, scope}) => level !== 'read' && scopeCovers(scope, name);
+  const isWithinLimits = !caller?.token_limits || allows(caller.token_limits);
+  return isWithinLimits && Boolean(caller?.administrator || caller?.grants?.some(allows));
+}
+
 function scopeName(scope) {
   return scope === '*' ? 'all repositories' : scope;
 }

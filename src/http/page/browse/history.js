@@ -27,12 +27,13 @@ function commitRow(place, commit) {
       buttonLink(then, icon('files'), iconOnly('Browse at this commit')));
 }
 
-function commitList(place, path, first) {
+// `key` tells several lists of one view apart.
+function commitList(place, path, first, key = 'commits') {
   if (first.commits.length === 0) {
     return placeholder('There are no commits.');
   }
   const render = ({commits}) => commits.map((commit) => commitRow(place, commit));
-  return paged({key: 'commits', list: rowList('commits'), first, next: byCursor(path), render});
+  return paged({key, list: rowList('commits'), first, next: byCursor(path), render});
 }
 
 // For Promise.catch(). If HEAD names no commit, the overview explains what to do.
@@ -40,10 +41,19 @@ function nullIfEmpty({rev, base}) {
   return rev === 'HEAD' && !base ? nullIf(404) : undefined;
 }
 
+async function isFileAt(place) {
+  return place.path !== '' &&
+      await read(placeRoute('tree', place, '&limit=1')).then(() => false, ({status}) => status === 400);
+}
+
 async function historyView(asked, isFile) {
   const follows = isFile && asked.options.get('follow') !== 'false';
   const path = placeRoute('commits', asked, `&refs=true&follow=${follows}`);
-  const first = await read(path).catch(nullIfEmpty(asked));
+  // A link in the style of a forge does not say whether its path is a folder.
+  const [first, meansFile] = await Promise.all([read(path).catch(nullIfEmpty(asked)), !isFile && isFileAt(asked)]);
+  if (meansFile) {
+    return redirect(placeLink('file-history', asked));
+  }
   if (!first) {
     return overviewView({...asked, path: ''});
   }

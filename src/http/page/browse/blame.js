@@ -31,5 +31,5 @@ async function blameView(asked) {
       place,
       {tab: 'Files', title: `Blame of ${placeTitle(place)}`},
       placeBar('blame', place, fileHistoryButton(place), permalink('blame', place, first.commit)),
-      div('sticky', box([fileModes(place, 'Blame'), fileName(place), controls], list, pager.control)));
+      div('sticky', box([fileModes(place, 'Blame', first.commit), fileName(place), controls], list, pager.control)));
 }

@@ -28,15 +28,19 @@ function picture(place, label) {
   return element('figure', {class: 'picture'}, image, caption);
 }
 
-// The switch between the views of a file.
-function fileModes(place, current) {
+// The switch between the views of a file. Selected lines are those of `commit`, so their links name it.
+function fileModes(place, current, commit) {
   const mode = (label, href, attributes) => tabLink(href, label, label === current, attributes);
+  const withLines = (label, view, more, attributes) => mode(
+      label,
+      placeLink(view, place, more),
+      {'data-keeps-lines': placeLink(view, {...place, rev: commit}, more), ...attributes});
   return element(
       'nav',
       {class: 'modes', 'aria-label': 'Views'},
       hasPreview(place.path) && mode('Preview', placeLink('file', place)),
-      mode('Code', placeLink('file', place, hasPreview(place.path) ? '&source=true' : ''), {'data-keeps-lines': true}),
-      mode('Blame', placeLink('blame', place), {'data-keeps-lines': true, 'data-key': 'b'}));
+      withLines('Code', 'file', hasPreview(place.path) ? '&source=true' : ''),
+      withLines('Blame', 'blame', '', {'data-key': 'b'}));
 }
 
 // The head of the box stays in the window when the path has left it.
@@ -49,7 +53,7 @@ function fileHistoryButton(place) {
 }
 
 function fileDownloads(place, commit) {
-  const url = rawUrl(forDownload(place, commit));
+  const url = rawUrl({...place, rev: commit});
   return [
     buttonLink(url, 'Raw'),
     buttonLink(`${url}?download=true`, [icon('download'), span('unseen', 'Download')], iconOnly('Download'))
@@ -98,7 +102,7 @@ function submoduleNote({url, id}) {
 }
 
 function downloadNote(place, {commit, lfs, problem}) {
-  const download = link(`${rawUrl(forDownload(place, commit))}?download=true`, 'Download it');
+  const download = link(`${rawUrl({...place, rev: commit})}?download=true`, 'Download it');
   return [
     problem && warning(problem),
     placeholder(lfs ? 'This file is stored with Git LFS. ' : 'This file is binary. ', download)
@@ -132,7 +136,7 @@ function fileBox(place, file, body) {
   const shown = body ? {body} : codeDisplay(file);
   const hasModes = file.type === 'file' && Boolean(file.text) && !file.lfs;
   const head = [
-    hasModes && fileModes(place, body ? 'Preview' : 'Code'),
+    hasModes && fileModes(place, body ? 'Preview' : 'Code', file.commit),
     fileName(place),
     fileFacts(file, shown.lineCount),
     div('controls', shown.controls, file.type !== 'submodule' && fileDownloads(place, file.commit)),

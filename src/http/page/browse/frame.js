@@ -24,8 +24,10 @@ function quickSearch({name, rev}) {
   const field = searchField('Search code', {'data-key': '/'});
   const submit = () => navigate(searchLink({name, rev}, {q: field.value}));
   const toFile = buttonLink(searchLink({name, rev}, {in : 'names'}), 'Go to file', {'data-key': 't'});
-  const toSearch =
-      buttonLink(searchLink({name, rev}, {}), icon('search'), {class: 'button narrow-only', 'aria-label': 'Search'});
+  const toSearch = buttonLink(
+      searchLink({name, rev}, {}),
+      icon('search'),
+      {class: 'button narrow-only', 'aria-label': 'Search', 'data-key': '/'});
   return [form({class: 'quick-search wide-only', role: 'search'}, submit, field, toFile), toSearch];
 }
 
@@ -71,6 +73,7 @@ function placeBar(view, place, ...controls) {
 }
 
 // A link with data-keeps-lines gets the selected lines as its fragment (line_selection.js).
+// It then leads to the attribute's value, if there is one.
 function permalink(view, place, commit, more) {
   const attributes = {'data-key': 'y', 'data-keeps-lines': true, title: 'The same view at this commit'};
   return buttonLink(placeLink(view, {...place, rev: commit}, more), 'Permalink', attributes);

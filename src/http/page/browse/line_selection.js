@@ -1,4 +1,5 @@
 // Links to lines: #L10 and #L10-L20. A click on a number selects its line, and with Shift a range.
+// By touch, a second tap extends one selected line to a range.
 'use strict';
 
 // Returns [first, last], or null.
@@ -15,12 +16,15 @@ class LineSelection {
   #block;
   #pager;
   #anchor = null;  // The line from which Shift extends.
+  #range = null;
+  #isTouch = false;
 
   // `pager` loads the lines that `block` lacks so far.
   constructor(block, pager) {
     this.#block = block;
     this.#pager = pager;
     this.field = this.#makeField();
+    block.addEventListener('pointerdown', ({pointerType}) => this.#isTouch = pointerType !== 'mouse');
     block.addEventListener('click', (event) => this.#onClick(event));
     visit.reveal = (fragment) => this.#reveal(parseLines(fragment));
   }
@@ -34,7 +38,7 @@ class LineSelection {
       required: true,
       'data-key': 'l',
     });
-    return form({class: 'to-line wide-only'}, () => {
+    return form({class: 'to-line'}, () => {
       const range = parseLines(`L${input.value}`);
       input.value = '';
       replaceAddress(fragmentLink(linesFragment(range)));
@@ -48,7 +52,8 @@ class LineSelection {
       return;
     }
     event.preventDefault();
-    this.#anchor = (event.shiftKey && this.#anchor) || number;
+    const isSecondTap = this.#isTouch && this.#range && this.#range[0] === this.#range[1];
+    this.#anchor = ((event.shiftKey || isSecondTap) && this.#anchor) || number;
     const range = [Math.min(this.#anchor, number), Math.max(this.#anchor, number)];
     replaceAddress(fragmentLink(linesFragment(range)));
     this.#mark(range);
@@ -70,12 +75,14 @@ class LineSelection {
   }
 
   #mark(range) {
+    this.#range = range;
     this.#block.querySelectorAll('.selected').forEach((line) => line.classList.remove('selected'));
     for (let number = range?.[0]; range && number <= range[1] && this.#line(number); ++number) {
       this.#line(number).classList.add('selected');
     }
     for (const anchor of main.querySelectorAll('[data-keeps-lines]')) {
-      anchor.setAttribute('href', `${anchor.pathname}${anchor.search}${range ? `#${linesFragment(range)}` : ''}`);
+      const base = (range && anchor.dataset.keepsLines) || anchor.pathname + anchor.search;
+      anchor.setAttribute('href', `${base}${range ? `#${linesFragment(range)}` : ''}`);
     }
   }
 }

@@ -54,10 +54,9 @@ function placeRoute(resource, {name, rev, path}, more = '') {
   return `${repositoryPath(name)}/${resource}?rev=${rev}&path=${path ?? ''}${more}`;
 }
 
-// The URL of a download takes a reference or an id, but no expression such as "main~2".
+// An archive has the commit that is shown. That of a tag keeps the tag's name, if the URL of a download can take it.
 function forDownload(place, commit) {
-  const rev = place.rev === 'HEAD' && place.head ? escapedPath(place.head) : place.rev;
-  return {...place, rev: /^[\w./-]+$/.test(rev) ? rev : commit};
+  return /^refs\/tags\/[\w./-]+$/.test(place.rev) ? place : {...place, rev: commit};
 }
 
 function rawUrl({name, rev, path}) {

@@ -59,13 +59,14 @@ async function searchResults(place, query, signal) {
   const path = placeRoute('search', place, searchParameters(query));
   const summary = element('p', {class: 'faint', role: 'status'});
   let [count, skipped] = [0, 0];
-  const item = (file) =>
-      inNames ? listRow(foundName(place, file, withMarkedWords(file.path, query))) : foundContent(place, query, file);
+  // A line number holds only for the commit that was searched.
+  const item = (file, commit) => inNames ? listRow(foundName(place, file, withMarkedWords(file.path, query))) :
+                                           foundContent({...place, rev: commit}, query, file);
   const render = (page) => {
     count += page.files.length;
     skipped += page.skipped;
     fill(summary, searchSummary(count, skipped, page.next));
-    return page.files.map(item);
+    return page.files.map((file) => item(file, page.commit));
   };
   const list = inNames ? rowList('box') : element('div');
   return [summary, paged({key: path, list, first: await read(path, signal), next: byCursor(path), render})];

@@ -1,4 +1,5 @@
 // Shortcuts. A key presses or focuses the last element that names it in the attribute data-key.
+// Visible elements come first, because a narrow window hides some.
 'use strict';
 
 let typedAhead = '';  // While a view loads: people start on a file name right after pressing "t".
@@ -15,7 +16,8 @@ function onShortcut(event) {
     typedAhead += event.key.length === 1 ? event.key : '';
     return;
   }
-  const target = [...document.querySelectorAll('[data-key]')].findLast(({dataset}) => dataset.key === event.key);
+  const named = [...document.querySelectorAll('[data-key]')].filter(({dataset}) => dataset.key === event.key);
+  const target = named.findLast((one) => one.getClientRects().length > 0) ?? named.at(-1);
   if (target) {
     event.preventDefault();
     target.matches('input') ? target.focus() : target.click();

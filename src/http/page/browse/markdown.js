@@ -77,6 +77,24 @@ function decorateExample(example) {
   example.after(copyButton('Copy the code', text));
 }
 
+// GitHub's alerts: a quotation whose first line is "[!NOTE]", or one of four other kinds.
+function decorateAlert(quotation) {
+  const first = quotation.firstElementChild;
+  const text = first.firstChild;
+  const [marker, kind, lineEnd] = text?.data?.match(/^\[!(note|tip|important|warning|caution)\][ \t]*(\n|$)/i) ?? [];
+  const next = text?.nextSibling;
+  if (!marker || (!lineEnd && next && next.localName !== 'br')) {
+    return;
+  }
+  text.data = text.data.slice(marker.length);
+  if (!lineEnd) {
+    (next ?? first).remove();
+  }
+  const name = kind.toLowerCase();
+  quotation.className = `alert alert-${name}`;
+  quotation.prepend(element('p', {class: 'alert-title'}, name[0].toUpperCase() + name.slice(1)));
+}
+
 function findHeading(fragment) {
   const find = (name) => document.getElementById(`user-content-${name}`);
   return find(fragment) ?? find(fragment.toLowerCase()) ?? (fragment === 'top' ? main : null);
@@ -96,5 +114,6 @@ function renderedDocument(place, {commit, html, text, cut, problem}) {
   const article = element('article', {class: 'markdown'}, content);
   article.querySelectorAll(':is(h1, h2, h3, h4, h5, h6)[id]').forEach(addHeadingLink);
   article.querySelectorAll('pre > code').forEach(decorateExample);
+  article.querySelectorAll('blockquote:has(> p:first-child)').forEach(decorateAlert);
   return [article, cut && warning('This is only the beginning of the document.')];
 }

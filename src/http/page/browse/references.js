@@ -19,11 +19,18 @@ const kAllReferences = {
 
 const kReferencesAsked = 5000;
 const kNaturalOrder = new Intl.Collator('en', {numeric: true});
+const kPrerelease = /(\d)[._]?(?=(?:alpha|beta|dev|pre|preview|rc|snapshot)(?![a-z])|[abm]\d+$)/i;
 
-// The highest version is the first tag, and v2.0 stands before v2.0-rc1. The default branch is the first branch.
+// The collator puts "-" before ".", so "2.0-rc1." is less than "2.0.". A lone letter, as in 1.1.1a, is a later release.
+function versionKey(name) {
+  return `${name.replace(kPrerelease, '$1-')}.`;
+}
+
+// The highest version is the first tag, and a release precedes its candidates. The default branch is the first branch.
 function sortedReferences({refs, head}, kind) {
   if (kind === kTags) {
-    return [...refs].sort((a, b) => kNaturalOrder.compare(`${b.ref}.`, `${a.ref}.`));
+    const keyed = refs.map((reference) => [versionKey(reference.ref), reference]);
+    return keyed.sort(([a], [b]) => kNaturalOrder.compare(b, a)).map(([, reference]) => reference);
   }
   return [...refs].sort((a, b) => (b.ref === head) - (a.ref === head) || kNaturalOrder.compare(a.ref, b.ref));
 }

@@ -79,8 +79,9 @@ function renameView(asked) {
 }
 
 async function deleteRepository(name) {
-  // Without the slash, a name such as a/consumers/b would mean a consumer.
-  const {reserved_by: settings = []} = await ask(`${repositoryPath(name)}/`, {method: 'DELETE'});
+  // Without a final slash, a name such as a/consumers/b would mean a consumer. The server refuses it after other names.
+  const path = repositoryPath(name) + (/\/consumers\/[^/]+$/.test(name) ? '/' : '');
+  const {reserved_by: settings = []} = await ask(path, {method: 'DELETE'});
   const {grants} = await ask('grants', {signal: null}).catch(() => ({grants: []}));
   const subjects = grants.filter(({scope}) => scope === name).map(({subject}) => subject);
   const remaining = subjects.length > 0 &&

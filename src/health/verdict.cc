@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,12 +29,36 @@ std::string DescribeStops(const Json& status) {
              : fmt::format("one of these nodes may be stopped now: {}", fmt::join(may_stop, ", "));
 }
 
+// Failing to reach a node that does not answer is that node's trouble.
+Json WithoutLinksTo(const std::set<std::uint64_t>& silent, const Json& node) {
+  Json rest = node;
+  rest["unreachable"] = Json::array();
+  rest["links"] = Json::array();
+  for (const Json& id : MemberOf(node, "unreachable")) {
+    if (!silent.contains(id.get<std::uint64_t>())) {
+      rest["unreachable"].push_back(id);
+    }
+  }
+  for (const Json& link : MemberOf(node, "links")) {
+    if (!silent.contains(NumberOf(link, "node"))) {
+      rest["links"].push_back(link);
+    }
+  }
+  return rest;
+}
+
 Json JudgeNodes(const Json& status) {
+  std::set<std::uint64_t> silent;
+  for (const Json& node : MemberOf(status, "nodes")) {
+    if (!Answers(node)) {
+      silent.insert(NumberOf(node, "id"));
+    }
+  }
   Json nodes = Json::array();
   for (const Json& node : MemberOf(status, "nodes")) {
     nodes.push_back({{"id", NumberOf(node, "id")},
                      {"answers", Answers(node)},
-                     {"troubles", FindTroublesOfNode(node)}});
+                     {"troubles", FindTroublesOfNode(WithoutLinksTo(silent, node))}});
   }
   return nodes;
 }

@@ -81,6 +81,16 @@ TEST_F(VerdictTest, ANodeThatIsConnectedButStillStartsDoesNotCount) {
   EXPECT_THAT(MayStop(), ElementsAre(3));
 }
 
+TEST_F(VerdictTest, ANodeThatDoesNotAnswerIsNoTroubleOfTheOthers) {
+  const auto troubles_of_first = [this] {
+    return Judge(status_, [] { return Result<Json>(Json()); }).value()["nodes"][0]["troubles"];
+  };
+  status_["nodes"][0]["unreachable"] = {3};
+  EXPECT_EQ(troubles_of_first(), Json::array({"node 1 does not reach node 3"}));
+  status_["nodes"][2]["alive"] = false;
+  EXPECT_EQ(troubles_of_first(), Json::array());
+}
+
 TEST_F(VerdictTest, AReplicaThatIsFarBehindDoesNotCount) {
   status_["partitions"][1]["replicas"][1]["behind"] = 101;
   EXPECT_THAT(FindTroubles(status_), ElementsAre("tool has a replica that is behind"));

@@ -35,7 +35,7 @@ def member_sees_rights_and_creates(page: Page) -> None:
     page.wait_for("may not create bob/notes")
     page.check_widths()
     page.submit("Create repository", {"Name": "team/Tool", "Default branch (optional)": "trunk"})
-    page.wait_for("git init -b trunk")
+    page.wait_for("HEAD:refs/heads/trunk")
     assert page.value("location.pathname") == "/team/Tool" and "team/tool" in page.texts(".report .warning")[0]
     page.back()
     page.back()

@@ -69,28 +69,6 @@ function sidebar(place, repository, urls) {
       summaries.map((summary) => later(element('section'), summary)));
 }
 
-function shellWord(text) {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll('\'', '\'\\\'\'')}'`;
-}
-
-function pushInstructions({head}, urls) {
-  const [url, branch] = [urls.http, shortReference(head)].map(shellWord);
-  const recipe = (title, ...lines) =>
-      box([heading(title), div('controls', copyButton('Copy the commands', lines.join('\n')))],
-          element('pre', {class: 'plain-text'}, lines.join('\n')));
-  return [
-    notice('This repository is empty. If Git asks for a password, give it a token.'),
-    recipe('Push an existing repository', `git remote add origin ${url}`, `git push -u origin HEAD:${branch}`),
-    recipe(
-        'Or start a new one',
-        `git init -b ${branch}`,
-        'git add .',
-        'git commit -m "First commit"',
-        `git remote add origin ${url}`,
-        `git push -u origin ${branch}`),
-  ];
-}
-
 // HEAD names no commit. Other references may exist all the same.
 async function withoutFiles(place, urls) {
   const {refs} = await read(`${repositoryPath(place.name)}/refs?limit=1`);

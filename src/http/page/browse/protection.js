@@ -16,9 +16,16 @@ const kGlobClasses = new Map(Object.entries({
   xdigit: '0-9A-Fa-f'
 }));
 
-// Returns rules {pattern, scope, push, force, delete, unknown}. Only a rule that comes from a prefix has a scope.
+function rulesRoute(name) {
+  return `${repositoryPath(name)}/config?prefix=protect.`;
+}
+
 async function readRules(name) {
-  const {config, inherited = []} = await read(`${repositoryPath(name)}/config?prefix=protect.`);
+  return parseRules(await read(rulesRoute(name)));
+}
+
+// Returns rules {pattern, scope, push, force, delete, unknown}. Only a rule that comes from a prefix has a scope.
+function parseRules({config, inherited = []}) {
   const rules = new Map();
   for (const {name: variable, values, scope, unknown = []} of [...inherited, ...config]) {
     const [, pattern, deed] = variable.match(/^protect\.(.+)\.(push|force|delete)$/) ?? [];
@@ -59,12 +66,15 @@ function ruleSummary(rule) {
   return (rule.scope ? `From ${rule.scope}: ` : '') + rights.join('; ');
 }
 
-// A list is useful without the marks.
+// Gives null after a failure. A list is useful without the rules.
 function readRulesForMarks(name) {
-  return readRules(name).catch(() => []);
+  return readRules(name).catch(() => null);
 }
 
 function protectionMark(rules, {ref}) {
+  if (!rules) {
+    return span('badge', 'protection unknown');
+  }
   const matching = rules.filter(({pattern}) => matchesGlob(pattern, ref));
   return matching.length > 0 &&
       element('span', {class: 'badge good', title: matching.map(ruleSummary).join('\n')}, 'protected');

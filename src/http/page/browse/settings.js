@@ -59,69 +59,6 @@ function ruleTable(rules, controls) {
   ];
 }
 
-// The table of rules, and a form that adds or replaces one.
-class RuleEditor {
-  #name;
-  #list = div('rules');
-  #form;
-
-  constructor({name, head}, rules) {
-    // An empty list would mean the default, which for pushes is all writers.
-    const holders = Object.entries(kDeedLabels)
-                        .map(
-                            ([deed, label]) =>
-                                textField(label, deed, {id: `rule-${deed}`, required: true, pattern: '.*[^,\\s].*'}));
-    const fields = [textField('Branch or pattern', 'pattern', {required: true}), holders];
-    this.#name = name;
-    this.#form = submitting('Save rule', fields, (values) => this.#save(values));
-    this.#show(rules);
-    this.#preset({pattern: rules.length === 0 ? head : '', ...kDefaultHolders});
-    this.content = [
-      this.#list,
-      this.#form,
-      hint(withCode(
-          'Write `release/*` for several branches, and `refs/tags/v*` for tags. ' +
-          'List users and groups with commas, or write `writers` or `nobody`.')),
-    ];
-  }
-
-  #show(rules, outcome) {
-    const edit = (rule) => {
-      this.#preset(rule);
-      this.#form.elements.push.focus();
-    };
-    const controls = (rule) => [button('Edit', () => edit(rule)), ' ', action('Remove', () => this.#remove(rule))];
-    fill(this.#list, ruleTable(rules, controls), outcome);
-  }
-
-  #preset(rule) {
-    const holders = Object.keys(kDeedLabels).map((deed) => [deed, rule[deed].join(', ')]);
-    presetForm(this.#form, {pattern: shortPattern(rule.pattern), ...Object.fromEntries(holders)});
-  }
-
-  async #save({pattern: typed = '', ...holders}) {
-    const pattern = typed.startsWith('refs/') ? typed : kBranches.prefix + typed;
-    await this.#write(pattern, (deed) => holders[deed].match(/[^,\s]+/g), 'saved');
-    this.#preset({pattern: '', ...kDefaultHolders});
-  }
-
-  async #remove({pattern}) {
-    if (confirm(`Remove the rule for ${shortPattern(pattern)}?`)) {
-      await this.#write(pattern, () => [], 'removed');
-    }
-  }
-
-  async #write(pattern, valuesOf, result) {
-    this.#list.querySelector('.notice')?.remove();
-    const variables =
-        Object.keys(kDeedLabels).map((deed) => ({name: `protect.${pattern}.${deed}`, values: valuesOf(deed)}));
-    const outcome =
-        confirmation(`The rule for ${shortPattern(pattern)} is ${result}.`, await configure(this.#name, variables));
-    await readRules(this.#name)
-        .then((rules) => this.#show(rules, outcome), (error) => fill(this.#list, outcome, warning(error.message)));
-  }
-}
-
 function settingsForReaders({name, head}, {description}, caller) {
   return [
     lackingRight(caller, `Changing these needs the level admin on ${name}.`),

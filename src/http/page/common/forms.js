@@ -85,6 +85,12 @@ function presetForm(form, values) {
   form.querySelectorAll('[name]').forEach((control) => control.value = values[control.name] ?? '');
 }
 
+// An earlier result must not be taken for that of the next change. A new token stays, because it is shown only once.
+function dismissReports() {
+  main.querySelectorAll('.report > :not(.copyable), .outcome > *').forEach((part) => part.remove());
+  main.querySelectorAll('.report:empty').forEach((report) => report.remove());
+}
+
 // A form that shows below it what send(values) returns, or its failure. It sends one request at a time.
 // With `stacked` each field has a line of its own. `cancel` is a link that leaves the form.
 function submitting(label, fields, send, {stacked, cancel, danger} = {}) {
@@ -92,7 +98,7 @@ function submitting(label, fields, send, {stacked, cancel, danger} = {}) {
   const control = element('button', {class: danger ? 'danger' : 'primary'}, label);
   const attempt = async () => send(formValues(made));
   const submit = () => whileBusy(control, async () => {
-    fill(outcome);
+    dismissReports();
     fill(outcome, await attempt().catch((error) => warning(withCode(error.message))));
     outcome.scrollIntoView({block: 'nearest'});
   });
@@ -117,11 +123,16 @@ async function reported(change, href) {
 }
 
 // The same, if the promise `agreement` yields true.
-async function reportedIf(agreement, change) {
+async function reportedIf(agreement, change, href) {
   const {signal} = visit;
   if (await agreement) {
-    await reportOn(signal, await change());
+    await reportOn(signal, await change(), href);
   }
+}
+
+// Asks only if there are risks, which are sentences.
+function acceptsRisks(risks) {
+  return risks.length === 0 || confirm(`${risks.join(' ')} Continue?`);
 }
 
 // `signal` is that of the view in which the change began. A report may hold a new token, so it appears even if the view
@@ -150,11 +161,12 @@ function showReport() {
   pendingReport = null;
 }
 
-// A button for reported(change). `subject` distinguishes it from those of other rows. It asks `question` first.
+// A button for reported(change). `subject` distinguishes it from those of other rows. It asks `question` first, which
+// is a text or an async function that returns one.
 // A failure is reported too, because the row may be out of date, and has no room for a message.
 function changeButton(label, subject, {question, href}, change) {
+  const agrees = async () => !question || confirm(typeof question === 'function' ? await question() : question);
   const attempt = ({signal}) =>
-      reported(change, href).catch((error) => reportOn(signal, warning(withCode(error.message))));
-  return action(
-      label, async () => (!question || confirm(question)) && attempt(visit), {'aria-label': `${label}: ${subject}`});
+      reportedIf(agrees(), change, href).catch((error) => reportOn(signal, warning(withCode(error.message))));
+  return action(label, () => attempt(visit), {'aria-label': `${label}: ${subject}`});
 }

@@ -63,6 +63,7 @@ function groupView({options}) {
     const [{groups}, grants] = await Promise.all([ask('groups'), readGrants()]);
     const group = findNamed(groups, options, 'group');
     const {name} = group;
+    const subjects = subjectsFor(name);
     const deletion = changeButton(
         'Delete group',
         name,
@@ -75,7 +76,7 @@ function groupView({options}) {
       submitting('Add member', textField('User', 'user', {required: true}), add),
       memberTable(group),
       heading('Grants'),
-      grantTable(grants.filter(({subject}) => subject === name), 'The group has no grant.'),
+      grantTable(grants.filter(({subject}) => subjects.has(subject)), 'No grant applies to this group.'),
     ];
   });
 }

@@ -77,7 +77,7 @@ function mirrorRequest({every = '', refs = '', ...values}, before) {
       {...values, refs: patterns, every_seconds: parseWithUnit(every, kTimeUnits)}, {...kNewMirror, ...before});
 }
 
-// What a request may destroy, as sentences. The server keeps a key for a new URL only for its own administrators.
+// What a request may destroy or publish, as sentences. The server keeps a key for a new URL only for its own administrators.
 function mirrorRisks(name, caller, mirror, body) {
   const {direction, url} = {...mirror, ...body};
   const moves = mirror !== kNewMirror && url !== mirror.url;
@@ -85,6 +85,7 @@ function mirrorRisks(name, caller, mirror, body) {
   return [
     direction === 'pull' && (body.url || body.refs) &&
         `The mirror rewinds and deletes references of ${name} to follow ${url}, except those that were pushed here.`,
+    ...direction === 'pull' && body.url ? publicAudience(caller, name) : [],
     direction === 'push' && moves &&
         `The mirror takes ${url} for its former target, and may rewind and delete references there.`,
     losesKey && 'Its stored private key is discarded.',
@@ -114,8 +115,8 @@ function mirrorFormView(asked) {
     const list = repositoryLink(name, 'mirrors');
     const send = (values) => {
       const body = mirrorRequest(values, mirror);
-      const risks = mirrorRisks(name, caller, mirror, body).join(' ');
-      return (!risks || confirm(`${risks} Continue?`)) && reported(() => saveMirror(name, mirror, body), list);
+      return reportedIf(
+          acceptsRisks(mirrorRisks(name, caller, mirror, body)), () => saveMirror(name, mirror, body), list);
     };
     return [
       sectionHead(isNew ? title : `Edit the ${mirror.direction} mirror ${mirror.name}`),

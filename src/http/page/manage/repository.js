@@ -4,14 +4,16 @@
 const kEffectsShown = 20;
 
 // Posts a new name to a route of the repository, and opens a view of the repository of that name.
-function namingForm({name}, caller, {label, route, view, value, fields, question, describe}) {
+function namingForm({name}, caller, {label, route, view, value, fields, risks = () => [], describe}) {
   if (scopesToCreateIn(caller).length === 0) {
     return lackingRight(caller, 'This needs the right to create the new name. ', whereToCreate(caller));
   }
   const send = (values) => {
     const body = {...values, name: bareName(values.name)};
     const post = async () => describe(await ask(`${repositoryPath(name)}/${route}`, {method: 'POST', body}));
-    return (!question || confirm(question(body))) && reported(post, repositoryLink(body.name, view));
+    const agrees = async () =>
+        acceptsRisks([...risks(body), ...await audienceGained(name, body.name, route === 'rename')]);
+    return reportedIf(agrees(), post, repositoryLink(body.name, view));
   };
   const field = textField('New name', 'name', {required: true, value, 'data-focus': true});
   return [
@@ -57,10 +59,10 @@ function renameEffects(answer) {
 }
 
 function renameForm(place, caller) {
-  const question = ({name, reuse_name: reuses}) => {
-    const reuse = reuses ? ' Clones that still use that name will reach this repository.' : '';
-    return `Rename ${place.name} to ${name}? The grants of the new name will apply.${reuse}`;
-  };
+  const risks = ({name, reuse_name: reuses}) =>
+      [`Rename ${place.name} to ${name}: the grants of the new name will apply.`,
+       ...reuses ? ['Clones that still use that name will reach this repository.'] : [],
+  ];
   const describe = (answer) => {
     const text = `${answer.from} is now ${answer.name}.`;
     return [confirmation(text, answer), effectList(renameEffects(answer))];
@@ -68,7 +70,7 @@ function renameForm(place, caller) {
   const fields = flagField('Take the name even if another repository had it before', 'reuse_name');
   const label = 'Rename repository';
   return namingForm(
-      place, caller, {label, route: 'rename', view: 'settings', value: place.name, fields, question, describe});
+      place, caller, {label, route: 'rename', view: 'settings', value: place.name, fields, risks, describe});
 }
 
 function renameView(asked) {

@@ -96,6 +96,7 @@ function findNamed(items, options, noun) {
 }
 
 function openServerNotice(caller) {
-  return !caller.user &&
-      warning('This server has no ', link(serverLink('users'), 'users'), ' yet, so every client may do everything.');
+  const text = 'This server is open: it has no users yet, so every client that it serves may do everything. ';
+  const remedy = ['To close it, ', link(serverLink('users'), 'create the first administrator'), '.'];
+  return caller?.user === null && warning(text, remedy);
 }

@@ -13,7 +13,8 @@ function bareName(name = '') {
 
 function createRepository(values) {
   const body = {...values, name: bareName(values.name)};
-  return reported(async () => {
+  const agrees = async () => acceptsRisks(publicAudience(await ask('whoami', kBeforeChange), body.name));
+  return reportedIf(agrees(), async () => {
     const made = await ask('repositories', {method: 'POST', body});
     return made.warning && warning(withCode(made.warning));
   }, repositoryLink(body.name));

@@ -5,14 +5,14 @@ const kRepositoriesShown = 500;
 // A node opens a repository to answer for it, so the page asks for few of them by itself.
 const kRepositoriesDetailed = 20;
 
-// The cells for the description and the last push. They stay empty without an answer.
+// The cells for the description and the last push.
 function repositoryDetails(name) {
   const [about, pushed] = [span('faint cut description'), span('when')];
   Promise.all([read(`${repositoryPath(name)}/log?limit=1`), read(repositoryPath(name))])
       .then(([{events}, {description}]) => {
         fill(about, description || null);
         fill(pushed, events.length > 0 ? time(events[0].time_unix_micros) : 'no push yet');
-      }, () => {});
+      }, (error) => fill(pushed, element('span', {class: 'warning', title: error.message}, 'unknown')));
   return [about, pushed];
 }
 
@@ -39,7 +39,7 @@ function searchableList(repositories) {
   const details = new Map();
   const update = () => {
     visit.notes.filter = field.value;
-    fill(list, repositoryList(repositories, field.value, details));
+    fill(list, repositoryList(repositories, field.value.trim(), details));
   };
   const field = searchField(
       'Search by name', {id: 'search', class: 'grow', value: visit.notes.filter, 'data-key': '/', oninput: update});
@@ -63,6 +63,7 @@ async function repositoriesView(prefix = '') {
     title,
     content: [
       div('list-head', element('h1', {}, title), creates && creationButton('New repository', prefix)),
+      openServerNotice(caller),
       caller?.user && caller.grants ? div('overview', list, element('aside', {}, rightsSection(caller))) : list,
     ],
   };

@@ -144,7 +144,7 @@ def push(message: str, repository: str = "team/tool") -> None:
 
 def first_user_sees_the_token_although_the_server_closes(page: Page) -> None:
     page.load(URL)
-    check(page, Form("-/users", "Create user", {"Name": "ann"}, [], "sign in with this one", shows=["Use the token that Git takes"]))
+    check(page, Form("-/users", "Create user", {"Name": "ann"}, [], "you are signed in with this one", shows=["Sign out"]))
     tokens["ann"] = page.value("document.activeElement.value")
     become(page, "ann")
     assert not page.texts(".report")

@@ -7,7 +7,9 @@ function credentialsPath(user, kind) {
 }
 
 function newTokenReport(text, answer) {
-  return [confirmation(`${text} Copy it now; it is never shown again.`, answer), copyable('New token', answer.token)];
+  const field = copyable('New token', answer.token);
+  field.prepend(span('faint cut', answer.name));  // The field outlasts the text.
+  return [confirmation(`${text} Copy it now; it is never shown again.`, answer), field];
 }
 
 function removalButton(caller, user, label, kind, name) {
@@ -43,16 +45,27 @@ function tokenForm(caller, user) {
 function keyForm(user) {
   const fields = [
     textField('Name of the key', 'name', {id: 'key-name', required: true, placeholder: 'my-laptop'}),
-    textField('Public key', 'key', {id: 'key', required: true, size: 50, placeholder: 'ssh-ed25519 AAAA...'}),
+    linesField('Public key', 'key', {
+      id: 'key',
+      required: true,
+      placeholder: 'ssh-ed25519 AAAA...',
+      help: 'One line as in `id_ed25519.pub`, or the SSH2 format that PuTTY saves.'
+    }),
   ];
-  return submitting('Add key', fields, (body) => reported(async () => {
-                                         const added = await ask(credentialsPath(user, 'key'), {method: 'POST', body});
-                                         return notice(`The key ${added.name} was added.`);
-                                       }));
+  const add = async (body) => {
+    const added = await ask(credentialsPath(user, 'key'), {method: 'POST', body});
+    return notice(`The key ${added.name} was added.`);
+  };
+  return submitting('Add key', fields, (body) => reported(() => add(body)), {stacked: true});
 }
 
-function credentialName(name, suspended) {
-  return suspended ? [name, ' ', span('badge', 'suspended')] : name;
+function credentialName({name, suspended, expires_unix: expires}) {
+  const hasExpired = isPresent(expires) && expires * 1000 <= Date.now();
+  return [name, suspended && [' ', span('badge', 'suspended')], hasExpired && [' ', span('badge bad', 'expired')]];
+}
+
+function expiryOf({expires_unix: expires}) {
+  return isPresent(expires) ? moment(expires) : 'never';
 }
 
 function tokenTable(caller, user, tokens) {
@@ -60,13 +73,13 @@ function tokenTable(caller, user, tokens) {
     noun: 'tokens',
     heads: ['Name', 'Level', 'Scope', 'Expires', 'Last used', 'Action'],
     items: tokens,
-    row: ({name, level, scope, expires_unix: expires, last_used_unix: used, suspended}) =>
-        [credentialName(name, suspended),
-         tokenLevelName(level, user === caller.user),
-         scope,
-         day(expires),
-         day(used),
-         removalButton(caller, user, 'Revoke', 'token', name)],
+    row: (token) =>
+        [credentialName(token),
+         tokenLevelName(token.level, user === caller.user),
+         token.scope,
+         expiryOf(token),
+         token.last_used_unix === null ? 'never' : utcDay(token.last_used_unix),
+         removalButton(caller, user, 'Revoke', 'token', token.name)],
     words: ({name, scope}) => [name, scope],
     empty: 'There is no token. Git takes one as the password.',
   });
@@ -78,12 +91,12 @@ function keyTable(caller, user, keys) {
     noun: 'keys',
     heads: ['Name', 'Key', 'Added', 'Expires', 'Action'],
     items: keys,
-    row: ({name, key, created_unix: created, expires_unix: expires = null, suspended}) =>
-        [credentialName(name, suspended),
-         shortened(key),
-         day(created),
-         day(expires),
-         removalButton(caller, user, 'Remove', 'key', name)],
+    row: (key) =>
+        [credentialName(key),
+         shortened(key.key),
+         day(key.created_unix),
+         expiryOf(key),
+         removalButton(caller, user, 'Remove', 'key', key.name)],
     words: ({name, key}) => [name, key],
     empty: 'There is no key.',
   });

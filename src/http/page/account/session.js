@@ -17,9 +17,17 @@ function showCaller(caller) {
   fill(sign, caller === null ? 'Sign in' : 'Sign out');
 }
 
+// A node without a majority cannot name the caller, but still shows the cluster to its administrators.
+function showUnknownCaller() {
+  if (!shownUser) {
+    showCaller(tabToken() ? {} : null);
+    document.getElementById('cluster-link').hidden = false;
+  }
+}
+
 // Sets visit.caller to a promise, beside the requests of the view. It gives null for a stranger.
 function identifyCaller() {
-  visit.caller = ask('whoami').catch(nullIf(401));
+  visit.caller = ask('whoami', {mayBeStranger: true}).catch(nullIf(401));
   visit.caller.then((caller) => {
     const user = caller?.user ?? null;
     const hasChanged = (shownUser !== undefined && shownUser !== user) || (caller === null && tabToken());
@@ -29,31 +37,66 @@ function identifyCaller() {
       setTabToken(null);
       startAnew();
     }
-  }, () => {});  // The view fails in the same way, and shows it.
+  }, ({status}) => status === 503 && showUnknownCaller());  // The view fails in the same way, and shows it.
+}
+
+// For a 401 under a view that is shown. The view returns after the sign-in.
+function askToSignInAgain(wasChange) {
+  const reason = warning('You are no longer signed in.', wasChange && ' Nothing was changed.');
+  setTabToken(null);
+  startAnew(() => signInView(reason));
+}
+
+function forgetCaller() {
+  shownUser = undefined;
+  forgetVisits();
 }
 
 function startAnew(view) {
-  shownUser = undefined;
-  forgetVisits();
+  forgetCaller();
   return route(view);
 }
 
 async function startSession(token) {
-  await ask('session', {method: 'POST', headers: bearer(token), signal: AbortSignal.timeout(kSessionMillis)});
+  const signal = AbortSignal.timeout(kSessionMillis);
+  await ask('session', {method: 'POST', headers: bearer(token), signal, mayBeStranger: true});
   setTabToken(null);
   // A browser or a proxy may drop the cookie.
-  if (!(await ask('whoami', {signal: null}).catch(nullIf(401)))) {
+  if (!(await ask('whoami', {signal: null, mayBeStranger: true}).catch(nullIf(401)))) {
     throw new Error('The session does not work here.');
   }
   otherTabs.postMessage('changed');
 }
 
-async function signIn(token) {
+// Makes the next view that of the token's user.
+async function useToken(token) {
   await startSession(token).catch(async () => {
-    await ask('whoami', {headers: bearer(token)});  // Refuses a wrong token.
+    await ask('whoami', {headers: bearer(token), signal: null, mayBeStranger: true});  // Refuses a wrong token.
     setTabToken(token);
   });
-  await startAnew();
+  forgetCaller();
+}
+
+// A node without a majority accepts the tokens that it last knew, but only for the view of the cluster.
+async function useTokenForCluster(token) {
+  if (!await ask('cluster?limit=1', {headers: bearer(token), mayBeStranger: true}).catch(nullIf(503))) {
+    throw new Error('This node does not know that token, and cannot ask a majority of its cluster.');
+  }
+  setTabToken(token);
+  forgetCaller();
+  showUnknownCaller();
+  if (currentAddress().view !== 'cluster') {
+    history.pushState(null, '', serverLink('cluster'));
+  }
+}
+
+// Each 503 takes seconds, so this begins with the way that is likely to work. The majority may have come or gone since.
+async function signIn(token) {
+  const hadOutage = await visit.caller.then(() => false, ({status}) => status === 503);
+  const [first, refusal, second] =
+      hadOutage ? [useTokenForCluster, 403, useToken] : [useToken, 503, useTokenForCluster];
+  await first(token).catch((error) => error.status === refusal ? second(token) : Promise.reject(error));
+  await route();
 }
 
 async function signOut() {
@@ -63,7 +106,7 @@ async function signOut() {
   setTabToken(null);
   await ask('session', {method: 'DELETE', signal}).catch((error) => mayFail || Promise.reject(error));
   otherTabs.postMessage('changed');
-  await startAnew(signInView);
+  await startAnew(() => signInView());
 }
 
 function listenToSession() {
@@ -71,6 +114,12 @@ function listenToSession() {
   main.addEventListener('click', downloadWithTabToken);
   document.getElementById('sign').addEventListener('click', () => {
     const showFailure = (error) => main.prepend(warning(`You are still signed in: ${error.message}`));
-    shownUser ? signOut().catch(showFailure) : route(signInView);
+    if (shownUser || tabToken()) {
+      signOut().catch(showFailure);
+    } else if (document.getElementById('token')) {
+      document.getElementById('token').focus();  // A report above the form may have a new token.
+    } else {
+      route(() => signInView());
+    }
   });
 }

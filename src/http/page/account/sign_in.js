@@ -6,7 +6,8 @@ function providerButton({name}) {
   return buttonLink(href, span('cut', `Sign in with ${name}`), {class: 'button primary', 'data-focus': true});
 }
 
-async function signInView() {
+// `reason` stands above the form.
+async function signInView(reason) {
   const {provider} = await ask('server').catch(() => ({}));
   const field = element(
       'input', {id: 'token', type: 'password', autocomplete: 'current-password', required: true, 'data-focus': true});
@@ -17,6 +18,7 @@ async function signInView() {
   byToken.querySelector('button').classList.toggle('primary', !provider);
   const {title, content} = titled(
       'Sign in',
+      reason,
       provider && [providerButton(provider), element('p', {class: 'faint or'}, 'or')],
       byToken,
       hint(
@@ -24,4 +26,11 @@ async function signInView() {
           provider ? `To make one, sign in with ${provider.name}, or ask an administrator of this server.` :
                      'An administrator of this server gives you the first one.'));
   return {title, content: div('box lone-form', content)};
+}
+
+// For a 503 to a caller who is not known to be signed in. Returns no view if a token would not help.
+async function outageView(error) {
+  const {has_users: hasUsers} = await ask('server').catch(() => ({}));
+  const advice = ['The token of an administrator still opens ', link(serverLink('cluster'), 'Cluster'), '.'];
+  return hasUsers && signInView([warning(error.message), paragraph(button('Try again', () => route())), hint(advice)]);
 }

@@ -19,7 +19,9 @@ function never() {
 
 // A GET ends with its view and then never returns, so that it cannot change the next view. A write goes on.
 // parse(answer) reads a successful answer that is not JSON.
-async function ask(path, {method, body, headers, parse, signal = method ? undefined : visit.signal} = {}) {
+// A 401 replaces a view that is shown with the sign-in form and never returns, except with `mayBeStranger`.
+async function ask(
+    path, {method, body, headers, parse, mayBeStranger, signal = method ? undefined : visit.signal} = {}) {
   const options = {
     method,
     signal,
@@ -39,6 +41,10 @@ async function ask(path, {method, body, headers, parse, signal = method ? undefi
   if (method) {
     forgetAnswers();
   } else if (signal?.aborted) {
+    return never();
+  }
+  if (answer?.status === 401 && !mayBeStranger && visit.shownAddress) {
+    askToSignInAgain(Boolean(method) || signal === kBeforeChange.signal);
     return never();
   }
   if (answer?.ok === false) {

@@ -1,6 +1,7 @@
 // Times, sizes and counts as people read them.
 'use strict';
 
+const kAgeRefreshMillis = 30_000;
 const kAgeFormat = new Intl.RelativeTimeFormat('en');
 const kDayFormat = new Intl.DateTimeFormat('en', {dateStyle: 'medium'});
 const kMomentFormat = new Intl.DateTimeFormat(undefined, {dateStyle: 'medium', timeStyle: 'long'});
@@ -22,7 +23,28 @@ function time(micros, format = ageOrDay) {
   if (Number.isNaN(date.getTime())) {
     return '';
   }
-  return element('time', {datetime: date.toISOString(), title: kMomentFormat.format(date)}, format(date));
+  const attributes = {datetime: date.toISOString(), title: kMomentFormat.format(date), 'data-age': format === ageOrDay};
+  return element('time', attributes, format(date));
+}
+
+// "just now" must not stay in a tab that is left open.
+function updateAges() {
+  for (const node of document.hidden ? [] : main.querySelectorAll('time[data-age]')) {
+    const text = ageOrDay(new Date(node.dateTime));
+    if (node.textContent !== text) {
+      fill(node, text);
+    }
+  }
+}
+
+function keepAgesCurrent() {
+  setInterval(updateAges, kAgeRefreshMillis);
+  document.addEventListener('visibilitychange', updateAges);
+}
+
+// When a part of a view was read, and how long ago that is.
+function checkedAt(millis) {
+  return ['Checked at ', time(millis * 1000, (date) => date.toLocaleTimeString()), ', ', time(millis * 1000)];
 }
 
 function moment(unix) {
@@ -30,9 +52,14 @@ function moment(unix) {
   return time(unix * 1e6, () => date.toLocaleString(undefined, {dateStyle: 'medium', timeStyle: 'short'}));
 }
 
+// In the reader's time zone.
 function day(unix) {
-  return unix === null ? 'never' :
-                         new Date(unix * 1000).toLocaleDateString('en', {dateStyle: 'medium', timeZone: 'UTC'});
+  return kDayFormat.format(unix * 1000);
+}
+
+// For a time of which the server records only the day.
+function utcDay(unix) {
+  return `${new Date(unix * 1000).toLocaleDateString('en', {dateStyle: 'medium', timeZone: 'UTC'})} (UTC)`;
 }
 
 function timeOf(person, format) {

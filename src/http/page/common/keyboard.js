@@ -32,6 +32,8 @@ function focusNewView() {
     if (typedAhead !== '') {
       target.dispatchEvent(new Event('input'));
     }
+  } else if (target.type === 'text') {
+    target.setSelectionRange(target.value.length, target.value.length);  // Typing continues a prefilled name.
   }
   typedAhead = '';
 }

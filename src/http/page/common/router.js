@@ -91,21 +91,36 @@ async function unknownView() {
   return titled('Not found', warning('The web UI has no such view.'), buttonLink(kRoot, 'All repositories'));
 }
 
-async function failureView(failure, address) {
-  const error = await followForgeLink(failure, address);
-  const {name, view} = address;
-  if (error.status === 401) {
-    return signInView();
-  }
-  const explained = error.status === 404 && name !== '' && await notFoundView(error, address).catch(() => null);
-  if (explained) {
-    return explained;
-  }
+function refusalView(error, {name, view}, moreExits) {
   const hasRepository = name !== '' && view !== 'repository' && view !== 'prefix';
   const exit =
       hasRepository ? buttonLink(repositoryLink(name), `Go to ${name}`) : buttonLink(kRoot, 'All repositories');
   return titled(
-      error.status === 404 ? 'Not found' : 'This did not work', warning(error.message), failureControls(exit));
+      error.status === 404 ? 'Not found' : 'This did not work',
+      warning(error.message),
+      failureControls([exit, moreExits]));
+}
+
+// The view of the cluster works without a majority, so a 503 leads there, through the sign-in form if necessary.
+async function unavailableView(error, address) {
+  const caller = await visit.caller.catch(() => undefined);
+  const offersSignIn = caller === undefined || (caller === null && address.name === '');
+  const offersCluster = caller === undefined || caller?.administrator;
+  return (offersSignIn && await outageView(error)) ||
+      refusalView(error, address, offersCluster && buttonLink(serverLink('cluster'), 'Cluster'));
+}
+
+async function failureView(failure, address) {
+  const error = await followForgeLink(failure, address);
+  const {name} = address;
+  if (error.status === 401) {
+    return signInView();
+  }
+  if (error.status === 503) {
+    return unavailableView(error, address);
+  }
+  const explained = error.status === 404 && name !== '' && await notFoundView(error, address).catch(() => null);
+  return explained || refusalView(error, address);
 }
 
 function markCurrentPage(view) {
@@ -191,5 +206,6 @@ document.addEventListener('DOMContentLoaded', () => {
   addEventListener('pagehide', storeNotes);
   listenToKeys();
   listenToSession();
+  keepAgesCurrent();
   onAddressChange();
 });

@@ -20,6 +20,13 @@ function userBadges(user) {
   return userKinds(user).map((kind) => [span('badge', kind), ' ']);
 }
 
+// The server now refuses this tab. Returns a sentence for the report, which must appear in any case.
+function signInAsFirst(token) {
+  return useToken(token).then(
+      () => ' From now on every request needs a token, and you are signed in with this one.',
+      () => ' From now on every request needs a token, so sign in with this one.');
+}
+
 function userForm(isFirst) {
   const kinds = [['member', 'Member'], ['robot', 'Robot, for a program'], ['administrator', 'Administrator']];
   const fields =
@@ -30,7 +37,7 @@ function userForm(isFirst) {
       ({name, kind}) => reported(async () => {
         const body = {name, robot: kind === 'robot', administrator: kind === 'administrator', token: 'first'};
         const made = await ask('users', {method: 'POST', body});
-        const advice = made.first ? ' From now on every request needs a token, so sign in with this one.' : '';
+        const advice = made.first ? await signInAsFirst(made.token) : '';
         return newTokenReport(`The user ${made.name} is created, and this is its token.${advice}`, made);
       }));
 }
@@ -89,7 +96,7 @@ function userView({options}) {
     const credentials = /^\w/.test(name) && credentialSections(caller, name).catch((error) => warning(error.message));
     const [{users}, grants] = await Promise.all([ask('users'), readGrants()]);
     const user = findNamed(users, options, 'user');
-    const subjects = new Set([user.name, ...user.groups]);
+    const subjects = subjectsFor(user.name, user.groups);
     return [
       sectionHead(
           [user.name, ' ', userBadges(user)], div('controls', roleButton(user), userDeletionButton(caller, user))),
@@ -99,7 +106,8 @@ function userView({options}) {
         'Groups': user.groups.length > 0 ? someOf(user.groups.map(groupLink), Infinity) : 'none',
       }),
       heading('Grants'),
-      grantTable(grants.filter(({subject}) => subjects.has(subject)), 'Neither the user nor its groups have a grant.'),
+      user.administrator && paragraph('An administrator may do everything, and needs no grant.'),
+      grantTable(grants.filter(({subject}) => subjects.has(subject)), 'No grant applies to this user.'),
       await credentials,
     ];
   });

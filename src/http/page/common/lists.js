@@ -4,6 +4,7 @@
 const kRowsOfPage = 50;
 const kRowsWithoutFilter = 10;
 const kWatchMillis = 2000;
+const kAtRestMillis = 30_000;
 const kSoonMillis = 60_000;
 
 // Builds only the rows that it shows. row(item) returns cells, and words(item) the texts that the filter searches.
@@ -64,20 +65,31 @@ function isSoon(unix) {
   return unix !== null && unix * 1000 < Date.now() + kSoonMillis;
 }
 
-// Shows render(item) for each item, and calls load() again while the server works on any of them.
+// Shows render(item) for each item, and calls load() again and again: often while the server works on any of them.
 function watchedCards(items, {load, render, isAtWork}) {
-  const list = fill(div('card-list'), items.map(render));
+  const [list, checked] = [fill(div('card-list'), items.map(render)), hint(checkedAt(Date.now()))];
   const {signal} = visit;
-  const watch = (shown) => shown.some(isAtWork) && setTimeout(async () => {
-                             // The cards stay as they are during a failure, such as a change of leader.
-                             const fresh = signal.aborted || document.hidden ? shown : await load().catch(() => shown);
-                             if (!signal.aborted) {
-                               replaceIfChanged(list, fresh.map(render));
-                               watch(fresh);
-                             }
-                           }, kWatchMillis);
-  watch(items);
-  return list;
+  let [shown, readAt] = [items, Date.now()];
+  const refresh = async () => {
+    try {
+      [shown, readAt] = [await load(), Date.now()];
+      replaceIfChanged(list, shown.map(render));
+      fill(checked, checkedAt(readAt));
+    } catch (error) {  // The cards stay as they are during a failure, such as a change of leader.
+      fill(checked, checkedAt(readAt), span('warning', `. A later check has failed: ${error.message}`));
+    }
+  };
+  const watch = async () => {
+    if (!signal.aborted) {
+      const isDue = shown.some(isAtWork) || Date.now() - readAt >= kAtRestMillis;
+      await (isDue && !document.hidden && refresh());
+      setTimeout(watch, kWatchMillis);
+    }
+  };
+  if (items.length > 0) {
+    setTimeout(watch, kWatchMillis);
+  }
+  return [list, checked];
 }
 
 // The focus stays on the control with the same label.

@@ -1,11 +1,12 @@
 // What the page remembers for each entry of the browser's history.
 //
 // Back builds a view again. The cache makes that immediate, and the notes say what was opened, loaded and scrolled.
-// Notes survive a reload of the tab; the cache does not.
+// Notes survive a reload of the tab; the cache does not, and it is used for at most five minutes.
 'use strict';
 
 const kVisitsCached = 10;
 const kAnswersCached = 100;  // For each visit.
+const kCacheMillis = 300_000;
 const kVisitsNoted = 100;
 
 const cachesOfVisits = new Map();
@@ -43,7 +44,10 @@ function beginVisit() {
   const leaving = new AbortController();
   visit =
       {leaving, signal: leaving.signal, pending: [], reveal: null, lineCount: 0, hiddenCount: 0, shownAddress: null};
-  enterEntry({}, {answers: new Map()});
+  if (Date.now() - cachesOfVisits.get(history.state?.id)?.begun > kCacheMillis) {
+    cachesOfVisits.delete(history.state.id);
+  }
+  enterEntry({}, {answers: new Map(), begun: Date.now()});
 }
 
 // The address has changed only in its fragment, so the view stays.

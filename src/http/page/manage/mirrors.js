@@ -25,9 +25,10 @@ async function syncMirror(mirror, force) {
   if (result.state !== 'ok') {
     return warning(`The mirror ${mirror.name} has run, and its state is ${result.state}.`);
   }
+  const {refs_changed: refs, lfs_files_copied: files} = result;
   const changes =
-      `${counted(result.refs_changed ?? 0, 'reference')} and ${counted(result.lfs_files_copied ?? 0, 'LFS file')}`;
-  return confirmation(`The mirror ${mirror.name} is in sync. This run updated ${changes}.`, result);
+      isPresent(refs) ? ` This run updated ${counted(refs, 'reference')} and ${counted(files, 'LFS file')}.` : '';
+  return confirmation(`The mirror ${mirror.name} is in sync.${changes}`, result);
 }
 
 function mirrorControls(mirror) {

@@ -69,7 +69,11 @@ function quotaRow(quota, editor) {
   return [
     scopeLink(scope),
     quotaUse(quota.used_bytes, quota.total_bytes, size, unmeasured > 0 && `${unmeasured} not measured`),
-    quotaUse(quota.largest_bytes, quota.each_bytes, size, quota.largest_repository),
+    quotaUse(
+        quota.largest_bytes,
+        quota.each_bytes,
+        size,
+        [quota.largest_repository, unmeasured > 0 && ' (of those measured)']),
     quotaUse(quota.used_repositories, quota.repositories, (count) => count.toLocaleString('en')),
     [
       button('Edit', () => editor.edit(quota), {'aria-label': `Edit: ${scope}`}),

@@ -2,6 +2,7 @@
 'use strict';
 
 const kEventsOffered = 100;
+const kWaitingCounted = 1000;  // By the server.
 
 async function readWebhooks(name, options) {
   return (await ask(`webhooks?repository=${encodeURIComponent(name)}`, options)).webhooks;
@@ -54,6 +55,10 @@ function webhookControls(name, hook) {
   ];
 }
 
+function waitingPushes({waiting}) {
+  return waiting.toLocaleString('en') + (waiting < kWaitingCounted ? '' : ' or more');
+}
+
 function webhookCard(name, caller, hook) {
   const {attempts, waiting, refused, last_refused: last} = hook;
   const secrets = [hook.signed && 'signed', hook.has_authorization && 'with an Authorization header'].filter(Boolean);
@@ -73,7 +78,7 @@ function webhookCard(name, caller, hook) {
       'Scope': scopeLink(hook.scope),
       'Requests': !isScript(hook) && (secrets.join(', ') || 'not signed'),
       'If refused': hook.on_refusal,
-      'Pushes waiting': waiting > 0 && waiting.toLocaleString('en'),
+      'Pushes waiting': waiting > 0 && waitingPushes(hook),
       'Next attempt':
           attempts > 0 && !hook.deleted_owner && [moment(hook.next_unix), `, after ${counted(attempts, 'failure')}`],
       'Skipped': last && [`${counted(refused, 'event')}, the last in entry ${last.lsn}: `, last.reason],

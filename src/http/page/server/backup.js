@@ -35,7 +35,7 @@ function backupFacts(archive) {
   }
   return facts({
     'Archive': archiveState(archive),
-    'Rehearsed restores': archive.rehearsals && rehearsalState(archive.rehearsals),
+    'Rehearsed restores': archive.rehearsals ? rehearsalState(archive.rehearsals) : span('badge', 'unknown'),
     'Old files': archive.not_expired && span('warning', `do not expire: ${archive.not_expired}`),
   });
 }

@@ -112,18 +112,27 @@ class ClusterParts {
   #mirrorsReadAt = Date.now();
   #timer = 0;
   #isLoading = false;
+  #mirrorsChecked = hint();
+  #webhooks;
   checked = span('faint');
   verdict = div('live');
-  rest = [div('live'), div('live'), div('live'), div('live'), div('live')];
+  #parts = [div('live'), div('live'), div('live'), div('live'), div('live')];
+  rest = this.#parts.toSpliced(4, 0, this.#mirrorsChecked);
 
-  constructor(cluster) {
+  constructor(cluster, webhooks) {
+    this.#webhooks = webhooks;
     this.#mirrors = cluster.mirrors;
     this.#show(cluster);
     visit.signal.addEventListener('abort', () => clearTimeout(this.#timer));
     document.addEventListener('visibilitychange', () => this.#refreshIfSeen(), {signal: visit.signal});
   }
 
-  async refresh(withMirrors) {
+  refreshAll() {
+    this.#webhooks.check();
+    return this.#refresh(true);
+  }
+
+  async #refresh(withMirrors) {
     if (this.#isLoading) {
       return;
     }
@@ -138,7 +147,7 @@ class ClusterParts {
     } catch (error) {
       this.#showUnknown(error.message);
       clearTimeout(this.#timer);
-      if (error.status !== 401 && error.status !== 403) {
+      if (error.status !== 403) {
         this.#schedule(() => this.#refreshIfSeen(), kClusterRefreshMillis);
       }
     }
@@ -147,7 +156,7 @@ class ClusterParts {
 
   #show(cluster) {
     const transfers = listTransfers(cluster);
-    fill(this.checked, `Checked at ${new Date().toLocaleTimeString()}`);
+    fill(this.checked, checkedAt(Date.now()));
     updatePart(this.verdict, [healthVerdict(cluster), mirrorsWarning(this.#mirrors)]);
     const contents = [
       [heading('Nodes'), nodeTable(cluster)],
@@ -156,7 +165,8 @@ class ClusterParts {
       mirrorsOutOfDate(this.#mirrors),
       [heading('Backup'), backupFacts(cluster.archive)],
     ];
-    contents.forEach((content, i) => updatePart(this.rest[i], content));
+    contents.forEach((content, i) => updatePart(this.#parts[i], content));
+    fill(this.#mirrorsChecked, this.#mirrors && checkedAt(this.#mirrorsReadAt)).hidden = !this.#mirrors;
     const isAtRest = transfers.length === 0 && cluster.health?.healthy !== false;
     this.#schedule(() => this.#refreshIfSeen(), isAtRest ? kClusterAtRestMillis : kClusterRefreshMillis);
   }
@@ -168,7 +178,8 @@ class ClusterParts {
   // Reading the state of all mirrors costs more, so the frequent checks leave it out.
   #refreshIfSeen() {
     if (!document.hidden) {
-      this.refresh(Date.now() - this.#mirrorsReadAt >= kClusterAtRestMillis);
+      this.#refresh(Date.now() - this.#mirrorsReadAt >= kClusterAtRestMillis);
+      this.#webhooks.checkIfOlderThan(kClusterAtRestMillis);
     }
   }
 
@@ -179,11 +190,10 @@ class ClusterParts {
 }
 
 async function clusterView() {
-  const webhooks = div('failing-webhooks', failingWebhooks());
-  const parts = new ClusterParts(await ask(kClusterRoute));
+  const webhooks = new FailingWebhooks();
+  const parts = new ClusterParts(await ask(kClusterRoute), webhooks);
   const again = button('Check again', async () => {
-    fill(webhooks, failingWebhooks());
-    await parts.refresh(true);
+    await parts.refreshAll();
     announce(parts.verdict.querySelector('h2').textContent);
   });
   return {
@@ -193,7 +203,7 @@ async function clusterView() {
       parts.verdict,
       parts.rest,
       heading('Failing webhooks'),
-      webhooks,
+      webhooks.content,
     ],
   };
 }

@@ -6,12 +6,16 @@ function milliseconds(micros) {
 }
 
 function roundTrip({node, round_trip_micros: micros}) {
-  return div('unbroken', micros === null ? `none to node ${node}` : `${milliseconds(micros)} to node ${node}`);
+  return div('unbroken', `${milliseconds(micros)} to node ${node}`);
 }
 
 // `verdict` is the node's item in the member `health`, which an earlier release lacks.
+function nodeAnswers(node, verdict) {
+  return verdict?.answers ?? node.alive;
+}
+
 function nodeState(node, verdict) {
-  if (!(verdict?.answers ?? node.alive)) {
+  if (!nodeAnswers(node, verdict)) {
     return span('badge bad', 'does not answer');
   }
   const state = node.drained ? 'drained' : node.leaving ? 'leaving' : 'running';
@@ -37,9 +41,20 @@ function diskBar({id, disk, spare_bytes: spare}) {
       spare === 0 ? span('warning', 'full') : span('unbroken', `${size(spare)} left`));
 }
 
+// Only a leader knows how far a replica is behind. Sleeping partitions were not read.
+function replicasBehind({id}, partitions) {
+  const count = (matches) => countPartitions(
+      partitions.filter(({replicas, sleeps}) => !sleeps && replicas.some((one) => one.node === id && matches(one))));
+  const [known, unknown] = [count(({behind}) => behind > 0), count(({behind}) => behind === null)];
+  return unknown === 0 ? known : [known > 0 && `${known}, and `, `${unknown} unknown`];
+}
+
+// What the cluster remembers of a node that does not answer may be old, such as the partitions that it led.
 function nodeRow(node, {partitions, health}) {
-  const isLed = ({repositories, leader, sleeps}) => repositories.length > 0 && leader === node.id && !sleeps;
-  const isBehind = ({replicas}) => replicas.some((one) => one.node === node.id && one.behind > 0);
+  const verdict = health?.nodes.find(({id}) => id === node.id);
+  const ifAnswers = (cell) => nodeAnswers(node, verdict) ? cell : 'unknown';
+  const isLed = ({repositories, leader, sleeps, available}) =>
+      repositories.length > 0 && leader === node.id && available && !sleeps;
   return [
     node.id,
     [
@@ -47,12 +62,12 @@ function nodeRow(node, {partitions, health}) {
       node.zone !== '' && div('byline', `zone ${node.zone}`),
       node.read_replica && div('byline', 'read replica')
     ],
-    nodeState(node, health?.nodes.find(({id}) => id === node.id)),
-    diskBar(node),
-    countPartitions(partitions.filter(isLed)),
-    countPartitions(partitions.filter(isBehind)),
-    milliseconds(node.alive ? node.sync_micros : null),  // Its last report may be old.
-    node.alive && node.links.map(roundTrip),
+    nodeState(node, verdict),
+    ifAnswers(diskBar(node)),
+    ifAnswers(countPartitions(partitions.filter(isLed))),
+    ifAnswers(replicasBehind(node, partitions)),
+    ifAnswers(milliseconds(node.sync_micros)),
+    ifAnswers(node.links.map(roundTrip)),
     node.release ?? 'unknown',
   ];
 }

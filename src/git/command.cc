@@ -53,7 +53,10 @@ env::ChildOptions MakeCommand(std::vector<std::string> arguments,
        "GIT_ATTR_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1",
        SettingsVariable(options.environment), "GIT_NO_LAZY_FETCH=1",
        "GIT_NO_REPLACE_OBJECTS=1",  // A replacement could lead to a hidden object.
-       "GIT_OPTIONAL_LOCKS=0", "GIT_TERMINAL_PROMPT=0"});
+
+       // The server reads and writes HEAD and packed-refs, and names any other hash itself. Git 3.0 has other defaults.
+       "GIT_DEFAULT_REF_FORMAT=files", "GIT_DEFAULT_HASH=sha1", "GIT_OPTIONAL_LOCKS=0",
+       "GIT_TERMINAL_PROMPT=0"});
   options.pipe_stdin = true;
   options.pipe_stdout = true;
   options.pipe_stderr = true;

@@ -14,6 +14,7 @@ namespace {
 
 TEST(TokenInTest, IsFoundWhereClientsPutIt) {
   EXPECT_EQ(TokenIn("Bearer qrt_x"), "qrt_x");
+  EXPECT_EQ(TokenIn("token qrt_x"), "qrt_x");
   EXPECT_EQ(TokenIn("basic " + Base64("ann:qrt_x")), "qrt_x");
   EXPECT_EQ(TokenIn("Basic " + Base64("qrt_x:")), "qrt_x");
   EXPECT_EQ(TokenIn("Basic " + Base64("qrt_x:x-oauth-basic")), "qrt_x");

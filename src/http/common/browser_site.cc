@@ -65,4 +65,9 @@ bool IsBrowserLoad(const RequestHead& head) {
            !head.Find("Referer").empty()));
 }
 
+// Over plain HTTP, a browser that hides its Referer has only these two marks. PowerShell has only the first.
+bool IsOfBrowser(const RequestHead& head) {
+  return IsBrowserLoad(head) || (HasAgentOfBrowser(head) && !head.Find("Accept-Language").empty());
+}
+
 }  // namespace quorate::http

@@ -24,4 +24,7 @@ bool UsesHttps(const HttpOptions& options, const RequestHead& head);
 // Whether a browser loads a document or a picture. It would answer a Basic challenge with a dialog.
 bool IsBrowserLoad(const RequestHead& head);
 
+// The same, or a script in a browser sends the request. Only for routes that Git does not use, which names a language too.
+bool IsOfBrowser(const RequestHead& head);
+
 }  // namespace quorate::http

@@ -140,7 +140,7 @@ Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& fro
 }  // namespace
 
 std::optional<std::string> TokenIn(std::string_view authorization) {
-  if (TakeScheme(authorization, "Bearer")) {
+  if (TakeScheme(authorization, "Bearer") || TakeScheme(authorization, "token")) {
     return std::string(authorization);
   }
   if (!TakeScheme(authorization, "Basic")) {

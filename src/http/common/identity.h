@@ -21,7 +21,7 @@ Awaitable<Result<service::RequestContext>> Identify(const Frontend& frontend, Ex
                                                     const std::string& repository);
 
 // The token in an Authorization header: the password of Basic, or its user name if the password is
-// empty or says "x-oauth-basic", or that of Bearer. Nothing: it is neither.
+// empty or says "x-oauth-basic", or that of `Bearer` or `token`. Nothing: it has another scheme.
 std::optional<std::string> TokenIn(std::string_view authorization);
 
 // The name under which admission counts the request: its user, or else its address. `context` is the result of Identify()

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "http/common/browser_site.h"
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
@@ -48,6 +49,10 @@ Json ErrorJson(const Error& error) {
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error) {
   const HttpError mapped = HttpErrorOf(error);
   if (error.code() == Code::kUnauthenticated) {
+    // wget, for one, sends its password only after this challenge.
+    if (!IsOfBrowser(exchange.head())) {
+      exchange.response().AddHeader("WWW-Authenticate", "Basic realm=\"Quorate\"");
+    }
     exchange.response().AddHeader("WWW-Authenticate", "Bearer realm=\"Quorate\"");
   }
   Json json = ErrorJson(error);

@@ -41,6 +41,7 @@ quorate_module(cli UNOPTIMIZED
     import/hidden_refs.h
     import/history_scan.h
     import/import_command.h
+    import/lfs_client.h
     import/lfs_complaints.h
     import/lfs_download.h
     import/lfs_sender.h
@@ -52,6 +53,7 @@ quorate_module(cli UNOPTIMIZED
     import/repository_import.h
     import/scratch_folder.h
     import/source.h
+    import/source_locks.h
     import/tasks.h
     integrations/gitlab_check.h
     integrations/gitlab_command_line.h
@@ -105,6 +107,7 @@ quorate_module(cli UNOPTIMIZED
     import/hidden_refs.cc
     import/history_scan.cc
     import/import_command.cc
+    import/lfs_client.cc
     import/lfs_complaints.cc
     import/lfs_download.cc
     import/lfs_sender.cc
@@ -116,6 +119,7 @@ quorate_module(cli UNOPTIMIZED
     import/repository_import.cc
     import/scratch_folder.cc
     import/source.cc
+    import/source_locks.cc
     import/tasks.cc
     integrations/gitlab_check.cc
     integrations/gitlab_command_line.cc

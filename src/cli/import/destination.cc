@@ -17,6 +17,7 @@
 #include "cli/common/answers.h"
 #include "cli/common/git_process.h"
 #include "cli/import/address.h"
+#include "cli/import/git_folder.h"
 #include "cli/import/push_messages.h"
 #include "cli/lfs/lfs_commands.h"
 #include "git/config/import_marks.h"
@@ -123,19 +124,17 @@ Result<StoredRepository> Destination::Finish(const std::string& head) {
   return Describe("PUT", ImportTarget(), body.dump());
 }
 
-Result<HideRules> Destination::ReadHideRules() {
+Result<Destination::Variables> Destination::ReadConfig() {
   const Json answer = Json::parse(
       QUORATE_TRY(Classify(client_.Request("GET", RepositoryApiPath(name_, "config"), ""))));
-  HideRules rules;
+  Variables variables;
   for (const Json& variable : answer.at("config")) {
-    if (const std::string name = Text(variable, "name"); IsHideVariable(name)) {
-      rules[name] = variable.at("values").get<std::vector<std::string>>();
-    }
+    variables[Text(variable, "name")] = variable.at("values").get<std::vector<std::string>>();
   }
-  return rules;
+  return variables;
 }
 
-Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
+Status Destination::WriteConfig(Variables before, const Variables& after) {
   Json changes = Json::array();
   for (const auto& [name, values] : after) {
     changes.push_back({{"name", name}, {"values", values}, {"expected", before[name]}});
@@ -146,6 +145,26 @@ Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
     return Error(Code::kPermissionDenied, answer.error().message());
   }
   return answer ? Ok() : Status(answer.error());
+}
+
+Result<HideRules> Destination::ReadHideRules() {
+  HideRules rules = QUORATE_TRY(ReadConfig());
+  std::erase_if(rules, [](const auto& variable) { return !IsHideVariable(variable.first); });
+  return rules;
+}
+
+Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
+  return WriteConfig(std::move(before), after);
+}
+
+Result<std::string> Destination::OfferDescription(const std::string& description) {
+  const std::string name(kDescriptionVariable);
+  Variables variables = QUORATE_TRY(ReadConfig());
+  if (!variables[name].empty()) {
+    return variables[name].back();
+  }
+  QUORATE_TRY(WriteConfig({}, {{name, {description}}}));
+  return description;
 }
 
 Result<std::set<std::string>> Destination::ReadPurgeList() {

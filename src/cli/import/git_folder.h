@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,8 @@ namespace quorate::cli {
 
 // The names of variables are in Git's canonical spelling. Each has its last value.
 using GitConfig = std::map<std::string, std::string>;
+
+inline constexpr std::string_view kDescriptionVariable = "gitweb.description";
 
 struct GitFolder {
   std::filesystem::path git_dir;

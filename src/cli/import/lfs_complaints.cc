@@ -44,7 +44,8 @@ std::string WithoutUrlQueries(std::string_view line) {
   return fmt::format("{}", fmt::join(words, " "));
 }
 
-// git-lfs writes an HTTP status as "[404]", or in words. 0: the complaint has none.
+}  // namespace
+
 int StatusInComplaint(std::string_view complaint) {
   for (const std::string_view word : Pieces(complaint, ' ')) {
     int status = 0;
@@ -58,8 +59,6 @@ int StatusInComplaint(std::string_view complaint) {
   }
   return complaint.find("Not Implemented") != std::string_view::npos ? 501 : 0;
 }
-
-}  // namespace
 
 // git-lfs writes its summary only if it has got as far as the transfers.
 LfsComplaints::LfsComplaints(std::string_view errors)

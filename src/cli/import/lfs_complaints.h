@@ -1,4 +1,4 @@
-// Reads what `git lfs fetch` has written to standard error. Pure.
+// Reads what git-lfs has written to standard error. Pure.
 #pragma once
 
 #include <string>
@@ -25,6 +25,8 @@ class LfsComplaints {
   bool is_general_ = false;
 };
 
+// git-lfs writes an HTTP status as "[404]", or in words. 0: the complaint has none.
+int StatusInComplaint(std::string_view complaint);
 git::LfsFault JudgeLfsComplaint(std::string_view complaint);
 
 }  // namespace quorate::cli

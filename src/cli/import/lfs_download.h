@@ -1,18 +1,15 @@
-// LfsDownload: gets files from the LFS servers of a source with the caller's git-lfs, which knows the credentials
-// and the protocols. The files stay in a scratch folder until it is destroyed. Calls block.
+// LfsDownload: gets files from the LFS servers of a source. The files stay in a scratch folder until it is destroyed. Calls block.
 #pragma once
 
 #include <filesystem>
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "cli/import/address.h"
-#include "cli/import/git_folder.h"
 #include "cli/import/history_scan.h"
-#include "cli/import/scratch_folder.h"
+#include "cli/import/lfs_client.h"
 #include "cli/import/source.h"
 
 namespace quorate::cli {
@@ -37,15 +34,12 @@ class LfsDownload {
   std::filesystem::path PathOf(const LfsFile& file) const;
 
  private:
-  Status MakeRepository();
   Result<std::string> CommitPointers(const std::vector<LfsFile>& files) const;
   // Returns what git-lfs has complained of.
-  Result<std::string> FetchFrom(const SourceAddress& server, bool is_git_url,
-                                const std::vector<LfsFile>& files) const;
+  Result<std::string> FetchFrom(const LfsServer& server, const std::vector<LfsFile>& files) const;
 
   const ImportSource& source_;
-  std::unique_ptr<ScratchFolder> scratch_;
-  GitFolder repository_;
+  std::optional<LfsClient> client_;  // From Fetch() on.
 };
 
 }  // namespace quorate::cli

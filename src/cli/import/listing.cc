@@ -58,7 +58,9 @@ void SetListedHead(RefListing& listing, std::string head) {
 // Git takes a folder that it cannot read for an empty one.
 Status CheckRefsReadable(const GitFolder& folder) {
   std::error_code error;
-  for (fs::recursive_directory_iterator entry(folder.common_dir / "refs", error), end;
+  const char* const name =
+      fs::is_directory(folder.common_dir / "reftable", error) ? "reftable" : "refs";
+  for (fs::recursive_directory_iterator entry(folder.common_dir / name, error), end;
        !error && entry != end; entry.increment(error)) {
     if (!entry->is_symlink(error) && ::access(entry->path().c_str(), R_OK) != 0) {
       error = std::make_error_code(std::errc::permission_denied);
@@ -66,7 +68,8 @@ Status CheckRefsReadable(const GitFolder& folder) {
     }
   }
   if (error) {
-    return Error(Code::kInternal, "cannot read the folder refs of the source: " + error.message());
+    return Error(Code::kInternal,
+                 fmt::format("cannot read the folder {} of the source: {}", name, error.message()));
   }
   return Ok();
 }

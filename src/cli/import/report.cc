@@ -23,12 +23,13 @@ struct OmissionWords {
 };
 
 const OmissionWords& WordsOf(Omission::Kind kind) {
-  static constexpr std::array<OmissionWords, 6> kWords = {{{"hooks", "hooks"},
+  static constexpr std::array<OmissionWords, 7> kWords = {{{"hooks", "hooks"},
                                                            {"settings", "settings"},
                                                            {"reference", "reference"},
                                                            {"lfs_file", "LFS file"},
                                                            {"lfs_config", "file"},
-                                                           {"repositories", "repositories"}}};
+                                                           {"repositories", "repositories"},
+                                                           {"lfs_lock", "LFS lock"}}};
   return kWords.at(static_cast<std::size_t>(kind));
 }
 

@@ -19,7 +19,8 @@ struct Omission {
     kReference,
     kLfsFile,
     kLfsConfig,
-    kRepositories
+    kRepositories,
+    kLfsLock
   };
 
   Kind kind;

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "cli/import/plan.h"
 #include "cli/import/ref_sender.h"
 #include "cli/import/source.h"
+#include "cli/import/source_locks.h"
 #include "env/wait.h"
 #include "git/config/purge_list_file.h"
 
@@ -66,6 +68,7 @@ class RepositoryImport {
   Status Open();
   Result<std::vector<std::string>> FindUnlisted();
   Status CopyPurgeList();
+  Status CopyDescription();
   Status Hide(const ImportPlan& plan);
   Status CheckStaysHidden(const ImportPlan& plan, const HideRules& here,
                           std::string_view cause) const;
@@ -131,6 +134,8 @@ Status RepositoryImport::Attempt() {
   QUORATE_TRY(Hide(plan));
   stored_files_ = QUORATE_TRY(files_.Send(QUORATE_TRY(ChooseLfsFiles(plan))));
   QUORATE_TRY(SendAll(plan));
+  QUORATE_TRY(CopyDescription());
+  std::ranges::move(ListSourceLocks(source_), std::back_inserter(report_.left_out));
   return Compare();
 }
 
@@ -211,6 +216,23 @@ Status RepositoryImport::CopyPurgeList() {
        .reason =
            fmt::format("{}. `quorate repo purge` with the ids in this file refuses them", cause),
        .is_missing = stored_.is_new()});
+  return Ok();
+}
+
+Status RepositoryImport::CopyDescription() {
+  if (source_.description.empty()) {
+    return Ok();
+  }
+  const Result<std::string> here = destination_.OfferDescription(source_.description);
+  if (!here && here.error().code() == Code::kUnavailable) {
+    return here.error();
+  }
+  if (!here || *here != source_.description) {
+    const std::string cause = here ? "the repository has another one" : here.error().message();
+    report_.left_out.push_back({.kind = Omission::Kind::kSettings,
+                                .name = "description",
+                                .reason = cause + "; `quorate repo set --description` changes it"});
+  }
   return Ok();
 }
 

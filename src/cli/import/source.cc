@@ -5,16 +5,19 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <set>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
+#include "base/to_utf8.h"
 #include "cli/common/git_process.h"
 #include "cli/import/clone_failure.h"
 #include "git/config/purge_list_file.h"
@@ -77,11 +80,45 @@ bool IsUsualSetting(const std::string& name) {
                              [&name](std::string_view usual) { return name.starts_with(usual); });
 }
 
+// One line in UTF-8. gitweb reads other bytes as Latin-1.
+std::string AsDescription(std::string_view text) {
+  std::string line;
+  std::istringstream words{ToUtf8(text, Transcode(text, "UTF-8", "UTF-8") ? "" : "ISO-8859-1")};
+  for (std::string word; words >> word;) {
+    line += (line.empty() ? "" : " ") + word;
+  }
+  return line;
+}
+
+// As in gitweb, the file comes before the variable.
+std::string ReadDescription(const ImportSource& source) {
+  constexpr std::size_t kDescriptionBytesMax = 4096;
+  const fs::path path = source.folder.common_dir / "description";
+  std::string text;
+  // A link in the folder of another account could publish any file of the caller.
+  if (std::error_code unknown; fs::is_regular_file(fs::symlink_status(path, unknown))) {
+    std::ifstream file(path);
+    text.resize(kDescriptionBytesMax);
+    text.resize(static_cast<std::size_t>(file.read(text.data(), std::ssize(text)).gcount()));
+    if (text.size() == kDescriptionBytesMax) {  // The cut must not split a character.
+      text.resize(std::min(text.find_last_of(" \n"), text.size()));
+    }
+  }
+  text = AsDescription(text);
+  if (!text.empty() && !text.starts_with("Unnamed repository")) {
+    return text;
+  }
+  const auto variable = source.config.find(std::string(kDescriptionVariable));
+  return variable == source.config.end() ? "" : AsDescription(variable->second);
+}
+
 // Only names: values and subsections may hold credentials.
 void NoteSettings(ImportSource& source) {
   std::set<std::string> names;
   for (const auto& [name, value] : source.config) {
-    if (!IsUsualSetting(name) && !IsHideVariable(name)) {
+    const bool is_description =
+        name == kDescriptionVariable && AsDescription(value) == source.description;
+    if (!IsUsualSetting(name) && !IsHideVariable(name) && !is_description) {
       const bool has_url = name.find("://") != std::string::npos;
       names.insert(has_url ? name.substr(0, name.find('.')) + ".*" + name.substr(name.rfind('.'))
                            : name);
@@ -276,6 +313,7 @@ Result<ImportSource> ImportSource::Open(SourceAddress address, std::string_view 
   QUORATE_TRY(CheckWholeHistory(source));
   QUORATE_TRY(ListSource(source));
   if (source.clone == nullptr) {
+    source.description = ReadDescription(source);
     NoteHooks(source);
     NoteSettings(source);
     NoteInnerRepositories(source);

@@ -23,7 +23,8 @@ struct ImportSource {
   std::unique_ptr<ScratchFolder> clone{};
   GitFolder folder{};
   GitConfig config{};
-  std::string format{};  // sha1 or sha256.
+  std::string format{};       // sha1 or sha256.
+  std::string description{};  // Only of a folder. UTF-8, in one line.
   RefListing listing{};
   HideRules hide_rules{};             // Only of a folder. A server does not list what it hides.
   std::vector<std::string> purged{};  // The purge list of an export.

@@ -149,7 +149,7 @@ void AppendV2Capabilities(std::string& out, const V2CapabilityOptions& options) 
     AppendPacket(out, "session-id=" + options.session_id + "\n");
   }
   if (options.object_info) {
-    AppendPacket(out, "object-info\n");
+    AppendPacket(out, "object-info=size\n");  // Git asks only for the listed attributes.
   }
   AppendFlush(out);
 }

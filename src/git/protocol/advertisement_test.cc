@@ -124,7 +124,7 @@ TEST(AdvertisementTest, V2CapabilitiesAreThoseOfGitsOwnServer) {
             "0027fetch=shallow wait-for-done filter\n"
             "0012server-option\n"
             "0017object-format=sha1\n"
-            "0010object-info\n"
+            "0015object-info=size\n"
             "0000");
 }
 

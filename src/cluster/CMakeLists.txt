@@ -10,6 +10,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/change_journal.h
     common/descriptions.h
     common/finding.h
+    common/format_choice.h
     common/head_choice.h
     common/init_request.h
     common/limited_pool.h
@@ -265,6 +266,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta_copier.cc
     node.cc
     node_disks.cc
+    node_format_change.cc
     node_objects.cc
     node_opening.cc
     node_stale_reads.cc

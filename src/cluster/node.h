@@ -118,6 +118,11 @@ class Node {
   Result<std::shared_ptr<Repository>> CreateHidden(CreateRepositoryOptions options);
   // Lets clients find the repository, or removes it and returns the error in `filled`. Blocks.
   Status FinishHidden(std::shared_ptr<Repository> repository, const Status& filled);
+  // Replaces a repository that has at most LFS files with one of another object format. Returns the repository that has
+  // the name afterwards, which another caller may have made. kInvalidArgument: a user has chosen the format, or has
+  // changed anything else. Also fails like CreateRepository(). No failure or crash loses a file. Blocks.
+  Result<std::shared_ptr<Repository>> ChangeFormat(Repository& repository, git::ObjectFormat format,
+                                                   const std::string& actor);
   // Frees a name that an unfinished fork, a hidden repository or a deletion occupies. Blocks.
   Status RemoveUnfinished(const std::string& name);
   // Repository::Prune() on behalf of a person: this node leads the group for it. Also says why the cluster's version does

@@ -394,17 +394,17 @@ TEST_F(ServerTest, AFirstPushCreatesItsRepositoryIfThatIsAllowed) {
   EXPECT_EQ(Status(Request("GET", "/api/x.git/info/refs?service=git-receive-pack")), "400");
 }
 
-TEST_F(ServerTest, ADifferentObjectFormatIsRefused) {
+TEST_F(ServerTest, AnUnknownObjectFormatIsRefused) {
   ASSERT_TRUE(world_.Create("a"));
 
   const std::string response = Request(
       "POST", "/a.git/git-receive-pack", "Content-Type: application/x-git-receive-pack-request\r\n",
       PushBody({kZero + " " + std::string(40, '1') + " refs/heads/main"},
-               "report-status object-format=sha256", ""));
+               "report-status object-format=md5", ""));
 
   EXPECT_EQ(Status(response), "200");
   EXPECT_THAT(ShowPackets(Body(response)),
-              HasSubstr("ng refs/heads/main unsupported object format 'sha256'"));
+              HasSubstr("ng refs/heads/main unsupported object format 'md5'"));
 }
 
 TEST_F(ServerTest, RepositoriesAreAdministered) {

@@ -280,21 +280,11 @@ Status Session::PrintAnswer(ServerConnection& server, git::FetchConversation* co
   }
 }
 
-// The capabilities follow the only NUL of an advertisement. Names of references do not count.
-git::ObjectFormat FormatIn(std::string_view references) {
-  const std::size_t begin = std::min(references.find('\0'), references.size());
-  const std::string_view capabilities =
-      references.substr(begin, references.find('\n', begin) - begin);
-  return capabilities.find("object-format=sha256") == std::string_view::npos
-             ? git::ObjectFormat::kSha1
-             : git::ObjectFormat::kSha256;
-}
-
 Status Session::Push(const std::string& repository) {
   const std::string path = PathOf(repository);
-  const git::ObjectFormat format = FormatIn(QUORATE_TRY(Advertise(path, "git-receive-pack")));
+  QUORATE_TRY(Advertise(path, "git-receive-pack"));
   std::string commands;
-  git::PushRequestParser parser(format);
+  git::PushRequestParser parser;
   while (!parser.complete()) {
     const std::string_view bytes = QUORATE_TRY(input_.Read());
     if (bytes.empty()) {
@@ -322,7 +312,7 @@ Status Session::Push(const std::string& repository) {
   ServerConnection server = QUORATE_TRY(
       Begin("POST", path + "git-receive-pack", "application/x-git-receive-pack-request", true));
   if (server.Write(commands) && sends_pack) {
-    QUORATE_TRY(SendPack(server, git::HexSize(format) / 2));
+    QUORATE_TRY(SendPack(server, git::RawSize(request.commands.front().new_id.format())));
   }
   server.Write("");
   return PrintAnswer(server, nullptr);

@@ -96,13 +96,10 @@ TEST_F(SessionTest, ATokenForCenturiesExpiresInTheFuture) {
   EXPECT_THAT(requests_.back(), testing::ContainsRegex(R"("expires_unix":1[0-9]{10},)"));
 }
 
-TEST_F(SessionTest, OnlyTheCapabilitiesNameTheObjectFormat) {
+TEST_F(SessionTest, TheClientChoosesTheObjectFormat) {
   for (const git::ObjectFormat format : {git::ObjectFormat::kSha1, git::ObjectFormat::kSha256}) {
-    const std::string line =
-        std::string(git::HexSize(format), 'a') + " refs/heads/object-format=sha256";
-    const std::string references = Section(
-        {"version 1\n", fmt::format("{}{}object-format={}\n", line, '\0', git::FormatName(format)),
-         line + "-too\n"});
+    const std::string references = Section({fmt::format(
+        "{:040} capabilities^{{}}{}object-format=sha1 object-format=sha256\n", 0, '\0')});
     const std::string pack = git::PackBuilder(format).Finish();
     ASSERT_TRUE(Play("git-receive-pack a", Creation("refs/heads/new", format) + pack,
                      {{references}, {"report"}}));

@@ -63,7 +63,9 @@ void AddRepoCreate(CommandLine& line, CLI::App& repo) {
   create->add_option("NAME", arguments.name, "Such as group/project.")
       ->required()
       ->check(RepositoryName());
-  create->add_option("--object-format", arguments.object_format, "sha1 (default) or sha256.")
+  create
+      ->add_option("--object-format", arguments.object_format,
+                   "sha1 or sha256. Default: sha1, unless the first push has sha256.")
       ->check(CLI::IsMember({"sha1", "sha256"}));
   create->add_option("--default-branch", arguments.default_branch,
                      "The branch that HEAD points to. Default: the first push decides.");

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <stop_token>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -60,6 +61,12 @@ Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot&
   }
   QUORATE_FAULT("cluster.fork_before_lfs");
   const auto sizes = QUORATE_TRY(FindFilesForFork(forked, fork, options.cancelled));
+  return LinkLfsFiles(tasks, origin, sizes, fork, options.actor, clock);
+}
+
+Status LinkLfsFiles(ObjectTasks& tasks, Repository& origin,
+                    const std::map<Sha256Digest, std::uint64_t>& sizes, Repository& fork,
+                    const std::string& actor, const env::WallClock& clock) {
   for (auto next = sizes.begin(); next != sizes.end();) {
     std::vector<Sha256Digest> ids;
     for (; next != sizes.end() && ids.size() < kForkedFilesPerEntry; ++next) {
@@ -75,7 +82,7 @@ Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot&
       }
       files.push_back(QUORATE_TRY(AdoptForFork(origin, fork, id, sizes.at(id))));
     }
-    QUORATE_TRY(txn::CommitLfsFiles(fork.transactions(), fork.id(), std::move(files), options.actor,
+    QUORATE_TRY(txn::CommitLfsFiles(fork.transactions(), fork.id(), std::move(files), actor,
                                     clock.Now().count()));
   }
   return Ok();

@@ -1,6 +1,11 @@
 // Gives a new fork the LFS files that its references need.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/digest.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
 #include "cluster/housekeeping/object_tasks.h"
@@ -14,5 +19,10 @@ namespace quorate::cluster {
 //   kUnavailable   a file was removed meanwhile; try again
 Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot& forked,
                     Repository& fork, const ForkOptions& options, const env::WallClock& clock);
+
+// The same for the files of `origin` in `sizes`, whatever the references need.
+Status LinkLfsFiles(ObjectTasks& tasks, Repository& origin,
+                    const std::map<Sha256Digest, std::uint64_t>& sizes, Repository& fork,
+                    const std::string& actor, const env::WallClock& clock);
 
 }  // namespace quorate::cluster

@@ -80,18 +80,15 @@ void AdvertisementWriter::Add(const AdvertisedRef& ref) {
 }
 
 void AdvertisementWriter::AddLines(std::string_view lines) {
-  if (!lines.empty() && std::exchange(first_, false)) {
-    const std::string_view line = WithoutNewline(TakePacket(lines).value()->payload);
-    AppendPacket(out_, std::string(line) + '\0' + Capabilities() + '\n');
+  if (!lines.empty() && first_) {
+    AddFirstLine(WithoutNewline(TakePacket(lines).value()->payload), /*is_empty=*/false);
   }
   out_ += lines;
 }
 
 void AdvertisementWriter::FinishHead() {
   if (first_) {
-    std::string line;
-    AppendRefLine(ObjectId::Zero(options_.format), "capabilities^{}", "\n", line);
-    AddLines(line);
+    AddFirstLine(ObjectId::Zero(options_.format).ToHex() + " capabilities^{}", /*is_empty=*/true);
   }
 }
 
@@ -100,13 +97,24 @@ void AdvertisementWriter::Finish() {
   AppendFlush(out_);
 }
 
-std::string AdvertisementWriter::Capabilities() const {
+void AdvertisementWriter::AddFirstLine(std::string_view line, bool is_empty) {
+  first_ = false;
+  AppendPacket(out_, std::string(line) + '\0' + Capabilities(is_empty) + '\n');
+}
+
+std::string AdvertisementWriter::Capabilities(bool is_empty) const {
   const bool upload = options_.service == Service::kUploadPack;
   std::string list = upload ? UploadPackCapabilities() : ReceivePackCapabilities();
   if (!options_.session_id.empty()) {
     list += " session-id=" + options_.session_id;
   }
   list.append(" object-format=").append(FormatName(options_.format));
+  // Git reads the ids in the first format, and pushes in any of them. libgit2 knows only the first.
+  if (is_empty && options_.any_format_if_empty) {
+    const bool is_sha1 = options_.format == ObjectFormat::kSha1;
+    list.append(" object-format=")
+        .append(FormatName(is_sha1 ? ObjectFormat::kSha256 : ObjectFormat::kSha1));
+  }
   list += " agent=" + options_.agent;
   return list;
 }

@@ -29,6 +29,8 @@ struct AdvertisementOptions {
   // Offered to receive-pack clients.
   bool atomic = true;
   bool push_options = true;
+  bool any_format_if_empty =
+      false;  // Without references, the other object format follows `format`.
   // Offered to upload-pack clients: filters, and wants of objects that are not advertised.
   bool filter = true;
   bool tip_in_want = true;  // Of hidden references.
@@ -55,7 +57,8 @@ class AdvertisementWriter {
   void Finish();
 
  private:
-  std::string Capabilities() const;
+  void AddFirstLine(std::string_view line, bool is_empty);
+  std::string Capabilities(bool is_empty) const;
   std::string UploadPackCapabilities() const;
   std::string ReceivePackCapabilities() const;
 

@@ -139,7 +139,7 @@ TEST_F(ClientInteropTest, PushOfTheClientIsParsedAndItsReportUnderstood) {
       << words;
   const std::string said = Said();
   std::string_view rest = said;
-  PushRequestParser parser(ObjectFormat::kSha1);
+  PushRequestParser parser;
   ASSERT_TRUE(parser.Feed(rest));
   ASSERT_TRUE(parser.complete());
   const PushRequest& request = parser.request();

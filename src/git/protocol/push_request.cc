@@ -40,8 +40,7 @@ bool PushRequest::expects_pack() const {
                      [](const PushCommand& command) { return !command.deletes(); });
 }
 
-PushRequestParser::PushRequestParser(ObjectFormat format, PushRequestLimits limits)
-    : format_(format), limits_(limits) {
+PushRequestParser::PushRequestParser(PushRequestLimits limits) : limits_(limits) {
 }
 
 Status PushRequestParser::Feed(std::string_view& input) {
@@ -103,7 +102,7 @@ Status PushRequestParser::OnHeadLine(std::string_view line) {
   if (text == "push-cert") {
     return Refuse(Error(Code::kInvalidArgument, "signed pushes are not supported"));
   }
-  if (request_.refusal) {  // Another object format: the ids have another length.
+  if (request_.refusal) {  // In an unknown object format, the ids have another length.
     KeepName(text);
     return Ok();
   }
@@ -127,12 +126,21 @@ void PushRequestParser::KeepName(std::string_view command) {
       request_.commands.size() >= limits_.commands_max || head_bytes_ > limits_.head_bytes_max) {
     return;
   }
-  const ObjectId none = ObjectId::Zero(format_);
+  const ObjectId none = ObjectId::Zero(request_.format.value_or(ObjectFormat::kSha1));
   request_.commands.push_back({.old_id = none, .new_id = none, .ref = std::string(name)});
 }
 
+// `line` begins with an id. Shallow lines precede the capabilities, and libgit2 names no format.
+ObjectFormat PushRequestParser::FormatOf(std::string_view line) {
+  if (!request_.format) {
+    const bool is_long = line.substr(0, line.find(' ')).size() == HexSize(ObjectFormat::kSha256);
+    request_.format = is_long ? ObjectFormat::kSha256 : ObjectFormat::kSha1;
+  }
+  return *request_.format;
+}
+
 Status PushRequestParser::OnShallow(std::string_view id) {
-  const std::optional<ObjectId> parsed = ObjectId::FromHex(format_, id);
+  const std::optional<ObjectId> parsed = ObjectId::FromHex(FormatOf(id), id);
   if (!parsed) {
     return UnexpectedLine("shallow id", id);
   }
@@ -144,12 +152,13 @@ Status PushRequestParser::OnShallow(std::string_view id) {
 }
 
 Status PushRequestParser::OnCommand(std::string_view line) {
+  const ObjectFormat format = FormatOf(line);
   std::string_view rest = line;
-  const std::optional<ObjectId> old_id = TakeId(format_, rest);
+  const std::optional<ObjectId> old_id = TakeId(format, rest);
   if (!old_id) {
     return UnexpectedLine("old/new/ref", line);
   }
-  const std::optional<ObjectId> new_id = TakeId(format_, rest);
+  const std::optional<ObjectId> new_id = TakeId(format, rest);
   if (!new_id) {
     return UnexpectedLine("old/new/ref", line);
   }
@@ -168,7 +177,7 @@ Status PushRequestParser::OnCommand(std::string_view line) {
 
 Status PushRequestParser::OnCapabilities(std::string_view list) {
   PushCapabilities& known = request_.capabilities;
-  std::string_view format_name = FormatName(ObjectFormat::kSha1);  // Unless the client names one.
+  std::optional<std::string_view> format_name;
   while (!list.empty()) {
     const std::string_view item(list.begin(), std::ranges::find(list, ' '));
     list.remove_prefix(std::min(item.size() + 1, list.size()));
@@ -191,11 +200,19 @@ Status PushRequestParser::OnCapabilities(std::string_view list) {
       format_name = value;
     }
   }
-  if (format_name != FormatName(format_)) {
-    return Refuse(Error(Code::kInvalidArgument,
-                        "unsupported object format '" + Printable(format_name) +
-                            "': this repository uses " + std::string(FormatName(format_))));
+  return format_name ? OnFormatName(*format_name) : Ok();
+}
+
+Status PushRequestParser::OnFormatName(std::string_view name) {
+  const std::optional<ObjectFormat> named = ParseFormatName(name);
+  if (!named) {
+    return Refuse(
+        Error(Code::kInvalidArgument, "unsupported object format '" + Printable(name) + "'"));
   }
+  if (request_.format.value_or(*named) != *named) {
+    return UnexpectedLine("the object format of the earlier ids", name);
+  }
+  request_.format = named;
   return Ok();
 }
 

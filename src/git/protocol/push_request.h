@@ -8,7 +8,7 @@
 //
 // Pure and incremental. The limits bound its memory. It fails on requests that Git cannot parse. If
 // a request is valid but cannot be served, PushRequest::refusal has the reason, so that the caller
-// can answer with a report. The caller also validates whether each command is allowed (name, old
+// can answer with a report. The caller also validates whether each command is allowed (format, name, old
 // value, old == new, deletion).
 #pragma once
 
@@ -52,11 +52,13 @@ struct PushCommand {
 
 struct PushRequest {
   PushCapabilities capabilities{};
+  // The format that the client names, or else that of its ids. Nothing: there is no id, or the server has made the request.
+  std::optional<ObjectFormat> format{};
   std::vector<PushCommand> commands{};
   std::vector<ObjectId> shallow{};
   std::vector<std::string> push_options{};
 
-  // The reason why no command of the push can be served: a limit (kResourceExhausted), another
+  // The reason why no command of the push can be served: a limit (kResourceExhausted), an unknown
   // object format or a signed push (kInvalidArgument). Commands after the one that caused it have
   // only their names.
   std::optional<Error> refusal{};
@@ -81,7 +83,7 @@ struct PushRequestLimits {
 
 class PushRequestParser {
  public:
-  explicit PushRequestParser(ObjectFormat format, PushRequestLimits limits = {});
+  explicit PushRequestParser(PushRequestLimits limits = {});
 
   // Consumes bytes from the front of `input` until the head is complete. The rest of `input` is
   // then the beginning of the pack.
@@ -106,12 +108,13 @@ class PushRequestParser {
   Status OnHeadLine(std::string_view line);
   Status Refuse(Error reason);
   void KeepName(std::string_view command);
+  ObjectFormat FormatOf(std::string_view line);
   Status OnShallow(std::string_view id);
   Status OnCommand(std::string_view line);
   Status OnCapabilities(std::string_view list);
+  Status OnFormatName(std::string_view name);
   Status OnPushOption(std::string_view option);
 
-  const ObjectFormat format_;
   const PushRequestLimits limits_;
   PktLineDecoder decoder_;
   State state_ = State::kCommands;

@@ -10,11 +10,10 @@
 
 namespace {
 
-using quorate::git::ObjectFormat;
 using quorate::git::PushRequestParser;
 
-std::string Parse(std::string_view body, std::size_t piece, ObjectFormat format) {
-  PushRequestParser parser(format, {.commands_max = 50, .push_options_max = 5});
+std::string Parse(std::string_view body, std::size_t piece) {
+  PushRequestParser parser({.commands_max = 50, .push_options_max = 5});
   const std::size_t size = body.size();
   while (!parser.complete() && !body.empty()) {
     const std::string bytes(body.substr(0, piece));
@@ -31,7 +30,7 @@ std::string Parse(std::string_view body, std::size_t piece, ObjectFormat format)
   QUORATE_CHECK(parser.request().push_options.size() <= 5);
   std::string text = std::to_string(size - body.size());
   for (const auto& command : parser.request().commands) {
-    QUORATE_CHECK(command.old_id.format() == format);
+    QUORATE_CHECK(parser.request().refusal || command.old_id.format() == parser.request().format);
     text += command.ref + (command.repeats ? "!" : "?") + command.new_id.ToHex();
   }
   return text;
@@ -42,10 +41,8 @@ std::string Parse(std::string_view body, std::size_t piece, ObjectFormat format)
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view body(reinterpret_cast<const char*>(data), size);
-  for (const ObjectFormat format : {ObjectFormat::kSha1, ObjectFormat::kSha256}) {
-    const std::string whole = Parse(body, size + 1, format);
-    QUORATE_CHECK(Parse(body, 1, format) == whole);
-    QUORATE_CHECK(Parse(body, 7, format) == whole);
-  }
+  const std::string whole = Parse(body, size + 1);
+  QUORATE_CHECK(Parse(body, 1) == whole);
+  QUORATE_CHECK(Parse(body, 7) == whole);
   return 0;
 }

@@ -55,9 +55,8 @@ struct Outcome {
   std::string rest;  // The begin of the pack.
 };
 
-Outcome Parse(std::string_view body, std::size_t piece, PushRequestLimits limits = {},
-              ObjectFormat format = ObjectFormat::kSha1) {
-  PushRequestParser parser(format, limits);
+Outcome Parse(std::string_view body, std::size_t piece, PushRequestLimits limits = {}) {
+  PushRequestParser parser(limits);
   while (!parser.complete() && !body.empty()) {
     const std::string bytes(body.substr(0, piece));
     std::string_view input = bytes;
@@ -109,7 +108,7 @@ TEST(PushRequestTest, CommandsWithoutCapabilitiesAreReadAsOldClientsSendThem) {
 
 TEST(PushRequestTest, PackIsExpectedUnlessEverythingIsDeleted) {
   const auto expects = [](const std::string& commands) {
-    PushRequestParser parser(ObjectFormat::kSha1);
+    PushRequestParser parser;
     const std::string body = commands + "0000";
     std::string_view input = body;
     EXPECT_TRUE(parser.Feed(input));
@@ -141,7 +140,7 @@ TEST(PushRequestTest, WhatIsNoCommandIsRefused) {
        {std::string("hello"), kA, kA + " " + kB, kA + " " + kB + "\trefs/heads/x",
         kA.substr(1) + " " + kB + " refs/heads/x",
         std::string(40, 'g') + " " + kB + " refs/heads/x",
-        std::string(64, 'a') + " " + std::string(64, 'b') + " refs/heads/x"}) {
+        std::string(64, 'a') + " " + kB + " refs/heads/x"}) {
     EXPECT_EQ(Parse(Pkt(line) + "0000", 1000).text.substr(0, expected.size()), expected) << line;
   }
   EXPECT_EQ(Parse(Pkt("shallow abc") + "0000", 10).text,
@@ -152,21 +151,35 @@ TEST(PushRequestTest, WhatIsNoCommandIsRefused) {
             "the push request ends within its commands");
 }
 
-TEST(PushRequestTest, AnotherObjectFormatIsRefused) {
-  const std::string sha256 = std::string(64, '0') + " " + std::string(64, 'c') + " refs/heads/x";
+TEST(PushRequestTest, TheClientChoosesTheObjectFormat) {
+  const auto format_of = [](const std::string& head) {
+    PushRequestParser parser;
+    const std::string body = head + "0000";
+    std::string_view input = body;
+    return parser.Feed(input) ? parser.request().format : std::nullopt;
+  };
+  const std::string sha1 = kZeros + " " + kA + " refs/heads/x" + kNul;
+  const std::string sha256 =
+      std::string(64, '0') + " " + std::string(64, 'c') + " refs/heads/x" + kNul;
+  const std::string shallow = Pkt("shallow " + std::string(64, 'd'));
 
-  EXPECT_EQ(Parse(Pkt(sha256 + kNul + " report-status object-format=sha256") + "0000", 99).text,
+  EXPECT_EQ(format_of(Pkt(sha1 + "object-format=sha1")), ObjectFormat::kSha1);
+  EXPECT_EQ(format_of(Pkt(sha1)), ObjectFormat::kSha1);
+  EXPECT_EQ(format_of(Pkt(sha256 + "object-format=sha256")), ObjectFormat::kSha256);
+  EXPECT_EQ(format_of(Pkt(sha256)), ObjectFormat::kSha256);
+  EXPECT_EQ(format_of(shallow + Pkt(sha256 + "object-format=sha256")), ObjectFormat::kSha256);
+  for (const std::string& mixed : {Pkt(sha1 + "object-format=sha256"), Pkt(sha1) + Pkt(sha256),
+                                   shallow + Pkt(sha1 + "object-format=sha1")}) {
+    EXPECT_EQ(format_of(mixed), std::nullopt);
+  }
+}
+
+TEST(PushRequestTest, AnUnknownObjectFormatIsRefused) {
+  const std::string line = std::string(96, '0') + " " + std::string(96, 'c') + " refs/heads/x";
+
+  EXPECT_EQ(Parse(Pkt(line + kNul + " report-status object-format=sha384") + "0000", 99).text,
             "caps: report\n0000 0000 refs/heads/x\nrefused: invalid_argument: "
-            "unsupported object format 'sha256': this repository uses sha1");
-  EXPECT_EQ(
-      Parse(Pkt(sha256 + kNul + " object-format=sha256") + "0000", 99, {}, ObjectFormat::kSha256)
-          .text,
-      "caps:\n0000 cccc refs/heads/x");
-  EXPECT_EQ(Parse(Pkt(kZeros + " " + kA + " refs/heads/x" + kNul + " quiet") + "0000", 99, {},
-                  ObjectFormat::kSha256)
-                .text,
-            "caps: quiet\n0000 0000 refs/heads/x\nrefused: invalid_argument: "
-            "unsupported object format 'sha1': this repository uses sha256");
+            "unsupported object format 'sha384'");
 }
 
 TEST(PushRequestTest, SignedPushIsRefusedClearly) {

@@ -45,8 +45,8 @@ class PushChannel : public CallChannel {
  public:
   PushChannel(Exchange& exchange, env::StrandPool& pool) : CallChannel(exchange), pool_(pool) {}
 
-  Awaitable<Result<git::PushRequest>> ReadCommands(git::ObjectFormat format) {
-    git::PushRequestParser parser(format);
+  Awaitable<Result<git::PushRequest>> ReadCommands() {
+    git::PushRequestParser parser;
     while (!parser.complete()) {
       const Result<std::string_view> piece = co_await Read();
       unread_ = piece ? *piece : "";
@@ -167,7 +167,7 @@ Awaitable<Status> Push(Request& request, PushChannel& channel, RailsGate& gate, 
                              .repository = request.repository,
                              .began = services.deps.clock.Monotonic(),
                              .gate = &gate};
-  Result<git::PushRequest> commands = co_await channel.ReadCommands(request.repository->format());
+  Result<git::PushRequest> commands = co_await channel.ReadCommands();
   if (!commands || (commands->commands.empty() && !commands->refusal)) {
     co_return commands ? Ok() : commands.error();
   }

@@ -198,10 +198,11 @@ Result<Json> PostRepository(Request& request) {
   const service::RepositoryHandle made =
       QUORATE_TRY(service::CreateRepository(request.services, request.context, options));
   request.name = made->name();  // For the access log.
-  if (options.default_branch == service::kInitialBranch &&
-      QUORATE_TRY(json.Text("default_branch")).has_value()) {
-    QUORATE_TRY(service::KeepInitialBranch(request.services, request.context, *made));
-  }
+  const service::NamedDefaults named{.branch = options.default_branch == service::kInitialBranch &&
+                                               QUORATE_TRY(json.Text("default_branch")).has_value(),
+                                     .format = options.format == git::ObjectFormat::kSha1 &&
+                                               QUORATE_TRY(json.Text("object_format")).has_value()};
+  QUORATE_TRY(service::KeepNamedDefaults(request.services, request.context, *made, named));
   return WithNameWarning(request, request.name,
                          RepositoryJson(made->name(), made->partition(), made->format()));
 }

@@ -23,9 +23,7 @@ constexpr std::size_t kPeekedBytesMax = 64 << 10;
 // Leaves the pack in `channel`.
 Awaitable<Result<git::PushRequest>> ReadCommands(
     GitChannel& channel, const Result<service::RepositoryHandle>& repository) {
-  const bool exists = repository && *repository != nullptr;
-  git::PushRequestParser parser(exists ? (*repository)->format() : git::ObjectFormat::kSha1,
-                                repository ? git::PushRequestLimits() : kLimitsOfRefused);
+  git::PushRequestParser parser(repository ? git::PushRequestLimits() : kLimitsOfRefused);
   while (!parser.complete()) {
     Result<std::string_view> piece = co_await channel.Read();
     if (!piece) {
@@ -47,7 +45,7 @@ Awaitable<std::optional<git::PushRequest>> PeekCommands(Exchange& exchange) {
       !exchange.head().Find("content-encoding").empty()) {
     co_return std::nullopt;
   }
-  git::PushRequestParser parser(git::ObjectFormat::kSha1, git::PushRequestLimits());
+  git::PushRequestParser parser;
   exchange.body().Keep(std::numeric_limits<std::size_t>::max());
   Status fed = Ok();
   for (std::size_t left = kPeekedBytesMax; fed && left > 0 && !parser.complete();) {
@@ -94,10 +92,9 @@ Awaitable<Status> HandleReceivePack(const Frontend& frontend, Exchange& exchange
   }
   Result<git::PushRequest> request = co_await ReadCommands(channel, target.repository);
   if (!request) {
-    // Without the repository its object format is unknown, and parsing may fail just for that. The
-    // error of the look-up is then the useful one.
-    const bool by_format = !target.repository && request.error().code() != Code::kCancelled;
-    const Error& error = by_format ? target.repository.error() : request.error();
+    // A refused push has lower limits, and parsing may fail just for those. The refusal is then the useful error.
+    const bool by_refusal = !target.repository && request.error().code() != Code::kCancelled;
+    const Error& error = by_refusal ? target.repository.error() : request.error();
     co_await SendGitError(exchange, error);
     co_return Ok();
   }

@@ -157,8 +157,9 @@ Awaitable<Status> ServeLfsUpload(Request& request, Exchange& exchange) {
     co_return Ok();
   }
   if (request.repository == nullptr) {
-    Result<service::RepositoryHandle> made =
-        co_await service::CreateForPush(request.services, request.context, request.name);
+    // git-lfs does not name the object format. The push that follows changes it if necessary.
+    Result<service::RepositoryHandle> made = co_await service::CreateForPush(
+        request.services, request.context, request.name, git::ObjectFormat::kSha1);
     if (!made ||
         (*made)->name() != request.name) {  // Another repository has had the name meanwhile.
       co_return made ? Error(Code::kUnavailable, request.name + " has just been renamed; try again")

@@ -7,6 +7,7 @@
 
 #include "access/access_changes.h"
 #include "base/bytes.h"
+#include "cluster/common/format_choice.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/meta/catalog.h"
 #include "env/wait.h"
@@ -79,10 +80,18 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   return cluster::HoldReplica(std::move(made));  // An import or a restore goes on to fill it.
 }
 
-Status KeepInitialBranch(const Services& services, const RequestContext& context,
-                         cluster::Repository& repository) {
-  QUORATE_TRY(txn::AfterCommit(
-      Transact(services, context, Action::kCreate, repository, StageHeadIsChosen)));
+Status KeepNamedDefaults(const Services& services, const RequestContext& context,
+                         cluster::Repository& repository, NamedDefaults named) {
+  if (!named.branch && !named.format) {
+    return Ok();
+  }
+  const auto stage = [named](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(named.branch ? StageHeadIsChosen(transaction) : Ok());
+    return named.format ? transaction.StageKey(std::string(cluster::kFormatChoiceKey), std::nullopt,
+                                               std::string(cluster::kFormatIsChosen))
+                        : Ok();
+  };
+  QUORATE_TRY(txn::AfterCommit(Transact(services, context, Action::kCreate, repository, stage)));
   return Ok();
 }
 

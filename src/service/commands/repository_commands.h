@@ -13,10 +13,15 @@ namespace quorate::service {
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
                                           cluster::CreateRepositoryOptions options);
 
-// After a creation that has named kInitialBranch: HEAD stays there, whatever the first push has. The repository exists
-// by then, so a failure is kOutcomeUnknown.
-Status KeepInitialBranch(const Services& services, const RequestContext& context,
-                         cluster::Repository& repository);
+// The defaults that the creation of a repository has named.
+struct NamedDefaults {
+  bool branch = false;  // kInitialBranch
+  bool format = false;  // SHA-1
+};
+// After that creation: they stay, whatever the first push has. The repository exists by then, so a failure is
+// kOutcomeUnknown.
+Status KeepNamedDefaults(const Services& services, const RequestContext& context,
+                         cluster::Repository& repository, NamedDefaults named);
 
 struct DeletionOptions {
   cluster::WithoutMajority without_majority = cluster::WithoutMajority::kRefuse;

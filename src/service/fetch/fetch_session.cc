@@ -543,9 +543,8 @@ Awaitable<Result<ListingReader>> Advertise(const Services& services, const Reque
     version = git::ProtocolVersion::kV0;  // Protocol v2 has no push.
   }
   if (repository == nullptr) {
-    co_return ListingReader(
-        RefListing::Of(RenderEmptyAdvertisement(git::ObjectFormat::kSha1, version)),
-        /*gzip=*/false);
+    co_return ListingReader(RefListing::Of(RenderEmptyAdvertisement(version)),
+                            /*gzip=*/false);
   }
   co_return co_await ReadAdvertisement(services, *repository, git_service, version, may_compress);
 }

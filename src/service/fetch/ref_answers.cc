@@ -139,6 +139,8 @@ git::AdvertisementOptions OptionsOf(git::ObjectFormat format, git::Service servi
   options.service = service;
   options.version = version;
   options.format = format;
+  // The first push may choose the format. If it may not, the server can name the remedy, which Git cannot.
+  options.any_format_if_empty = service == git::Service::kReceivePack;
   options.agent = std::string(kAgent);
   return options;
 }
@@ -265,9 +267,10 @@ Result<RefCache::Answer> RenderAdvertisement(const Services& services,
                                    render);
 }
 
-std::string RenderEmptyAdvertisement(git::ObjectFormat format, git::ProtocolVersion version) {
+std::string RenderEmptyAdvertisement(git::ProtocolVersion version) {
   std::string text;
-  git::AdvertisementWriter writer(OptionsOf(format, git::Service::kReceivePack, version), text);
+  git::AdvertisementWriter writer(
+      OptionsOf(git::ObjectFormat::kSha1, git::Service::kReceivePack, version), text);
   writer.Finish();
   return text;
 }

@@ -32,7 +32,7 @@ Result<RefCache::Answer> RenderAdvertisement(const Services& services,
                                              git::ProtocolVersion version);
 
 // Returns the answer to info/refs for a repository that a push will create.
-std::string RenderEmptyAdvertisement(git::ObjectFormat format, git::ProtocolVersion version);
+std::string RenderEmptyAdvertisement(git::ProtocolVersion version);
 
 Awaitable<Result<ListingReader>> ReadLsRefs(const Services& services,
                                             cluster::Repository& repository,

@@ -1,11 +1,14 @@
 #include "service/push/first_push.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "access/reserved_names.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_holds.h"
 #include "net/hop.h"
+#include "service/admission/admission.h"
 #include "service/advice.h"
 #include "service/authorize.h"
 #include "service/letter_case.h"
@@ -18,16 +21,30 @@ namespace {
 // Another push may create the repository and remove it again before FindRepository() gets it.
 constexpr int kAttemptsMax = 5;
 
-Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::string& name) {
+Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::string& name,
+                                           git::ObjectFormat format) {
   cluster::CreateRepositoryOptions options;
   options.name = name;
-  options.format = git::ObjectFormat::kSha1;
+  options.format = format;
   options.removed_if_unchanged = true;
   options.refuses_other_case = true;
   auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
     services.deps.node.CreateRepository(std::move(options), std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
+}
+
+Error FormatMismatch(const Services& services, const cluster::Repository& repository,
+                     git::ObjectFormat pushed) {
+  std::string message = fmt::format("unsupported object format '{}': this repository uses {}",
+                                    git::FormatName(pushed), git::FormatName(repository.format()));
+  if (!services.deps.node.access().IsInStorage(repository.name())) {
+    message += fmt::format(
+        ". Push to a new one, which `quorate repo create NAME --object-format {}` or the web UI "
+        "creates",
+        git::FormatName(pushed));
+  }
+  return {Code::kInvalidArgument, std::move(message)};
 }
 
 }  // namespace
@@ -87,10 +104,11 @@ bool MayCreateUnasked(const Services& services, const RequestContext& context,
 
 Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, const std::string& name,
                                                   const git::PushRequest& request) {
-  if (request.refusal || !request.expects_pack() || !request.push_options.empty()) {
+  if (request.refusal || !request.format || !request.expects_pack() ||
+      !request.push_options.empty()) {
     co_return RepositoryHandle();
   }
-  Result<RepositoryHandle> made = co_await Create(services, name);
+  Result<RepositoryHandle> made = co_await Create(services, name, *request.format);
   // A limit or rule for new repositories does not concern one that exists.
   if (!made && (made.error().code() == Code::kAlreadyExists ||
                 made.error().code() == Code::kPermissionDenied ||
@@ -101,9 +119,10 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
 }
 
 Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
-                                                  const RequestContext& context, std::string name) {
+                                                  const RequestContext& context, std::string name,
+                                                  git::ObjectFormat format) {
   for (int left = kAttemptsMax;; --left) {
-    Result<RepositoryHandle> made = co_await Create(services, name);
+    Result<RepositoryHandle> made = co_await Create(services, name, format);
     if (!made && made.error().code() == Code::kPermissionDenied) {
       // Another spelling has won a race. This refusal can name it.
       Status is_free = co_await CheckLetterCase(services, context, name);
@@ -127,6 +146,29 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
       co_return made;  // An old repository of this name is still being deleted.
     }
   }
+}
+
+Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
+                                                const RequestContext& context, net::Client& client,
+                                                RepositoryHandle repository,
+                                                const git::PushRequest& request) {
+  cluster::Node& node = services.deps.node;
+  const git::ObjectFormat format = request.format.value_or(repository->format());
+  if (repository->format() != git::ObjectFormat::kSha1 || !request.expects_pack() ||
+      node.access().IsInStorage(repository->name())) {
+    co_return FormatMismatch(services, *repository, format);
+  }
+  CallerPool pool = services.admission.Threads(ThreadsFor::kCommands, client);
+  auto change = [&] { return node.ChangeFormat(*repository, format, context.actor); };
+  Result<RepositoryHandle> changed = co_await net::OnPool(pool, std::move(change));
+  if (changed ? (*changed)->format() != format : changed.error().code() == Code::kInvalidArgument) {
+    co_return FormatMismatch(services, *repository, format);
+  }
+  // Whatever became of the replacement, the push has not begun.
+  if (!changed && changed.error().code() == Code::kOutcomeUnknown) {
+    co_return Error(Code::kUnavailable, changed.error().message());
+  }
+  co_return changed;
 }
 
 Result<bool> HasOnlyLfsFiles(const txn::Snapshot& snapshot, RepositoryId repository) {

@@ -6,6 +6,7 @@
 
 #include "git/protocol/push_request.h"
 #include "net/asio.h"
+#include "net/client.h"
 #include "service/request_context.h"
 #include "service/services.h"
 
@@ -34,7 +35,15 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
 // Creates the repository, or returns the one that another push created at the same time. Fails like
 // Node::CreateRepository() and CheckLetterCase().
 Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
-                                                  const RequestContext& context, std::string name);
+                                                  const RequestContext& context, std::string name,
+                                                  git::ObjectFormat format);
+
+// For a push in another object format than that of `repository`. A repository that has SHA-1 only by default takes the
+// format of its first push (Node::ChangeFormat()). Otherwise the error names the remedy.
+Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
+                                                const RequestContext& context, net::Client& client,
+                                                RepositoryHandle repository,
+                                                const git::PushRequest& request);
 
 // Whether uploads of LFS files are all that has happened since the creation. git-lfs uploads before Git pushes, so
 // its request is the one that creates the repository, perhaps on another node. Blocks.

@@ -128,7 +128,8 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
     if (!request.expects_pack()) {
       co_return Error(Code::kNotFound, "there is no repository " + target.name);
     }
-    repository = co_await CreateForPush(services_, context_, target.name);
+    repository = co_await CreateForPush(services_, context_, target.name,
+                                        request.format.value_or(git::ObjectFormat::kSha1));
     has_created_ = true;
   }
   if (!repository) {
@@ -137,6 +138,13 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
   // CreateForPush() also finds a repository that has had the name meanwhile.
   if (action == Action::kCreate && (*repository)->name() != target.name) {
     co_return Error(Code::kUnavailable, target.name + " has just been renamed; push again");
+  }
+  if (request.format && request.format != (*repository)->format()) {
+    repository = co_await AdoptFormat(services_, context_, source_.client(), *std::move(repository),
+                                      request);
+    if (!repository) {
+      co_return std::move(repository).error();
+    }
   }
   Status ready = co_await AwaitForkIsWritable(services_, context_, **repository);
   if (!ready) {

@@ -1,0 +1,256 @@
+// Node::ChangeFormat(). A partition keeps its object format, so another partition takes over the name
+// (docs/decisions/0088).
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "access/mirrors.h"
+#include "base/fault_point.h"
+#include "cluster/common/format_choice.h"
+#include "cluster/common/head_choice.h"
+#include "cluster/common/replica_holds.h"
+#include "cluster/common/replica_ids.h"
+#include "cluster/housekeeping/fork_lfs_files.h"
+#include "cluster/internal/node_impl.h"
+#include "env/wait.h"
+#include "txn/blocking.h"
+#include "txn/consumer.h"
+#include "txn/lfs_records.h"
+#include "txn/purge_list.h"
+#include "txn/run_transaction.h"
+
+namespace quorate::cluster {
+namespace {
+
+using LfsFileSizes = std::map<Sha256Digest, std::uint64_t>;
+
+constexpr std::chrono::seconds kNameHandOverTimeout(10);
+
+// What the successor takes over.
+struct EmptyRepository {
+  std::string default_branch;
+  bool is_head_chosen = false;
+  LfsFileSizes lfs_files{};
+
+  friend bool operator==(const EmptyRepository&, const EmptyRepository&) = default;
+};
+
+Error FormatIsFixed() {
+  return {Code::kInvalidArgument, "the object format of the repository is fixed"};
+}
+
+Error ChangedDuringFormatChange() {
+  return {Code::kUnavailable, "another client has just changed the repository; push again"};
+}
+
+// FormatIsFixed() if the partition has anything else that a user has put there.
+Result<EmptyRepository> ReadEmptyRepository(const txn::Snapshot& snapshot) {
+  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
+  if (!info) {
+    return Error(Code::kNotFound, "the repository was deleted");
+  }
+  if (info->ref_version != info->created || QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey)) ||
+      QUORATE_TRY(snapshot.FindKey(txn::kPurgeListKey)) ||
+      !QUORATE_TRY(ListConsumers(snapshot, kFirstRepository)).empty()) {
+    return FormatIsFixed();
+  }
+  bool has_more = false;  // A copy may have got its references with its creation.
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "refs/", [&has_more](const txn::Ref&) {
+    has_more = true;
+    return false;
+  }));
+  QUORATE_TRY(
+      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&has_more](std::string_view key, std::string_view) {
+        has_more = has_more || !key.starts_with(txn::kLfsFilePrefix);
+        return !has_more;
+      }));
+  if (has_more) {
+    return FormatIsFixed();
+  }
+  EmptyRepository empty{
+      .default_branch = info->head.symref,
+      .is_head_chosen = QUORATE_TRY(snapshot.FindKey(kHeadChoiceKey)) == kHeadIsChosen};
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&empty](const txn::LfsFile& file) {
+    empty.lfs_files.emplace(file.id, file.size);
+    return Ok();
+  }));
+  return empty;
+}
+
+// The transaction conflicts with the changes that come before it in the log, and those after it fail.
+Status StageRemovalOfEmpty(txn::Transaction& transaction, const EmptyRepository& copied) {
+  if (QUORATE_TRY(ReadEmptyRepository(transaction.snapshot())) != copied) {
+    return ChangedDuringFormatChange();
+  }
+  QUORATE_TRY(transaction.FindHead(kFirstRepository));
+  QUORATE_TRY(transaction.DeclareRefPrefixRead(kFirstRepository, "refs/"));
+  QUORATE_TRY(transaction.DeclareConfigPrefixRead(kFirstRepository, ""));
+  QUORATE_TRY(transaction.DeclareKeyPrefixRead(""));
+  QUORATE_TRY(transaction.StageRepositoryDelete(kFirstRepository));
+  return transaction.StageKey(std::string(kRemovedKey), std::nullopt, "unchanged");
+}
+
+class FormatChange {
+ public:
+  FormatChange(Node& node, ObjectTasks& tasks, Repository& former, git::ObjectFormat format,
+               const std::string& actor)
+      : node_(node),
+        tasks_(tasks),
+        former_(former),
+        format_(format),
+        actor_(actor),
+        name_(former.name()),
+        interim_name_(fmt::format("{}.{}-{}", name_, git::FormatName(format),
+                                  former.transactions().NewTransactionId().ToHex().substr(24))) {}
+
+  Result<std::shared_ptr<Repository>> Run() {
+    const Status changed = Replace();
+    // Another push may have been first.
+    if (!changed && (is_replaced_ || !IsFormerGone() || !AwaitOtherSuccessor())) {
+      return changed.error();
+    }
+    return HoldReplica(env::Await<Result<std::shared_ptr<Repository>>>(
+        [this](FindDone done) { node_.FindRepository(name_, std::move(done)); }));
+  }
+
+ private:
+  Status Replace() {
+    const EmptyRepository empty =
+        QUORATE_TRY(ReadEmptyRepository(QUORATE_TRY(txn::AwaitSnapshot(former_.transactions()))));
+    QUORATE_TRY(CheckCatalogAllows());
+    const PartitionId successor = QUORATE_TRY(MakeSuccessor(empty));
+    QUORATE_FAULT("cluster.format_before_removal");
+    Status removed = txn::StatusOf(txn::RunTransaction(
+        former_.transactions(),
+        {.actor = actor_, .isolation = txn::Isolation::kSerializable, .awaits_apply = false},
+        [&empty](txn::Transaction& transaction) {
+          return StageRemovalOfEmpty(transaction, empty);
+        }));
+    if (!removed && removed.error().code() != Code::kOutcomeUnknown) {
+      Delete(interim_name_, successor);
+      return removed;
+    }
+    is_replaced_ = true;
+    QUORATE_FAULT("cluster.format_after_removal");
+    const Status named = removed ? HandOverName(successor) : removed;
+    if (!named) {
+      return Error(Code::kUnavailable,
+                   fmt::format("the change of the object format is unfinished ({}). Push again, "
+                               "and then delete {}",
+                               named.error().message(), interim_name_));
+    }
+    return Ok();
+  }
+
+  // Former names and mirrors would go with the partition, and a fork would lose its origin.
+  Status CheckCatalogAllows() {
+    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node_.meta()));
+    const std::optional<CatalogRecord> record = QUORATE_TRY(ReadRecord(meta, name_));
+    if (!record || record->partition != former_.partition()) {
+      return ChangedDuringFormatChange();
+    }
+    if (record->renames != 0 || record->identity.forked_from != PartitionId{} ||
+        QUORATE_TRY(meta.FindKey(access::KeyOfMirrors(name_).Encode()))) {
+      return FormatIsFixed();
+    }
+    return Ok();
+  }
+
+  // The successor is no longer hidden afterwards, so no crash removes it together with the only copy of its files.
+  Result<PartitionId> MakeSuccessor(const EmptyRepository& empty) {
+    CreateRepositoryOptions options{.name = interim_name_, .format = format_};
+    options.default_branch = empty.default_branch;
+    // These nodes can link the LFS files.
+    if (std::vector<NodeId> voters = NodesOf(former_.transactions().members().voters);
+        voters.size() > 1 && std::ranges::count(voters, node_.id()) > 0) {
+      options.members = std::move(voters);
+    }
+    std::shared_ptr<Repository> successor = QUORATE_TRY(node_.CreateHidden(std::move(options)));
+    const PartitionId partition = successor->partition();
+    const Status filled = Fill(*successor, empty);
+    QUORATE_TRY(node_.FinishHidden(std::move(successor), filled));
+    return partition;
+  }
+
+  Status Fill(Repository& successor, const EmptyRepository& empty) {
+    if (empty.default_branch == CreateRepositoryOptions().default_branch) {
+      const std::string choice(empty.is_head_chosen ? kHeadIsChosen : kHeadIsOpen);
+      QUORATE_TRY(txn::RunTransaction(
+          successor.transactions(), {.actor = actor_}, [&choice](txn::Transaction& transaction) {
+            return transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, choice);
+          }));
+    }
+    return LinkLfsFiles(tasks_, former_, empty.lfs_files, successor, actor_, node_.wall_clock());
+  }
+
+  // The name keeps its grants, webhooks and scripts, and the interim name does not become a former one.
+  Status HandOverName(PartitionId successor) {
+    Delete(name_, former_.partition());
+    const auto stage = [&](txn::Transaction& transaction) {
+      return StageNewName(transaction, successor, interim_name_, name_);
+    };
+    Status named = Ok();
+    env::RetryUntil(Patience(), [&] {
+      named = txn::StatusOf(txn::RunTransaction(
+          node_.meta(), {.actor = actor_, .isolation = txn::Isolation::kSerializable}, stage));
+      // The former partition's leader may be the one that frees the name.
+      return named || named.error().code() != Code::kAlreadyExists;
+    });
+    node_.ShareAccess();
+    return named;
+  }
+
+  // After a failure, the leader frees the name of a removed repository, and a successor stays as an ordinary one.
+  void Delete(const std::string& name, PartitionId partition) {
+    static_cast<void>(env::Await<Status>([&](Callback<Status> done) {
+      node_.DeleteRepository(name, std::move(done), WithoutMajority::kRefuse, partition);
+    }));
+  }
+
+  bool IsFormerGone() const {
+    const Result<txn::Snapshot> snapshot = former_.transactions().LocalSnapshot();
+    const auto removed = snapshot ? snapshot->FindKey(kRemovedKey) : snapshot.error();
+    return former_.closing().stop_requested() || (removed && removed->has_value());
+  }
+
+  bool AwaitOtherSuccessor() {
+    return env::RetryUntil(Patience(), [this] {
+      const Result<txn::Snapshot> meta = txn::AwaitSnapshot(node_.meta());
+      const auto record = meta ? ReadRecord(*meta, name_) : meta.error();
+      return record && record->has_value() && (*record)->partition != former_.partition();
+    });
+  }
+
+  env::RetryOptions Patience() const {
+    return {.pause = std::chrono::milliseconds(50),
+            .timeout = node_.meta().pace().Extend(kNameHandOverTimeout)};
+  }
+
+  Node& node_;
+  ObjectTasks& tasks_;
+  Repository& former_;
+  const git::ObjectFormat format_;
+  const std::string& actor_;
+  const std::string name_;
+  const std::string interim_name_;
+  bool is_replaced_ = false;  // This change has removed the former repository, or may have.
+};
+
+}  // namespace
+
+Result<std::shared_ptr<Repository>> Node::ChangeFormat(Repository& repository,
+                                                       git::ObjectFormat format,
+                                                       const std::string& actor) {
+  return FormatChange(*this, impl_->object_tasks(), repository, format, actor).Run();
+}
+
+}  // namespace quorate::cluster

@@ -34,6 +34,7 @@ quorate_module(git
     internal/pattern_dialects.h
     internal/pattern_syntax.h
     internal/tree_check.h
+    memory_settings.h
     object/fsck_levels.h
     object/lfs_pointer.h
     object/libgit2.h
@@ -102,6 +103,7 @@ quorate_module(git
     internal/pattern_dialects.cc
     internal/pattern_syntax.cc
     internal/tree_check.cc
+    memory_settings.cc
     object/fsck_levels.cc
     object/lfs_pointer.cc
     object/libgit2.cc

@@ -63,6 +63,16 @@ env::ChildOptions MakeCommand(std::vector<std::string> arguments,
   return options;
 }
 
+std::vector<std::string> ConfigVariables(
+    const std::vector<std::pair<std::string, std::string>>& config) {
+  std::vector<std::string> variables = {"GIT_CONFIG_COUNT=" + std::to_string(config.size())};
+  for (std::size_t i = 0; i < config.size(); ++i) {
+    variables.push_back("GIT_CONFIG_KEY_" + std::to_string(i) + "=" + config[i].first);
+    variables.push_back("GIT_CONFIG_VALUE_" + std::to_string(i) + "=" + config[i].second);
+  }
+  return variables;
+}
+
 std::string SearchPath() {
   const char* const path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe)
   return path != nullptr ? path : "/usr/local/bin:/usr/bin:/bin";

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "env/child.h"
@@ -13,6 +14,10 @@ namespace quorate::git {
 // and writes its messages in English. `variables` are NAME=VALUE, and name other variables.
 env::ChildOptions MakeCommand(std::vector<std::string> arguments,
                               std::vector<std::string> variables = {});
+
+// The variables that give Git these keys and values. A later one of a key takes precedence, and so does `-c`.
+std::vector<std::string> ConfigVariables(
+    const std::vector<std::pair<std::string, std::string>>& config);
 
 // For `-c` of commands that write archives. Git's default grows with the number of packed objects,
 // which differs between replicas.

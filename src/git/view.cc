@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "git/command.h"
+#include "git/memory_settings.h"
 
 namespace quorate::git {
 
@@ -36,12 +37,22 @@ constexpr std::string_view kFixedBody =
     "[receive]\n"
     "\tautogc = false\n";
 
+std::string RenderMemorySettings(const MemorySettings& settings) {
+  std::string lines;
+  for (const auto& [key, value] : settings) {
+    const std::size_t dot = key.find('.');
+    lines += "[" + key.substr(0, dot) + "]\n\t" + key.substr(dot + 1) + " = " + value + "\n";
+  }
+  return lines;
+}
+
 // Git uses the last value. So the repository's values override the defaults, and the fixed values
 // override both.
 std::string RenderConfig(const ViewOptions& options) {
   const ObjectFormat format = options.format;
-  std::string config =
-      std::string(kDefaults) + RenderConfigEntries(options.config, options.for_scripts);
+  std::string config(kDefaults);
+  config += RenderMemorySettings(options.for_scripts ? CacheSettings() : PackingSettings());
+  config += RenderConfigEntries(options.config, options.for_scripts);
   config += "[core]\n\trepositoryFormatVersion = ";
   config += format == ObjectFormat::kSha1 ? "0\n" : "1\n";
   config += kFixedBody;

@@ -21,9 +21,6 @@ struct GitPlace {
   std::uint64_t file_bytes_max = 0;         // The same.
 };
 
-// For `git pack-objects --window-memory`. It is smaller in a small container.
-std::uint64_t DeltaWindowBytes();
-
 // stdin, stdout and stderr of the process are pipes. Its caches are smaller in a small container.
 env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> arguments);
 

@@ -18,6 +18,7 @@
 #include "env/posix/accounts.h"
 #include "git/command.h"
 #include "git/complaints.h"
+#include "git/memory_settings.h"
 #include "git/view.h"
 #include "http_client/authorities.h"
 #include "objects/damage_watch.h"
@@ -45,6 +46,8 @@ RemoteAccess::Config ScratchConfig(const Services& services) {
                                  {"fetch.unpackLimit", "1"},
                                  {"init.defaultBranch", "main"},
                                  {"pack.threads", std::to_string(services.options.pack_threads)}};
+  const git::MemorySettings memory = git::PackingSettings();
+  config.insert(config.end(), memory.begin(), memory.end());
   const http_client::Authorities trusted = http_client::Authorities::OfProcess();
   if (!trusted.file.empty()) {
     config.emplace_back("http.sslCAInfo", trusted.file);
@@ -168,11 +171,8 @@ std::vector<std::string> ScratchRepository::EnvironmentOf(const Job& job) const 
   if (!access_.url.empty()) {
     config.emplace_back("remote.origin.url", access_.url);
   }
-  environment.push_back(fmt::format("GIT_CONFIG_COUNT={}", config.size()));
-  for (std::size_t i = 0; i < config.size(); ++i) {
-    environment.push_back(fmt::format("GIT_CONFIG_KEY_{}={}", i, config[i].first));
-    environment.push_back(fmt::format("GIT_CONFIG_VALUE_{}={}", i, config[i].second));
-  }
+  const std::vector<std::string> configured = git::ConfigVariables(config);
+  environment.insert(environment.end(), configured.begin(), configured.end());
   return environment;
 }
 

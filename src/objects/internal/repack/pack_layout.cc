@@ -7,8 +7,10 @@
 
 #include "base/bytes.h"
 #include "env/posix/mapped_file.h"
+#include "git/pack/delta.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
+#include "git/pack/zlib.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -58,6 +60,13 @@ std::uint64_t CountWholeBytes(const std::vector<LaidEntry>& entries, std::uint64
   return sum;
 }
 
+// Returns 0 for a damaged delta, which the join reports.
+std::uint64_t SizeAfterDelta(std::string_view stream) {
+  const Result<std::string> head = git::InflateHead(stream, git::kDeltaHeadBytesMax);
+  const Result<std::uint64_t> size = git::DeltaTargetSize(head ? *head : "");
+  return size ? *size : 0;
+}
+
 }  // namespace
 
 Status PackLayout::AddPack(const std::string& path, const NameSet& except) {
@@ -100,6 +109,30 @@ std::string PackLayout::ListNames() const {
     }
   }
   return lines;
+}
+
+Result<bool> HasDeltaOfLargeFile(git::ObjectFormat format, const std::string& path,
+                                 std::uint64_t bytes) {
+  const auto index_file = QUORATE_TRY(env::MappedFile::Open(path + ".idx"));
+  const auto pack = QUORATE_TRY(env::MappedFile::Open(path + ".pack"));
+  const std::optional<git::PackIndex> index = git::PackIndex::Parse(format, index_file->bytes());
+  if (!index) {
+    return Error(Code::kCorruption, path + ".idx cannot be read");
+  }
+  const auto any_entry = [&](const auto& matches) {
+    for (std::uint32_t position = 0; position < index->names().count(); ++position) {
+      const Result<git::PackEntry> entry =
+          git::ParsePackEntry(format, pack->bytes(), index->OffsetAt(position));
+      if (entry && matches(*entry)) {
+        return true;
+      }
+    }
+    return false;
+  };
+  return any_entry([&](const git::PackEntry& entry) { return entry.size > bytes / 2; }) &&
+         any_entry([&](const git::PackEntry& entry) {
+           return !entry.type && SizeAfterDelta(pack->bytes().substr(entry.stream_at)) > bytes;
+         });
 }
 
 }  // namespace quorate::objects::internal

@@ -37,4 +37,9 @@ class PackLayout {
   std::uint64_t whole_bytes_ = 0;
 };
 
+// Whether the pack at `path`, which has no suffix, stores a file of more than `bytes` as a delta. It looks only into a pack
+// that has an entry of half that size. kCorruption: the index cannot be read.
+Result<bool> HasDeltaOfLargeFile(git::ObjectFormat format, const std::string& path,
+                                 std::uint64_t bytes);
+
 }  // namespace quorate::objects::internal

@@ -4,6 +4,7 @@
 
 #include "base/fault_point.h"
 #include "env/posix/hard_link.h"
+#include "git/memory_settings.h"
 #include "git/pack/pack_writer.h"
 #include "objects/internal/git_step.h"
 #include "objects/internal/pack_names.h"
@@ -31,6 +32,15 @@ bool AreMostlyFlushed(const std::vector<PackFile>& packs) {
   return flushed >= CountBytes(packs) / 2;
 }
 
+// Git would need several times the size of a big file to unpack such a delta, and would make no new one.
+bool HaveDeltasOfBigFiles(const StoreContext& context, const std::vector<PackFile>& packs) {
+  return std::ranges::any_of(packs, [&context](const PackFile& pack) {
+    const Result<bool> has =
+        HasDeltaOfLargeFile(context.format, context.packs() + "/" + pack.name, git::BigFileBytes());
+    return has && *has;  // The join reports a pack that cannot be read.
+  });
+}
+
 // Makes an object directory with second names for `packs`. Fails where the file system has no hard links.
 Status LinkPacks(StoreContext& context, const std::vector<PackFile>& packs,
                  const std::string& objects) {
@@ -56,7 +66,7 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
   }
   PackLayout layout(context_.format);
   QUORATE_TRY(layout.AddPack(context_.packs() + "/" + name, NameSet(context_.format)));
-  if (!layout.MayLackDeltas()) {
+  if (!layout.MayLackDeltas() || HaveDeltasOfBigFiles(context_, {*pack})) {
     return Ok();
   }
   request.on_step("searching " + std::to_string(pack->objects) + " objects for deltas");
@@ -84,7 +94,8 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
     omitted = NamesOfDroppedAnd(request.omits_shared ? QUORATE_TRY(FindAlsoShared(packs))
                                                      : std::vector<git::ObjectId>());
     written = QUORATE_TRY(JoinWithout(packs, omitted, request));
-  } else if (!request.everything) {
+  } else if (!request.everything || HaveDeltasOfBigFiles(context_, packs)) {
+    // Of two copies of an object, Git may take the whole one and drop the delta.
     written = QUORATE_TRY(JoinByCopying(context_, packs, request, ScratchPath("")));
   }
   if (!written) {
@@ -140,9 +151,9 @@ Result<std::optional<std::string>> Repacker::JoinWithSearch(const std::vector<Pa
   const std::string alone = ScratchPath("-alone");
   const bool is_alone = LinkPacks(context_, packs, alone).has_value();
   std::vector<std::string> options = {kListsPacks};
-  if (purpose == JoinFor::kNewDeltas || AreMostlyFlushed(packs)) {
-    options.insert(options.end(),
-                   {"--no-reuse-delta", "--window-memory=" + std::to_string(DeltaWindowBytes())});
+  if (purpose == JoinFor::kNewDeltas ||
+      (AreMostlyFlushed(packs) && !HaveDeltasOfBigFiles(context_, packs))) {
+    options.emplace_back("--no-reuse-delta");
   }
   const std::string written = QUORATE_TRY(
       WritePack(is_alone ? alone : context_.objects(), options, JoinLines(names), request));

@@ -9,6 +9,8 @@
 #include <array>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/strand.hpp>
+#include <iterator>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <type_traits>
@@ -26,7 +28,9 @@
 namespace quorate::net {
 namespace {
 
-constexpr std::size_t kRefusalsMax = 64;  // Get an answer at the same time; others are just closed.
+// So many refused connections can wait for their answer. A further one closes the oldest, so that slow clients cannot keep a
+// liveness probe out.
+constexpr std::size_t kRefusalsMax = 64;
 constexpr std::chrono::milliseconds kAcceptPause{50};
 constexpr std::chrono::milliseconds kLastAnswers{1000};  // For the last answers of Stop().
 
@@ -81,6 +85,8 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   void LogAcceptFailure(const error_code& failed);
   void Admit(Stream::Socket socket, Peer peer);
   bool HasSpace() QUORATE_REQUIRES(mutex_);
+  bool MakeSpaceForRefusal() QUORATE_REQUIRES(mutex_);
+  bool HasEnded() const QUORATE_REQUIRES(mutex_);
   void Forget(std::uint64_t id, bool refused);
   std::vector<std::shared_ptr<Connection>> OpenConnections() const;
   bool WaitUntilEnded(std::chrono::steady_clock::time_point deadline);
@@ -102,12 +108,10 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
 
   mutable Mutex mutex_;  // Guards the members below.
   Condition changed_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> connections_
-      QUORATE_GUARDED_BY(mutex_);
+  std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> served_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, std::shared_ptr<Connection>> refused_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t next_id_ QUORATE_GUARDED_BY(mutex_) = 1;
-  std::size_t served_ QUORATE_GUARDED_BY(mutex_) = 0;    // Connections that are served.
-  std::size_t refusing_ QUORATE_GUARDED_BY(mutex_) = 0;  // Connections that are refused.
-  int accepting_ QUORATE_GUARDED_BY(mutex_) = 0;         // Calls of Accept() that run.
+  int accepting_ QUORATE_GUARDED_BY(mutex_) = 0;  // Calls of Accept() that run.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 
@@ -256,12 +260,11 @@ void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
   {
     const MutexLock lock(mutex_);
     refused = !HasSpace();
-    if (stopping_ || (refused && refusing_ >= kRefusalsMax)) {
+    if (stopping_ || (refused && !MakeSpaceForRefusal())) {
       return;
     }
-    (refused ? refusing_ : served_) += 1;
     id = next_id_++;
-    connections_.emplace(id, connection);
+    (refused ? refused_[id] : served_[id]) = connection;
   }
   if (refused) {
     deps_.connections_refused.Add();
@@ -287,12 +290,12 @@ void Listener::Impl::Admit(Stream::Socket socket, Peer peer) {
 // overdue client, if there is one. Until that has ended, there is one connection more than the
 // limit.
 bool Listener::Impl::HasSpace() {
-  if (served_ < options_.connections_max) {
+  if (served_.size() < options_.connections_max) {
     return true;
   }
   std::vector<Client*> clients;
-  clients.reserve(connections_.size());
-  for (const auto& [id, connection] : connections_) {
+  clients.reserve(served_.size());
+  for (const auto& [id, connection] : served_) {
     clients.push_back(&connection->client());
   }
   Client* const overdue = MostOverdue(clients, deps_.clock.Monotonic());
@@ -302,11 +305,27 @@ bool Listener::Impl::HasSpace() {
   return overdue != nullptr;
 }
 
+// Returns false if too many of the closed connections have not ended yet.
+bool Listener::Impl::MakeSpaceForRefusal() {
+  if (refused_.size() >= 2 * kRefusalsMax) {
+    return false;
+  }
+  if (refused_.size() >= kRefusalsMax) {
+    std::prev(refused_.end(), std::ptrdiff_t{kRefusalsMax})
+        ->second->Abort();  // The older ones are closed already.
+  }
+  return true;
+}
+
+bool Listener::Impl::HasEnded() const {
+  return served_.empty() && refused_.empty() && accepting_ == 0;
+}
+
 bool Listener::Impl::WaitUntilEnded(std::chrono::steady_clock::time_point deadline) {
   const MutexLock lock(mutex_);
-  while ((!connections_.empty() || accepting_ > 0) && changed_.WaitUntil(mutex_, deadline)) {
+  while (!HasEnded() && changed_.WaitUntil(mutex_, deadline)) {
   }
-  return connections_.empty() && accepting_ == 0;
+  return HasEnded();
 }
 
 void Listener::Impl::Forget(std::uint64_t id, bool refused) {
@@ -314,16 +333,19 @@ void Listener::Impl::Forget(std::uint64_t id, bool refused) {
     deps_.connections.Add(-1);
   }
   const MutexLock lock(mutex_);
-  (refused ? refusing_ : served_) -= 1;
-  connections_.erase(id);
+  served_.erase(id);
+  refused_.erase(id);
   changed_.NotifyAll();
 }
 
 std::vector<std::shared_ptr<Connection>> Listener::Impl::OpenConnections() const {
   const MutexLock lock(mutex_);
   std::vector<std::shared_ptr<Connection>> open;
-  open.reserve(connections_.size());
-  for (const auto& entry : connections_) {
+  open.reserve(served_.size() + refused_.size());
+  for (const auto& entry : served_) {
+    open.push_back(entry.second);
+  }
+  for (const auto& entry : refused_) {
     open.push_back(entry.second);
   }
   return open;

@@ -23,7 +23,7 @@ constexpr int kEmptyLinesMax = 8;  // Before a request.
 constexpr std::size_t kLingerBytesMax = 1 << 20;
 constexpr std::chrono::milliseconds kLingerTimeout{2000};
 constexpr int kUnsentBytesMax = 128 << 10;
-constexpr std::chrono::milliseconds kRefusalTimeout{1000};
+constexpr std::chrono::milliseconds kRefusalTimeout{5000};  // As long as the shipped probes wait.
 
 // Limits the unsent bytes that the kernel holds. Without this limit, megabytes may wait for a slow
 // client. The kernel then accepts more only in large steps, and a slow client looks like one that
@@ -56,6 +56,17 @@ class UnsentBytesMax {
 
 std::string_view Held(const beast::flat_buffer& buffer) {
   return {static_cast<const char*>(buffer.data().data()), buffer.size()};
+}
+
+ResponseForm FormOf(const RequestParser& parser, bool may_keep_alive) {
+  return {.http_1_0 = parser.get().version() == 10,
+          .head = parser.get().method() == beast_http::verb::head,
+          .keep_alive = parser.keep_alive() && may_keep_alive};
+}
+
+bool IsLivenessProbe(const Exchange& exchange) {
+  const std::string_view target = exchange.head().target();
+  return target.substr(0, target.find('?')) == "/livez";
 }
 
 }  // namespace
@@ -228,19 +239,35 @@ Awaitable<void> Connection::Run() {
 
 Awaitable<void> Connection::Refuse() {
   const bool ready = co_await Open(kRefusalTimeout);
-  if (!ready) {
-    stream_.close();
-    co_return;
-  }
-  ResponseWriter response(stream_, ResponseForm{}, nullptr, client_, options_, deps_);
-  stream_.expires_after(kRefusalTimeout);
-  ResponseHead head = PlainTextHead(503);
-  head.headers.emplace_back("Retry-After", "2");
-  const Status sent = co_await response.Send(std::move(head), "too many connections\n");
-  if (sent) {
-    co_await CloseLingering();
+  if (ready) {
+    co_await RefuseOne();
   }
   stream_.close();
+}
+
+// An orchestrator would kill a node whose liveness probe fails, and so move its load to the other nodes.
+Awaitable<void> Connection::RefuseOne() {
+  RequestParser parser;
+  idle_ = true;  // A silent client does not delay a stop.
+  const bool requested = co_await ReadHead(parser, kRefusalTimeout);
+  idle_ = false;
+  if (!requested) {
+    co_return;
+  }
+  RequestBody body(stream_, buffer_, parser, client_, options_, deps_);
+  ResponseWriter response(stream_, FormOf(parser, false), nullptr, client_, options_, deps_);
+  Exchange exchange(stream_, buffer_, on_abort_, client_, peer_, parser, body, response);
+  if (IsLivenessProbe(exchange)) {
+    co_await Handle(exchange);
+  } else {
+    ResponseHead head = PlainTextHead(503);
+    head.headers.emplace_back("Retry-After", "2");
+    const Status sent = co_await response.Send(std::move(head), "too many connections\n");
+    static_cast<void>(sent);  // A client that left needs no answer.
+  }
+  if (response.finished()) {
+    co_await CloseLingering();
+  }
 }
 
 Awaitable<bool> Connection::WaitForRequest() {
@@ -309,13 +336,13 @@ std::optional<Connection::Refusal> Connection::CheckFraming(const RequestParser&
 }
 
 // Returns false if there is no request, or if it was refused.
-Awaitable<bool> Connection::ReadHead(RequestParser& parser) {
+Awaitable<bool> Connection::ReadHead(RequestParser& parser, std::chrono::milliseconds timeout) {
   parser.header_limit(static_cast<std::uint32_t>(options_.header_bytes_max));
   parser.body_limit(boost::none);
   error_code failed;
   {
     const net::Client::Wait wait(client_, net::Client::Side::kSends, IdleDue());
-    stream_.expires_after(options_.header_timeout);
+    stream_.expires_after(timeout);
     co_await ReadMessageHead<true>(stream_, buffer_, parser, failed);
   }
   if (failed == beast_http::error::header_limit || failed == beast_http::error::buffer_overflow) {
@@ -347,15 +374,12 @@ Awaitable<bool> Connection::ReadHead(RequestParser& parser) {
 // Returns whether the connection can serve another request.
 Awaitable<bool> Connection::ServeOne() {
   RequestParser parser;
-  const bool requested = co_await ReadHead(parser);
+  const bool requested = co_await ReadHead(parser, options_.header_timeout);
   if (!requested) {
     co_return false;
   }
-  const ResponseForm form{.http_1_0 = parser.get().version() == 10,
-                          .head = parser.get().method() == beast_http::verb::head,
-                          .keep_alive = parser.keep_alive() && !draining_};
   RequestBody body(stream_, buffer_, parser, client_, options_, deps_);
-  ResponseWriter response(stream_, form, &body, client_, options_, deps_);
+  ResponseWriter response(stream_, FormOf(parser, !draining_), &body, client_, options_, deps_);
   Exchange exchange(stream_, buffer_, on_abort_, client_, peer_, parser, body, response);
   co_await Handle(exchange);
   const bool more = co_await EndOfRequest(body, response);

@@ -41,7 +41,7 @@ class Connection final : public net::Connection, public std::enable_shared_from_
   asio::any_io_executor executor() override { return stream_.get_executor(); }
   net::Client& client() override { return client_; }
   Awaitable<void> Run() override;
-  Awaitable<void> Refuse() override;  // With 503.
+  Awaitable<void> Refuse() override;  // With 503. Only the liveness probe reaches the handler.
   void Drain() override;
   void Abort() override;
 
@@ -58,7 +58,8 @@ class Connection final : public net::Connection, public std::enable_shared_from_
   Awaitable<bool> WaitForRequest();
   Awaitable<bool> WaitForBytes();
   Awaitable<bool> ServeOne();
-  Awaitable<bool> ReadHead(RequestParser& parser);
+  Awaitable<void> RefuseOne();
+  Awaitable<bool> ReadHead(RequestParser& parser, std::chrono::milliseconds timeout);
   Awaitable<void> Handle(Exchange& exchange);
   Awaitable<bool> EndOfRequest(RequestBody& body, ResponseWriter& response);
   Awaitable<void> RefuseRequest(Refusal refusal, bool http_1_0);

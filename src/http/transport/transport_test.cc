@@ -2,8 +2,10 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <deque>
 #include <future>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -527,11 +529,49 @@ TEST_F(TransportTest, BeyondTheLimitOfConnectionsClientsAreTurnedAway) {
   first.Send("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1");
   ASSERT_EQ(Body(first.ReadResponse()), "1");
 
-  const std::string answer = Talk("");
+  const std::string answer = Talk("GET /readyz HTTP/1.1\r\nHost: h\r\n\r\n");
 
   EXPECT_EQ(StatusLine(answer), "HTTP/1.1 503 Service Unavailable");
   EXPECT_NE(answer.find("Retry-After: "), std::string::npos);
   EXPECT_EQ(metrics_.Value("refused"), 1);
+}
+
+class FullTransportTest : public TransportTest {
+ protected:
+  FullTransportTest() {
+    options_.listener.connections_max = 1;
+    Start([](Exchange& exchange) -> Awaitable<void> {
+      const Status sent = co_await exchange.response().Send(PlainTextHead(200), "alive");
+      static_cast<void>(sent);
+    });
+    served_.emplace(port());
+    served_->Send("GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    EXPECT_EQ(Body(served_->ReadResponse()), "alive");
+  }
+
+  std::optional<RawClient> served_;
+};
+
+TEST_F(FullTransportTest, OnlyTheLivenessProbeIsAnswered) {
+  EXPECT_EQ(Body(Talk("GET /livez HTTP/1.1\r\nHost: h\r\n\r\n")), "alive");
+  EXPECT_EQ(Body(Talk("GET /livez?verbose HTTP/1.0\r\n\r\n")), "alive");
+  EXPECT_EQ(Body(Talk("GET /livez/info/refs HTTP/1.1\r\nHost: h\r\n\r\n")),
+            "too many connections\n");
+}
+
+TEST_F(FullTransportTest, AProbeGetsOneAnswerAndNoTimeForABody) {
+  EXPECT_EQ(Body(Talk("GET /livez HTTP/1.1\r\nHost: h\r\n\r\nGET / HTTP/1.1\r\nHost: h\r\n\r\n")),
+            "alive");
+  EXPECT_EQ(Body(Talk("GET /livez HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\n")), "alive");
+}
+
+TEST_F(FullTransportTest, SilentClientsDoNotKeepTheProbeOut) {
+  std::deque<RawClient> silent;
+  for (int i = 0; i < 100; ++i) {
+    silent.emplace_back(port());
+  }
+  EXPECT_EQ(Body(Talk("GET /livez HTTP/1.1\r\nHost: h\r\n\r\n")), "alive");
+  EXPECT_EQ(silent.front().ReadToEnd(), "");
 }
 
 TEST_F(TransportTest, PiecesOfAnAnswerLeaveAtOnce) {

@@ -91,32 +91,51 @@ bool AddParts(X509& certificate, X509& issuer, const std::vector<Part>& parts) {
   return true;
 }
 
+// `issuer` is `made` for a certificate that signs itself. `made` has its subject and its public key already.
+Result<std::string> Sign(X509& made, Lifetime lifetime, const std::vector<Part>& parts,
+                         X509& issuer, EVP_PKEY& issuer_key) {
+  if (X509_set_version(&made, X509_VERSION_3) != 1 || !SetSerial(made) ||
+      !SetLifetime(made, lifetime) ||
+      X509_set_issuer_name(&made, X509_get_subject_name(&issuer)) != 1 ||
+      !AddParts(made, issuer, parts) || X509_sign(&made, &issuer_key, EVP_sha256()) == 0) {
+    return OpenSslError("sign a certificate");
+  }
+  std::string text = Pem([&](BIO* bio) { return PEM_write_bio_X509(bio, &made); });
+  if (text.empty()) {
+    return OpenSslError("write a certificate");
+  }
+  return text;
+}
+
 // `issuer` and `issuer_key` are null for a certificate that signs itself.
 Result<KeyPair> Make(const std::string& name, Lifetime lifetime, const std::vector<Part>& parts,
                      X509* issuer, EVP_PKEY* issuer_key) {
   const Key key(EVP_EC_gen("P-256"));
-  const Certificate certificate(X509_new());
-  if (key == nullptr || certificate == nullptr) {
-    return OpenSslError("make a key");
-  }
-  X509& made = *certificate;
-  X509& by = issuer == nullptr ? made : *issuer;
-  if (X509_set_version(&made, X509_VERSION_3) != 1 || !SetSerial(made) ||
-      !SetLifetime(made, lifetime) || !SetName(made, name) ||
-      X509_set_issuer_name(&made, X509_get_subject_name(&by)) != 1 ||
-      X509_set_pubkey(&made, key.get()) != 1 || !AddParts(made, by, parts) ||
-      X509_sign(&made, issuer_key == nullptr ? key.get() : issuer_key, EVP_sha256()) == 0) {
+  const Certificate made(X509_new());
+  if (key == nullptr || made == nullptr || !SetName(*made, name) ||
+      X509_set_pubkey(made.get(), key.get()) != 1) {
     return OpenSslError("make a certificate for " + name);
   }
-  KeyPair pair{.certificate = Pem([&](BIO* bio) { return PEM_write_bio_X509(bio, &made); }),
-               .key = Pem([&](BIO* bio) {
-                 return PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr,
-                                                 nullptr);
-               })};
-  if (pair.certificate.empty() || pair.key.empty()) {
-    return OpenSslError("write a certificate for " + name);
+  KeyPair pair;
+  pair.certificate = QUORATE_TRY(Sign(*made, lifetime, parts, issuer == nullptr ? *made : *issuer,
+                                      issuer_key == nullptr ? *key : *issuer_key));
+  pair.key = Pem([&](BIO* bio) {
+    return PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  });
+  if (pair.key.empty()) {
+    return OpenSslError("write a key for " + name);
   }
   return pair;
+}
+
+// All but the names.
+std::vector<Part> PartsOfNode(CertificateUse use) {
+  return {
+      {NID_basic_constraints, "critical,CA:FALSE"},
+      {NID_key_usage, "critical,digitalSignature"},
+      {NID_ext_key_usage, use == CertificateUse::kServer ? "serverAuth" : "serverAuth,clientAuth"},
+      {NID_subject_key_identifier, "hash"},
+      {NID_authority_key_identifier, "keyid"}};
 }
 
 // Returns "IP:..." or "DNS:..." for the certificate, or "" if `host` is neither. Only these
@@ -141,6 +160,39 @@ int NoPassword(char* /*buffer*/, int /*size*/, int /*writing*/, void* /*data*/) 
   return 0;  // OpenSSL would ask the terminal.
 }
 
+Bio BioOf(const std::string& text) {
+  return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+}
+
+Certificate ParseCertificate(const std::string& text) {
+  return Certificate(PEM_read_bio_X509(BioOf(text).get(), nullptr, NoPassword, nullptr));
+}
+
+struct Issuer {
+  Certificate certificate;
+  Key key;
+};
+
+Result<Issuer> ParseIssuer(const KeyPair& authority) {
+  Issuer issuer{.certificate = ParseCertificate(authority.certificate),
+                .key = Key(PEM_read_bio_PrivateKey(BioOf(authority.key).get(), nullptr, NoPassword,
+                                                   nullptr))};
+  if (issuer.certificate == nullptr || issuer.key == nullptr ||
+      X509_check_private_key(issuer.certificate.get(), issuer.key.get()) != 1 ||
+      X509_check_ca(issuer.certificate.get()) != 1) {
+    ERR_clear_error();
+    return Error(Code::kInvalidArgument, "the certificate authority or its key is not valid");
+  }
+  return issuer;
+}
+
+bool CopyKeyAndNames(X509& from, X509& to) {
+  const int names = X509_get_ext_by_NID(&from, NID_subject_alt_name, -1);
+  return X509_set_subject_name(&to, X509_get_subject_name(&from)) == 1 &&
+         X509_set_pubkey(&to, X509_get0_pubkey(&from)) == 1 &&
+         (names < 0 || X509_add_ext(&to, X509_get_ext(&from, names), -1) == 1);
+}
+
 }  // namespace
 
 Result<KeyPair> MakeAuthority(const std::string& name, Lifetime lifetime) {
@@ -163,25 +215,26 @@ Result<KeyPair> MakeNodeCertificate(const KeyPair& authority, const std::string&
     }
     names += (names.empty() ? "" : ",") + name;
   }
-  const auto read = [](const std::string& text) {
-    return Bio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-  };
-  const Certificate issuer(
-      PEM_read_bio_X509(read(authority.certificate).get(), nullptr, NoPassword, nullptr));
-  const Key key(PEM_read_bio_PrivateKey(read(authority.key).get(), nullptr, NoPassword, nullptr));
-  if (issuer == nullptr || key == nullptr || X509_check_private_key(issuer.get(), key.get()) != 1 ||
-      X509_check_ca(issuer.get()) != 1) {
+  const Issuer issuer = QUORATE_TRY(ParseIssuer(authority));
+  std::vector<Part> parts = PartsOfNode(CertificateUse::kClientAndServer);
+  parts.push_back({NID_subject_alt_name, names});
+  return Make(host, lifetime, parts, issuer.certificate.get(), issuer.key.get());
+}
+
+Result<std::string> SignAgain(const KeyPair& authority, const std::string& certificate,
+                              CertificateUse use, Lifetime lifetime) {
+  const Issuer issuer = QUORATE_TRY(ParseIssuer(authority));
+  const Certificate former = ParseCertificate(certificate);
+  if (former == nullptr || X509_check_ca(former.get()) != 0 ||
+      X509_verify(former.get(), issuer.key.get()) != 1) {
     ERR_clear_error();
-    return Error(Code::kInvalidArgument, "the certificate authority or its key is not valid");
+    return Error(Code::kInvalidArgument, "not a node's certificate from this authority");
   }
-  return Make(host, lifetime,
-              {{NID_basic_constraints, "critical,CA:FALSE"},
-               {NID_key_usage, "critical,digitalSignature"},
-               {NID_ext_key_usage, "serverAuth,clientAuth"},
-               {NID_subject_key_identifier, "hash"},
-               {NID_authority_key_identifier, "keyid"},
-               {NID_subject_alt_name, names}},
-              issuer.get(), key.get());
+  const Certificate made(X509_new());
+  if (made == nullptr || !CopyKeyAndNames(*former, *made)) {
+    return OpenSslError("copy a certificate");
+  }
+  return Sign(*made, lifetime, PartsOfNode(use), *issuer.certificate, *issuer.key);
 }
 
 }  // namespace quorate::peer

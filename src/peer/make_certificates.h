@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -25,5 +26,12 @@ Result<KeyPair> MakeAuthority(const std::string& name, Lifetime lifetime);
 Result<KeyPair> MakeNodeCertificate(const KeyPair& authority, const std::string& host,
                                     Lifetime lifetime,
                                     const std::vector<std::string>& aliases = {});
+
+enum class CertificateUse : std::uint8_t { kClientAndServer, kServer };
+
+// Returns a new certificate with the key and the names of `certificate`, which may have expired.
+//   kInvalidArgument  `authority` is no authority, or has not signed `certificate`
+Result<std::string> SignAgain(const KeyPair& authority, const std::string& certificate,
+                              CertificateUse use, Lifetime lifetime);
 
 }  // namespace quorate::peer

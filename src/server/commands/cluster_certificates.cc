@@ -17,10 +17,12 @@
 namespace quorate::server {
 namespace {
 
-constexpr std::chrono::hours kYear{24 * 365};
+constexpr std::chrono::hours kYear = std::chrono::days(365);
 constexpr auto kAuthorityLifetime = 20 * kYear;
 constexpr auto kNodeLifetime =
     10 * kYear;  // An expired certificate stops a node's part in the cluster.
+// Apple's systems refuse more than 825 days, also from a private authority: https://support.apple.com/103769
+constexpr std::chrono::days kHttpsLifetime{820};
 
 struct NewFile {
   std::string path;
@@ -43,18 +45,39 @@ Status WriteNew(const NewFile& file) {
     ::unlink(file.path.c_str());  // Half a certificate helps nobody.
     return error;
   }
-  fmt::print("{}\n", file.path);
   return Ok();
 }
 
+// A node may read the file at any moment.
+Status Replace(env::FileSystem& disk, const NewFile& file) {
+  const NewFile next{.path = file.path + ".new", .contents = file.contents};
+  QUORATE_TRY(disk.RemoveAll(next.path));
+  QUORATE_TRY(WriteNew(next));
+  QUORATE_TRY(disk.Sync(next.path));
+  return disk.Rename(next.path, file.path);
+}
+
+Result<std::string> ReadPem(env::FileSystem& disk, const std::string& path) {
+  if (!disk.Exists(path)) {
+    return Error(Code::kNotFound, path + " does not exist; nothing was written");
+  }
+  return KeyFileText(QUORATE_TRY(disk.ReadFile(path)));
+}
+
+Result<peer::KeyPair> ReadAuthority(env::FileSystem& disk, const std::string& directory) {
+  peer::KeyPair authority;
+  authority.certificate = QUORATE_TRY(ReadPem(disk, directory + "/ca.crt"));
+  authority.key = QUORATE_TRY(ReadPem(disk, directory + "/ca.key"));
+  return authority;
+}
+
 // Reads the authority, or makes one and adds its files to `files`.
-Result<peer::KeyPair> Authority(const std::string& directory, std::vector<NewFile>& files) {
+Result<peer::KeyPair> Authority(env::FileSystem& disk, const std::string& directory,
+                                std::vector<NewFile>& files) {
   const std::string certificate = directory + "/ca.crt";
   const std::string key = directory + "/ca.key";
-  env::PosixFileSystem disk;
   if (disk.Exists(certificate) || disk.Exists(key)) {
-    return peer::KeyPair{.certificate = KeyFileText(QUORATE_TRY(disk.ReadFile(certificate))),
-                         .key = KeyFileText(QUORATE_TRY(disk.ReadFile(key)))};
+    return ReadAuthority(disk, directory);
   }
   peer::KeyPair made = QUORATE_TRY(peer::MakeAuthority("Quorate cluster", kAuthorityLifetime));
   files.push_back({certificate, made.certificate});
@@ -62,32 +85,70 @@ Result<peer::KeyPair> Authority(const std::string& directory, std::vector<NewFil
   return made;
 }
 
-}  // namespace
+// `stem` is DIR/NODE.
+Result<NewFile> HttpsFile(const peer::KeyPair& authority, const std::string& stem,
+                          const std::string& certificate) {
+  std::string made = QUORATE_TRY(
+      peer::SignAgain(authority, certificate, peer::CertificateUse::kServer, kHttpsLifetime));
+  return NewFile{.path = stem + ".https.crt", .contents = std::move(made)};
+}
 
-Status ClusterCertificates(const CertificatesArguments& arguments) {
+Status CreateCertificates(env::FileSystem& disk, const CertificatesArguments& arguments) {
   const std::string& directory = arguments.directory;
   if (::mkdir(directory.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
     return Error(Code::kInternal,
                  fmt::format("make {}: {}", directory, std::generic_category().message(errno)));
   }
   std::vector<NewFile> files;
-  const peer::KeyPair authority = QUORATE_TRY(Authority(directory, files));
+  const peer::KeyPair authority = QUORATE_TRY(Authority(disk, directory, files));
   for (const std::string& node : arguments.nodes) {
-    peer::KeyPair made =
+    const std::string stem = fmt::format("{}/{}", directory, node);
+    const peer::KeyPair made =
         QUORATE_TRY(peer::MakeNodeCertificate(authority, node, kNodeLifetime, arguments.aliases));
-    files.push_back({fmt::format("{}/{}.crt", directory, node), std::move(made.certificate)});
-    files.push_back({fmt::format("{}/{}.key", directory, node), std::move(made.key)});
+    files.push_back({stem + ".crt", made.certificate});
+    files.push_back(QUORATE_TRY(HttpsFile(authority, stem, made.certificate)));
+    files.push_back({stem + ".key", made.key});
   }
-  env::PosixFileSystem disk;
   for (const NewFile& file : files) {
     if (disk.Exists(file.path)) {
-      return Error(Code::kAlreadyExists, file.path + " exists; nothing was written");
+      return Error(Code::kAlreadyExists,
+                   file.path + " exists; nothing was written. To renew certificates, add --renew");
     }
   }
   for (const NewFile& file : files) {
     QUORATE_TRY(WriteNew(file));
+    fmt::print("{}\n", file.path);
   }
   return Ok();
+}
+
+Status RenewCertificates(env::FileSystem& disk, const CertificatesArguments& arguments) {
+  const peer::KeyPair authority = QUORATE_TRY(ReadAuthority(disk, arguments.directory));
+  std::vector<NewFile> files;
+  for (const std::string& node : arguments.nodes) {
+    const std::string stem = fmt::format("{}/{}", arguments.directory, node);
+    const std::string former = QUORATE_TRY(ReadPem(disk, stem + ".crt"));
+    const Result<std::string> renewed =
+        peer::SignAgain(authority, former, peer::CertificateUse::kClientAndServer, kNodeLifetime);
+    if (!renewed) {
+      return Error(renewed.error().code(),
+                   fmt::format("renew {}.crt: {}", stem, renewed.error().message()));
+    }
+    files.push_back({stem + ".crt", *renewed});
+    files.push_back(QUORATE_TRY(HttpsFile(authority, stem, former)));
+  }
+  for (const NewFile& file : files) {
+    QUORATE_TRY(Replace(disk, file));
+    fmt::print("{}\n", file.path);
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Status ClusterCertificates(const CertificatesArguments& arguments) {
+  env::PosixFileSystem disk;
+  return arguments.renew ? RenewCertificates(disk, arguments) : CreateCertificates(disk, arguments);
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <map>
 
 #include "env/posix/file_system.h"
 #include "env/testing/temporary_folder.h"
@@ -14,11 +15,15 @@ namespace {
 // That nodes accept such certificates is tested in peer/tcp_links_test.cc.
 class ClusterCertificatesTest : public testing::Test {
  protected:
-  Status Make(const std::vector<std::string>& nodes) {
+  Status Make(const std::vector<std::string>& nodes, bool renew = false) {
     testing::internal::CaptureStdout();
-    Status done = ClusterCertificates({.directory = directory_, .nodes = nodes});
+    Status done = ClusterCertificates({.directory = directory_, .nodes = nodes, .renew = renew});
     printed_ = testing::internal::GetCapturedStdout();
     return done;
+  }
+  Status Renew(const std::vector<std::string>& nodes) { return Make(nodes, true); }
+  std::string Read(const std::string& name) {
+    return files_.ReadFile(directory_ + "/" + name).value();
   }
   std::vector<std::string> Names() { return files_.List(directory_).value(); }
 
@@ -30,8 +35,9 @@ class ClusterCertificatesTest : public testing::Test {
 
 TEST_F(ClusterCertificatesTest, MakesPrivateFilesForAnAuthorityAndItsNodes) {
   ASSERT_TRUE(Make({"10.0.0.1", "git.example.org"}));
-  EXPECT_THAT(Names(), testing::ElementsAre("10.0.0.1.crt", "10.0.0.1.key", "ca.crt", "ca.key",
-                                            "git.example.org.crt", "git.example.org.key"));
+  EXPECT_THAT(Names(), testing::ElementsAre("10.0.0.1.crt", "10.0.0.1.https.crt", "10.0.0.1.key",
+                                            "ca.crt", "ca.key", "git.example.org.crt",
+                                            "git.example.org.https.crt", "git.example.org.key"));
   for (const auto& file : std::filesystem::directory_iterator(directory_)) {
     EXPECT_EQ(file.status().permissions(),
               std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
@@ -46,6 +52,40 @@ TEST_F(ClusterCertificatesTest, AddsNodesAndOverwritesNothing) {
   EXPECT_FALSE(files_.Exists(directory_ + "/b.crt"));
   ASSERT_TRUE(Make({"b"}));
   EXPECT_EQ(files_.ReadFile(directory_ + "/ca.crt").value(), authority);
+}
+
+TEST_F(ClusterCertificatesTest, ARenewalReplacesOnlyTheCertificatesOfItsNodes) {
+  ASSERT_TRUE(Make({"a", "b"}));
+  std::map<std::string, std::string> before;
+  for (const std::string& name : Names()) {
+    before[name] = Read(name);
+  }
+  ASSERT_TRUE(Renew({"a"}));
+  EXPECT_EQ(printed_, directory_ + "/a.crt\n" + directory_ + "/a.https.crt\n");
+  for (const std::string& name : Names()) {
+    EXPECT_EQ(Read(name) != before.at(name), name == "a.crt" || name == "a.https.crt") << name;
+  }
+}
+
+TEST_F(ClusterCertificatesTest, ARenewalAddsAMissingCertificateForHttps) {
+  ASSERT_TRUE(Make({"a"}));
+  ASSERT_TRUE(files_.RemoveAll(directory_ + "/a.https.crt"));
+  ASSERT_TRUE(Renew({"a"}));
+  EXPECT_TRUE(files_.Exists(directory_ + "/a.https.crt"));
+}
+
+TEST_F(ClusterCertificatesTest, ARenewalMakesNoAuthorityAndSignsNoForeignKey) {
+  EXPECT_EQ(Renew({"a"}).error().code(), Code::kNotFound);
+  EXPECT_FALSE(files_.Exists(directory_));
+  ASSERT_TRUE(Make({"foreign"}));
+  ASSERT_TRUE(files_.RemoveAll(directory_ + "/ca.crt"));
+  ASSERT_TRUE(files_.RemoveAll(directory_ + "/ca.key"));
+  ASSERT_TRUE(Make({"a"}));
+  const std::string former = Read("a.crt");
+  EXPECT_EQ(Renew({"a", "unknown"}).error().code(), Code::kNotFound);
+  EXPECT_EQ(Renew({"a", "foreign"}).error().code(), Code::kInvalidArgument);
+  EXPECT_EQ(Renew({"a", "ca"}).error().code(), Code::kInvalidArgument);
+  EXPECT_EQ(Read("a.crt"), former);
 }
 
 TEST_F(ClusterCertificatesTest, RefusesWhatIsNoHost) {

@@ -259,21 +259,30 @@ void AddClusterBootstrap(cli::CommandLine& line, CLI::App& cluster) {
 
 void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {
   auto& arguments = line.NewArguments<CertificatesArguments>();
-  CLI::App* certificates = line.AddCommand(
-      cluster, "certificates",
-      "Create TLS certificates for nodes: DIR/ca.crt, and DIR/HOST.crt and DIR/HOST.key for each "
-      "node. An authority that is in DIR already signs those of further nodes. Overwrites nothing.",
-      [&arguments] { return ClusterCertificates(arguments); });
+  CLI::App* certificates =
+      line.AddCommand(cluster, "certificates",
+                      "Create TLS certificates: DIR/ca.crt, and for each node DIR/HOST.key, "
+                      "DIR/HOST.crt for other nodes (10 years) "
+                      "and DIR/HOST.https.crt for HTTPS (820 days). An authority that is in DIR "
+                      "already signs those of further nodes. "
+                      "Overwrites nothing without --renew.",
+                      [&arguments] { return ClusterCertificates(arguments); });
   certificates->add_option("DIR", arguments.directory, "Created if it does not exist.")->required();
   certificates
       ->add_option("--node", arguments.nodes,
                    "Host names or addresses of nodes, with commas between them.")
       ->required()
       ->delimiter(',');
+  CLI::Option* alias =
+      certificates
+          ->add_option("--alias", arguments.aliases,
+                       "Further names for each certificate, such as that of a load balancer.")
+          ->delimiter(',');
   certificates
-      ->add_option("--alias", arguments.aliases,
-                   "Further names for each certificate, such as that of a load balancer.")
-      ->delimiter(',');
+      ->add_flag("--renew", arguments.renew,
+                 "Replace both certificates of these nodes with new ones. The authority, the keys "
+                 "and the names stay.")
+      ->excludes(alias);
 }
 
 }  // namespace quorate::server

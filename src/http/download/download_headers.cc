@@ -9,10 +9,28 @@
 #include <string_view>
 #include <utility>
 
+#include "base/crc32c.h"
 #include "base/percent.h"
 #include "http/transport/uri.h"
+#include "query/files/decoding.h"
 
 namespace quorate::http {
+namespace {
+
+// Returns `spell(name)` if a file system can store it. Otherwise a checksum replaces the middle, so the name stays distinct
+// and keeps its extension.
+std::string FittingFileName(std::string_view name, std::string (*spell)(std::string_view)) {
+  constexpr std::size_t kNameBytesMax = 255;
+  constexpr std::size_t kKeptBytes = 36;  // At each end. Spelling can triple them.
+  if (std::string whole = spell(name); whole.size() <= kNameBytesMax) {
+    return whole;
+  }
+  return fmt::format("{}~{:08x}~{}", spell(name.substr(0, query::StartOfLetter(name, kKeptBytes))),
+                     Crc32c(name),
+                     spell(name.substr(query::StartOfLetter(name, name.size() - kKeptBytes))));
+}
+
+}  // namespace
 
 std::string_view PictureTypeOf(std::string_view file_name) {
   static constexpr auto kTypes = std::to_array<std::pair<std::string_view, std::string_view>>({
@@ -36,15 +54,13 @@ std::string_view PictureTypeOf(std::string_view file_name) {
 }
 
 std::string ContentDisposition(std::string_view file_name, bool is_inline) {
-  constexpr std::size_t kNameBytesMax = 255;
-  file_name = file_name.substr(0, kNameBytesMax);
-  const auto is_unsafe = [](unsigned char c) {
-    return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '%' || c == ';';
+  const auto ascii = [](std::string_view name) {
+    return PercentEncode(name, " !#$&'()*+,:<=>?@[]^`{|}");
   };
-  std::string ascii(file_name);
-  std::ranges::replace_if(ascii, is_unsafe, '_');
+  const auto same = [](std::string_view name) { return std::string(name); };
   return fmt::format("{}; filename=\"{}\"; filename*=UTF-8''{}",
-                     is_inline ? "inline" : "attachment", ascii, PercentEncode(file_name));
+                     is_inline ? "inline" : "attachment", FittingFileName(file_name, ascii),
+                     PercentEncode(FittingFileName(file_name, same)));
 }
 
 // No tag contains a quote, so a search finds only whole ones. "W/" does not count here.

@@ -9,7 +9,7 @@ namespace quorate::http {
 // The media type of a picture by the ending of its name; empty for other files.
 std::string_view PictureTypeOf(std::string_view file_name);
 
-// The value of Content-Disposition (RFC 6266). Some clients read only `filename`, which is ASCII.
+// The value of Content-Disposition (RFC 6266). Some clients read only `filename`, which is percent-encoded.
 std::string ContentDisposition(std::string_view file_name, bool is_inline);
 
 // Whether a value of If-None-Match names `entity_tag`, which has its quotes.

@@ -1,10 +1,14 @@
 #include "query/processes/archive_survey.h"
 
+#include <fmt/format.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "query/processes/git_tools.h"
 
 namespace quorate::query {
@@ -31,6 +35,33 @@ Result<bool> MayMention(Repo& repo, const ObjectId& blob, std::string_view word)
 
 Result<bool> IsExported(Attributes& attributes, std::string_view path) {
   return QUORATE_TRY(attributes.Find(path, "export-ignore")).state != Attribute::State::kSet;
+}
+
+// `git archive` would succeed, and write only folders.
+Status CheckArchiveHasFiles(Repo& repo, const ObjectId& tree, std::string_view path) {
+  Attributes attributes(repo, tree);
+  std::string ignored;
+  const Status walked = WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
+    if (!IsInArchiveOf(entry, path) || entry.is_submodule()) {
+      return false;
+    }
+    if (!QUORATE_TRY(IsExported(attributes, entry.path + (entry.is_folder() ? "/" : "")))) {
+      ignored = ignored.empty() ? entry.path : ignored;
+      return false;
+    }
+    return entry.is_folder() ? Result<bool>(true) : Enough();
+  });
+  if (!walked) {
+    return UntilEnough(walked);
+  }
+  const std::string reason =
+      ignored.empty()
+          ? "there is no file, and archives leave out the content of submodules"
+          : fmt::format(
+                "the attribute export-ignore leaves out all files, beginning with '{}'; "
+                "download single files, or clone the repository",
+                Printable(ignored));
+  return Error(Code::kInvalidArgument, "the archive would be empty, because " + reason);
 }
 
 Status CollectArchivedLfsFiles(Repo& repo, const ObjectId& tree, std::string_view path,
@@ -85,6 +116,7 @@ Result<ArchiveSurvey> SurveyArchive(Repo& repo, const ObjectId& commit, std::str
     }
     return Ok();
   }));
+  QUORATE_TRY(CheckArchiveHasFiles(repo, tree, path));
   QUORATE_TRY(with_lfs && may_use_lfs ? CollectArchivedLfsFiles(repo, tree, path, survey) : Ok());
   return survey;
 }

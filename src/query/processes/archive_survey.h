@@ -31,6 +31,7 @@ struct ArchiveSurvey {
 };
 
 // For an archive of the file or folder `path` of a commit. Fails like CheckFitsIndex().
+// kInvalidArgument: the archive would have no file.
 Result<ArchiveSurvey> SurveyArchive(Repo& repo, const ObjectId& commit, std::string_view path,
                                     bool with_lfs);
 

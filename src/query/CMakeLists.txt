@@ -3,11 +3,12 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libgit2 REQUIRED IMPORTED_TARGET libgit2)
 # Only their libraries: their flags for the compiler would differ from those of the precompiled headers.
-pkg_check_modules(text REQUIRED gumbo libcmark-gfm)
+pkg_check_modules(text REQUIRED gumbo libcmark-gfm uchardet)
 find_library(RE2_LIBRARY re2 REQUIRED)
 
 quorate_module(query
   HEADERS
+    browse/blame.h
     browse/document_links.h
     browse/entry_targets.h
     browse/generated.h
@@ -19,6 +20,7 @@ quorate_module(query
     browse/safe_html.h
     browse/search.h
     browse/text_finder.h
+    browse/text_patch.h
     common/glob.h
     common/growing_charge.h
     common/listing.h
@@ -28,6 +30,7 @@ quorate_module(query
     files/blob.h
     files/changes.h
     files/conversion.h
+    files/declared_encodings.h
     files/decoding.h
     files/function_line.h
     files/patch.h
@@ -57,6 +60,7 @@ quorate_module(query
     write/new_objects.h
     write/tree_editor.h
   SOURCES
+    browse/blame.cc
     browse/document_links.cc
     browse/entry_targets.cc
     browse/generated.cc
@@ -68,6 +72,7 @@ quorate_module(query
     browse/safe_html.cc
     browse/search.cc
     browse/text_finder.cc
+    browse/text_patch.cc
     common/glob.cc
     common/listing.cc
     common/listing_cache.cc
@@ -76,6 +81,7 @@ quorate_module(query
     files/blob.cc
     files/changes.cc
     files/conversion.cc
+    files/declared_encodings.cc
     files/decoding.cc
     files/function_line.cc
     files/patch.cc
@@ -104,10 +110,12 @@ quorate_module(query
     write/new_objects.cc
     write/tree_editor.cc
   TESTS
+    browse/blame_test.cc
     browse/markdown_test.cc
     browse/pages_test.cc
     browse/readme_test.cc
     browse/search_test.cc
+    browse/text_patch_test.cc
     common/glob_test.cc
     common/listing_test.cc
     files/attributes_test.cc

@@ -53,7 +53,9 @@ void CheckFiles(std::string_view input) {
   const std::optional<LfsPointer> pointer = ParseLfsPointer(input);
   QUORATE_CHECK(!pointer || (pointer->digest.size() == 64 && pointer->size >= 0));
   for (const bool is_cut : {false, true}) {
-    QUORATE_CHECK(IsUtf8(DecodeText(input, is_cut).value_or(DecodedText()).text));
+    for (const char* const declared : {"", "Shift_JIS", "UTF-16BE"}) {
+      QUORATE_CHECK(IsUtf8(DecodeText(input, declared, is_cut).value_or(DecodedText()).text));
+    }
   }
 }
 

@@ -78,7 +78,7 @@ def lfs_files_show_their_content(page: Page) -> None:
     page.go("file", "rev=lfs&path=logo.svg", "website")
     page.wait_for("30 × 20")
     page.go("file", "rev=lfs&path=tool.bin", "website")
-    assert "stored with Git LFS" in page.text() and page.download("tool.bin") == b"\xff\x01"
+    assert "stored with Git LFS" in page.text() and page.download("tool.bin") == b"\xff\x00"
 
 
 def missing_places_lead_on(page: Page) -> None:

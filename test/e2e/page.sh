@@ -20,15 +20,16 @@ git -C "$work/b" push --quiet "$url/platform/billing.git" main main:feature/sear
 GIT_COMMITTER_DATE='2021-03-15T12:00:00Z' git -C "$work/b" tag --message 'First release' --message '<b>Faster' first main~3 || exit 1
 git -C "$work/b" push --quiet "$url/website.git" first || exit 1
 
-# add_lfs_file PATH CONTENT: uploads the content and writes its pointer.
+# add_lfs_file PATH CONTENT: uploads the content, which may have escapes, and writes its pointer.
 add_lfs_file() {
   local oid
-  oid=$(printf %s "$2" | sha256sum | cut -c 1-64)
-  printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n' "$oid" "${#2}" >"$work/lfs/$1"
+  printf %b "$2" >"$work/content"
+  oid=$(sha256sum <"$work/content" | cut -c 1-64)
+  printf 'version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n' "$oid" "$(wc --bytes <"$work/content")" >"$work/lfs/$1"
   echo "$1 filter=lfs" >>"$work/lfs/.gitattributes"
-  curl --silent --fail --output /dev/null --request PUT --data-binary "$2" "$url/website.git/info/lfs/objects/$oid"
+  curl --silent --fail --output /dev/null --request PUT --data-binary "@$work/content" "$url/website.git/info/lfs/objects/$oid"
 }
-git init --quiet "$work/lfs" && add_lfs_file README.md 'Large files' && add_lfs_file tool.bin $'\xff\x01' || exit 1
+git init --quiet "$work/lfs" && add_lfs_file README.md 'Large files' && add_lfs_file tool.bin '\xff\x00' || exit 1
 add_lfs_file logo.svg '<svg xmlns="http://www.w3.org/2000/svg" width="30" height="20"/>' || exit 1
 git -C "$work/lfs" add . && git -C "$work/lfs" commit --quiet -m 'Add large files' && git -C "$work/lfs" push --quiet "$url/website.git" main:lfs || exit 1
 add_lfs_file unsent.bin 'No commit has this pointer' || exit 1

@@ -8,6 +8,7 @@
 #include <limits>
 
 #include "base/bytes.h"
+#include "base/to_utf8.h"
 #include "git/config/config_value.h"
 #include "git/object/fsck_levels.h"
 #include "git/ref_name.h"
@@ -28,6 +29,7 @@ enum class Type : std::uint8_t {
   kFsckSeverity,  // error, warn, ignore.
   kSubject,       // A user or a group.
   kPattern,       // A regular expression.
+  kEncoding,      // A name that iconv(3) knows.
 };
 
 // The program that obeys the variable.
@@ -117,6 +119,9 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("core.*", kWorkTree),
 
     Refused("extensions.*", kFixed),
+
+    Obeyed("gui.encoding", Type::kEncoding),
+    Refused("gui.*", kClient),
 
     Refused("http.getanyfile", "the dumb protocol is not served"),
     Refused("http.receivepack", kNotImplemented),
@@ -274,7 +279,6 @@ constexpr auto kVariables = std::to_array<Variable>({
     Refused("format.*", kClient),
     Refused("gpg.*", kClient),
     Refused("grep.*", kClient),
-    Refused("gui.*", kClient),
     Refused("guitool.*", kClient),
     Refused("help.*", kClient),
     Refused("i18n.*", kClient),
@@ -368,6 +372,12 @@ std::optional<std::string> Normalize(const Variable& variable, const std::string
                  : std::optional(value);
     case Type::kPattern:
       return IsPattern(value) ? std::optional(value) : std::nullopt;
+    case Type::kEncoding:
+      // iconv skips other characters in a name.
+      return std::ranges::all_of(value, [](char c) { return c > ' ' && c <= 'z'; }) &&
+                     Transcoder::Open(value, "UTF-8")
+                 ? std::optional(value)
+                 : std::nullopt;
     case Type::kFsckSeverity:
       return value == "error" || value == "warn" || value == "ignore" ? std::optional(value)
                                                                       : std::nullopt;
@@ -395,6 +405,8 @@ std::string DescribeType(const Variable& variable) {
       return "a user, a group, writers or nobody; give several values for several of them";
     case Type::kPattern:
       return "an extended regular expression";
+    case Type::kEncoding:
+      return "an encoding that `iconv --list` names, such as Shift_JIS, GBK or windows-1251";
     case Type::kRefused:
     case Type::kFree:
       break;

@@ -106,6 +106,8 @@ TEST(ConfigVariablesTest, ValuesHaveGitsTypes) {
   EXPECT_NE(Refusal("receive.maxinputsize", "-1"), "");
   EXPECT_EQ(Refusal("receive.denydeletecurrent", "Warn"), "");
   EXPECT_EQ(Refusal("receive.denydeletecurrent", "0"), "");
+  EXPECT_EQ(Refusal("gui.encoding", "Shift_JIS"), "");
+  EXPECT_NE(Refusal("gui.encoding", "Japanese"), "");
   EXPECT_EQ(Refusal("lsrefs.unborn", "allow"), "");
   EXPECT_NE(Refusal("lsrefs.unborn", "true"), "");
   EXPECT_EQ(Refusal("receive.fsck.missingemail", "ignore"), "");

@@ -18,12 +18,13 @@
 #include "git/object/parsed_object.h"
 #include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
+#include "query/browse/blame.h"
 #include "query/browse/pages.h"
 #include "query/browse/text_finder.h"
+#include "query/browse/text_patch.h"
 #include "query/files/attributes.h"
 #include "query/files/changes.h"
 #include "query/files/decoding.h"
-#include "query/files/patch.h"
 #include "query/files/tree.h"
 #include "query/history/ancestry.h"
 #include "query/history/walk.h"
@@ -70,25 +71,6 @@ std::string_view KindName(query::Change::Kind kind) {
       break;
   }
   return "modified";
-}
-
-constexpr std::size_t kPatchBytesMax = 1 << 20;
-
-Result<query::Patch> PatchOf(query::Repo& repo, query::Attributes& attributes,
-                             const query::Change& change, bool decodes_utf16) {
-  query::Patch whole;
-  for (const query::Change& part : query::SplitTypeChange(change)) {
-    const query::Patch patch = QUORATE_TRY(
-        query::MakePatch(repo, attributes, part,
-                         {.text_bytes_max = kPatchBytesMax, .decodes_utf16 = decodes_utf16}));
-    whole.binary = whole.binary || patch.binary;
-    whole.text.append(patch.text, 0, kPatchBytesMax + 1);
-    whole.encoding_before = std::max(whole.encoding_before, patch.encoding_before);
-    whole.encoding_after = std::max(whole.encoding_after, patch.encoding_after);
-    whole.added += patch.added;
-    whole.removed += patch.removed;
-  }
-  return whole;
 }
 
 Result<Json> BriefCommitJson(query::Repo& repo, const git::ObjectId& id) {
@@ -184,34 +166,42 @@ Json ChangedFileJson(const query::Change& change) {
           {"new", SideJson(change.after)}};
 }
 
-// Two lines that differ only in their encoding look alike, so the answer lists those that were converted.
-void AddPatchText(std::string_view rest, Json& file) {
-  std::string text;
-  for (std::size_t index = 0; !rest.empty(); ++index) {
-    const std::string_view line = query::TakeLine(rest);
-    const std::string decoded = query::DecodeLine(line);
-    if (decoded != line) {
-      file["windows_1252_lines"].push_back(index);
-    }
-    text.append(decoded).append("\n");
+void AddEncoding(const query::Encoding& encoding, Json& side) {
+  if (encoding.name != "utf-8") {
+    side.update({{"encoding", encoding.name}, {"encoding_guessed", encoding.is_guessed}});
   }
-  file["patch"] = std::move(text);
 }
 
-void AddPatch(const query::Patch& patch, Json& file) {
+// Two lines that differ only in their encoding look alike, so the answer lists those that were converted.
+void AddPatch(const query::TextPatch& patch, Json& file) {
   file.update({{"binary", patch.binary},
+               {"too_large", patch.too_large},
                {"added", patch.added},
                {"removed", patch.removed},
-               {"windows_1252_lines", Json::array()},
-               {"patch", nullptr}});
-  if (!patch.binary && patch.text.size() <= kPatchBytesMax) {
-    AddPatchText(patch.text, file);
+               {"windows_1252_lines", patch.converted_lines},
+               {"patch", patch.binary || patch.too_large ? Json() : Json(patch.text)}});
+  AddEncoding(patch.before, file["old"]);
+  AddEncoding(patch.after, file["new"]);
+}
+
+Json IgnoredRevisionsJson(const std::optional<query::IgnoredRevisions>& ignored) {
+  if (!ignored) {
+    return nullptr;
   }
-  if (!patch.encoding_before.empty()) {
-    file["old"]["encoding"] = patch.encoding_before;
-  }
-  if (!patch.encoding_after.empty()) {
-    file["new"]["encoding"] = patch.encoding_after;
+  return {{"commit", ignored->commit.ToHex()},
+          {"path", query::kIgnoredRevisionsPath},
+          {"count", ignored->count},
+          {"bad_lines", ignored->bad_lines}};
+}
+
+// Adds what a client needs to go to the run's commit, and to the blame before it.
+void AddOrigin(const query::BlamedLine& line, Json& run) {
+  SetName(run, "path", line.origin.path);
+  run["original_line"] = line.original_line;
+  Json& previous = run["previous"];
+  if (line.origin.previous) {
+    previous["commit"] = line.origin.previous->ToHex();
+    SetName(previous, "path", line.origin.previous_path);
   }
 }
 
@@ -388,17 +378,21 @@ Status ShowDiff(Browser& browser) {
   const std::string path = QUORATE_TRY(browser.Path([&](const std::string& one) -> Result<bool> {
     return QUORATE_TRY(TreeHas(repo, links.tree, one)) ? true : TreeHas(repo, before, one);
   }));
-  query::Attributes attributes = QUORATE_TRY(query::Attributes::OfHead(repo));
+  query::TextPatcher patcher{.repo = repo,
+                             .attributes = QUORATE_TRY(query::Attributes::OfHead(repo)),
+                             .declared_before = QUORATE_TRY(EncodingsAt(browser, base)),
+                             .declared_after = QUORATE_TRY(EncodingsAt(browser, start.commit)),
+                             .ignores_whitespace = QUORATE_TRY(browser.Flag("ignore_whitespace")),
+                             .decodes_utf16 = QUORATE_TRY(browser.Flag("utf16"))};
   const bool with_patches = QUORATE_TRY(browser.Flag("patches", /*fallback=*/true));
-  const bool decodes_utf16 = QUORATE_TRY(browser.Flag("utf16"));
 
   Json files = Json::array();
   std::size_t bytes = 0;
   const auto add = [&](const query::Change& change) -> Status {
     Json& file = files.emplace_back(ChangedFileJson(change));
     if (with_patches) {
-      const query::Patch patch = QUORATE_TRY(PatchOf(repo, attributes, change, decodes_utf16));
-      bytes += patch.text.size();
+      const query::TextPatch patch = QUORATE_TRY(patcher.Make(change));
+      bytes += patch.too_large ? kBrowsedBytesMax / 4 : patch.text.size();  // It was costly.
       AddPatch(patch, file);
     }
     QUORATE_TRY(ChargeJson(browser, file));
@@ -422,26 +416,34 @@ Status ShowBlame(Browser& browser) {
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 2000, 10'000));
   const Cursor start = QUORATE_TRY(browser.Start());
   const query::Entry file = QUORATE_TRY(FileAt(browser, start.commit));
+  const bool ignores = QUORATE_TRY(browser.Flag("ignore_revs", /*fallback=*/true));
+  const std::optional<query::IgnoredRevisions> ignored =
+      ignores ? QUORATE_TRY(query::ReadIgnoredRevisions(repo, start.commit)) : std::nullopt;
+  query::DeclaredEncodings declared = QUORATE_TRY(EncodingsAt(browser, start.commit));
+  const query::BlameRequest request{.commit = start.commit,
+                                    .file = file,
+                                    .declared_encoding = QUORATE_TRY(declared.Find(file.path)),
+                                    .ignored_ids = ignored ? ignored->ids : std::string_view()};
   Json runs = Json::array();
   nlohmann::json commits = nlohmann::json::object();
   std::uint64_t count = 0;
-  std::optional<git::ObjectId> last;
+  std::optional<query::BlameOrigin> last;
   const auto add = [&](const query::BlamedLine& line) -> Status {
     if (++count > limit) {
       return query::Enough();
     }
-    if (std::exchange(last, line.commit) != line.commit) {
-      QUORATE_TRY(NameCommit(browser, line.commit, runs.emplace_back()["commit"], commits));
+    if (last != line.origin) {
+      last = line.origin;
+      QUORATE_TRY(NameCommit(browser, line.origin.commit, runs.emplace_back()["commit"], commits));
       runs.back()["first_line"] = start.offset + count;
+      AddOrigin(line, runs.back());
       QUORATE_TRY(ChargeJson(browser, runs.back()));
     }
-    const std::string_view text =
-        start.offset + count == 1 ? query::WithoutByteOrderMark(line.text) : line.text;
-    return ChargeJson(browser, runs.back()["lines"].emplace_back(query::DecodeLine(text)));
+    return ChargeJson(browser, runs.back()["lines"].emplace_back(line.text));
   };
-  QUORATE_TRY(
-      query::UntilEnough(query::PageBlame(repo, start.commit, file, RangeOf(start, limit), add)));
+  QUORATE_TRY(query::UntilEnough(query::PageBlame(repo, request, RangeOf(start, limit), add)));
   Json page = PageAt(start, file.path);
+  page["ignored_revs"] = IgnoredRevisionsJson(ignored);
   page["runs"] = std::move(runs);
   page["commits"] = OrderedCommits(commits);
   page["next"] = NextJson(start, limit, count > limit);

@@ -15,7 +15,7 @@ namespace {
 
 Status AddLinkDetails(query::Repo& repo, const git::ObjectId& top, const query::Entry& link,
                       Json& item) {
-  item["target"] = query::DecodeLine(QUORATE_TRY(query::ReadSymbolicLink(repo, link)));
+  item["target"] = query::DecodeName(QUORATE_TRY(query::ReadSymbolicLink(repo, link)));
   if (const auto target = QUORATE_TRY(query::FollowLinks(repo, top, link.path))) {
     SetName(item, "target_path", target->path);
     item["target_type"] = TypeOf(*target);

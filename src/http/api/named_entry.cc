@@ -4,9 +4,11 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "query/browse/pages.h"
+#include "query/processes/archive_survey.h"
 
 namespace quorate::http {
 
@@ -42,6 +44,29 @@ Error WrongType(const query::Entry& entry, std::string_view wanted) {
 Result<query::Entry> FileAt(Browser& browser, const git::ObjectId& commit) {
   query::Entry entry = QUORATE_TRY(EntryAt(browser, commit));
   return entry.is_blob() ? Result<query::Entry>(std::move(entry)) : WrongType(entry, "file");
+}
+
+Result<query::DeclaredEncodings> EncodingsAt(Browser& browser,
+                                             const std::optional<git::ObjectId>& commit) {
+  query::Repo& repo = browser.repo();
+  const git::ObjectId tree = commit ? QUORATE_TRY(repo.ReadLinks(*commit)).tree : repo.empty_tree();
+  const std::vector<std::string> values = QUORATE_TRY(
+      browser.snapshot().FindConfig(browser.request().repository->id(), "gui.encoding"));
+  return query::DeclaredEncodings(repo, tree, values.empty() ? "" : values.back());
+}
+
+service::DownloadSource DownloadSourceOf(Browser& browser) {
+  return {.worker = browser.worker(),
+          .repository = *browser.request().repository,
+          .snapshot = browser.snapshot(),
+          .repo = browser.repo()};
+}
+
+Result<std::optional<git::LfsPointer>> LfsFileAt(Browser& browser, const git::ObjectId& commit,
+                                                 const query::Entry& entry) {
+  query::Repo& repo = browser.repo();
+  query::Attributes attributes(repo, QUORATE_TRY(repo.ReadLinks(commit)).tree);
+  return query::FindCheckedOutLfsFile(repo, attributes, entry);
 }
 
 }  // namespace quorate::http

@@ -26,25 +26,56 @@ namespace {
 
 constexpr std::uint64_t kShownTextBytes = 1 << 20;
 
-// The members `text`, `encoding` and `cut`, if there is no text.
+// The members about the text, if there is none.
 Json NoTextJson() {
-  return {{"text", nullptr}, {"encoding", nullptr}, {"cut", false}};
+  return {{"text", nullptr}, {"encoding", nullptr}, {"encoding_guessed", false}, {"cut", false}};
 }
 
-Result<Json> DecodedTextJson(Browser& browser, const query::Entry& entry, std::uint64_t bytes_max) {
+struct FileStart {
+  std::string bytes;
+  bool is_cut = false;
+};
+
+Result<FileStart> ReadFileStart(Browser& browser, const query::Entry& entry,
+                                const std::optional<git::LfsPointer>& lfs,
+                                std::uint64_t bytes_max) {
+  query::Repo& repo = browser.repo();
+  if (!lfs) {
+    const bool is_cut = QUORATE_TRY(repo.ReadInfo(entry.id)).size > bytes_max;
+    return FileStart{QUORATE_TRY(query::ReadBlobStart(repo, entry.id, bytes_max)), is_cut};
+  }
+  const service::DownloadSource source = DownloadSourceOf(browser);
+  QUORATE_TRY(source.CheckHasLfsFile(*lfs, entry.path));
+  FileStart start{.bytes = {}, .is_cut = lfs->size > bytes_max};
+  const std::uint64_t end = std::min(lfs->size, bytes_max);
+  const query::MemoryCharge paid = QUORATE_TRY(repo.Charge(end));
+  QUORATE_TRY(source.StreamLfsFile(*lfs, 0, end, [&start](std::string_view piece) {
+    start.bytes += piece;
+    return Ok();
+  }));
+  return start;
+}
+
+// `lfs` is the file that replaces the entry's pointer.
+Result<Json> DecodedTextJson(Browser& browser, const git::ObjectId& commit,
+                             const query::Entry& entry, std::uint64_t bytes_max,
+                             const std::optional<git::LfsPointer>& lfs = {}) {
   if (!entry.is_blob()) {
     return NoTextJson();
   }
-  query::Repo& repo = browser.repo();
-  const bool is_cut = QUORATE_TRY(repo.ReadInfo(entry.id)).size > bytes_max;
-  const std::string bytes = QUORATE_TRY(query::ReadBlobStart(repo, entry.id, bytes_max));
+  query::DeclaredEncodings declared = QUORATE_TRY(EncodingsAt(browser, commit));
+  const auto [bytes, is_cut] = QUORATE_TRY(ReadFileStart(browser, entry, lfs, bytes_max));
   const query::MemoryCharge paid =
-      QUORATE_TRY(repo.Charge(query::kDecodingMemoryFactor * bytes.size()));
-  std::optional<query::DecodedText> decoded = query::DecodeText(bytes, is_cut);
+      QUORATE_TRY(browser.repo().Charge(query::kDecodingMemoryFactor * bytes.size()));
+  const std::string label = query::IsPlainUtf8(bytes) ? "" : QUORATE_TRY(declared.Find(entry.path));
+  std::optional<query::DecodedText> decoded = query::DecodeText(bytes, label, is_cut);
   if (!decoded) {
     return NoTextJson();
   }
-  return Json{{"text", std::move(decoded->text)}, {"encoding", decoded->encoding}, {"cut", is_cut}};
+  return Json{{"text", std::move(decoded->text)},
+              {"encoding", decoded->encoding.name},
+              {"encoding_guessed", decoded->encoding.is_guessed},
+              {"cut", is_cut}};
 }
 
 // The file that the parameter `path` leads to, or the README of that folder.
@@ -126,7 +157,10 @@ Status ShowText(Browser& browser) {
   Json page = QUORATE_TRY(EntryJson(browser.repo(), entry));
   page["commit"] = start.commit.ToHex();
   QUORATE_TRY(AddEntryDetails(browser.repo(), start.commit, entry, page));
-  page.update(QUORATE_TRY(DecodedTextJson(browser, entry, bytes)));
+  const bool with_lfs = QUORATE_TRY(browser.Flag("lfs"));
+  const std::optional<git::LfsPointer> lfs =
+      with_lfs ? QUORATE_TRY(LfsFileAt(browser, start.commit, entry)) : std::nullopt;
+  page.update(QUORATE_TRY(DecodedTextJson(browser, start.commit, entry, bytes, lfs)));
   QUORATE_TRY(ChargeJson(browser, page));
   browser.Answer(std::move(page));
   return Ok();
@@ -143,7 +177,7 @@ Status ShowMarkdown(Browser& browser) {
   if (const std::optional<query::Entry> file = QUORATE_TRY(DocumentAt(browser, start.commit))) {
     const query::Entry& entry = *file;
     SetName(page, "path", entry.path);
-    page.update(QUORATE_TRY(DecodedTextJson(browser, entry, kShownTextBytes)));
+    page.update(QUORATE_TRY(DecodedTextJson(browser, start.commit, entry, kShownTextBytes)));
     QUORATE_TRY(ChargeJson(browser, page));
     if (page["text"].is_string() && query::HasMarkdownName(entry.path)) {
       QUORATE_TRY(RenderDocument(browser, entry.path, page));
@@ -165,8 +199,9 @@ Status ShowSearch(Browser& browser) {
                ? query::Enough()
                : ChargeJson(browser, files.emplace_back(FoundFileJson(file, bytes)));
   };
+  query::DeclaredEncodings declared = QUORATE_TRY(EncodingsAt(browser, start.commit));
   const query::SearchEnd end =
-      QUORATE_TRY(query::SearchFiles(browser.repo(), within, options, add));
+      QUORATE_TRY(query::SearchFiles(browser.repo(), within, declared, options, add));
   Json page = PageAt(start, within.path);
   page["skipped"] = end.skipped;
   page["next"] = end.next ? Json(Cursor{start.commit, *end.next}.ToText()) : Json();

@@ -20,21 +20,13 @@
 #include "http/download/download_path.h"
 #include "http/download/url_revision.h"
 #include "query/browse/pages.h"
-#include "query/files/blob.h"
-#include "query/processes/archive_survey.h"
+#include "query/files/decoding.h"
 #include "service/download/commit_archive.h"
 #include "service/push/protections.h"
 #include "service/repository_settings.h"
 
 namespace quorate::http {
 namespace {
-
-service::DownloadSource DownloadSourceOf(Browser& browser) {
-  return {.worker = browser.worker(),
-          .repository = *browser.request().repository,
-          .snapshot = browser.snapshot(),
-          .repo = browser.repo()};
-}
 
 struct DownloadedFile {
   git::ObjectId commit;
@@ -46,9 +38,8 @@ struct DownloadedFile {
 Result<DownloadedFile> OpenDownloadedFile(Browser& browser, const git::ObjectId& commit,
                                           const query::Entry& entry, bool with_lfs) {
   query::Repo& repo = browser.repo();
-  query::Attributes attributes(repo, QUORATE_TRY(repo.ReadLinks(commit)).tree);
   const std::optional<git::LfsPointer> lfs =
-      with_lfs ? QUORATE_TRY(query::FindCheckedOutLfsFile(repo, attributes, entry)) : std::nullopt;
+      with_lfs ? QUORATE_TRY(LfsFileAt(browser, commit, entry)) : std::nullopt;
   QUORATE_TRY(lfs ? DownloadSourceOf(browser).CheckHasLfsFile(*lfs, entry.path) : Ok());
   const std::uint64_t size = lfs ? lfs->size : QUORATE_TRY(repo.ReadInfo(entry.id)).size;
   return DownloadedFile{.commit = commit, .entry = entry, .lfs = lfs, .size = size};
@@ -89,16 +80,25 @@ Result<Download> DownloadOfFile(Browser& browser, const DownloadedFile& file) {
   return download;
 }
 
-// A type that browsers show, or none. HTML and scripts are plain text.
-Result<std::string_view> ShownTypeOf(query::Repo& repo, const DownloadedFile& file) {
+// A type that browsers show, or none. HTML and scripts are plain text. A guess is no reason to name a charset.
+Result<std::string> ShownTypeOf(Browser& browser, const DownloadedFile& file) {
   constexpr std::uint64_t kShownBytesMax = 8 << 20;
-  constexpr std::uint64_t kLookedAt = 8 << 10;
   const std::string_view picture = PictureTypeOf(file.entry.name());
   if (!picture.empty() || file.lfs || file.size > kShownBytesMax) {
-    return picture;
+    return std::string(picture);
   }
-  const std::string start = QUORATE_TRY(query::ReadBlobStart(repo, file.entry.id, kLookedAt));
-  return std::string_view(query::LooksBinary(start) ? "" : "text/plain; charset=utf-8");
+  const objects::SharedObject blob =
+      QUORATE_TRY(browser.repo().Read(file.entry.id, git::ObjectType::kBlob));
+  if (query::IsPlainUtf8(blob.content)) {
+    return std::string("text/plain; charset=utf-8");
+  }
+  query::DeclaredEncodings declared = QUORATE_TRY(EncodingsAt(browser, file.commit));
+  const std::optional<query::Encoding> encoding =
+      query::FindEncoding(blob.content, QUORATE_TRY(declared.Find(file.entry.path)));
+  if (!encoding) {
+    return std::string();
+  }
+  return encoding->is_guessed ? "text/plain" : "text/plain; charset=" + encoding->name;
 }
 
 Result<query::Entry> FileOfUrl(query::Repo& repo, const UrlRevision& place) {
@@ -111,16 +111,20 @@ Result<query::Entry> FileOfUrl(query::Repo& repo, const UrlRevision& place) {
   return *std::move(entry);
 }
 
+std::string AsPartOfFileName(std::string_view text) {
+  std::string part(text);
+  std::ranges::replace_if(
+      part, [](unsigned char c) { return c < ' ' || c == '/' || c == '\\'; }, '-');
+  return part;
+}
+
 // Takes the repository's name from the URL, so that a rename changes no byte.
 std::string TopFolderOf(const Request& request, std::string_view revision) {
   const std::string& name = request.former_name.empty() ? request.name : request.former_name;
   if (!git::TakePrefix(revision, "refs/tags/")) {
     git::TakePrefix(revision, "refs/heads/");
   }
-  std::string end(revision);
-  std::ranges::replace_if(
-      end, [](unsigned char c) { return c < ' ' || c == '/' || c == '\\'; }, '-');
-  return fmt::format("{}-{}", name.substr(name.rfind('/') + 1), end);
+  return fmt::format("{}-{}", name.substr(name.rfind('/') + 1), AsPartOfFileName(revision));
 }
 
 // Completes `download`, which has its type.
@@ -130,7 +134,8 @@ Status SendCommitArchive(Browser& browser, service::CommitArchiveOptions options
   options.path = QUORATE_TRY(EntryAt(browser, options.commit)).path;
   const service::CommitArchive archive =
       QUORATE_TRY(service::CommitArchive::Prepare(DownloadSourceOf(browser), options));
-  download.file_name = fmt::format("{}.{}", options.folder, ending.name);
+  download.file_name = fmt::format("{}{}{}.{}", options.folder, options.path.empty() ? "" : "-",
+                                   AsPartOfFileName(options.path), ending.name);
   download.version = QUORATE_TRY(archive.Fingerprint()).ToHex();
   download.headers.emplace_back("Quorate-Commit", options.commit.ToHex());
   download.write = [&archive](ByteRange /*range*/, const query::Sink& sink) {
@@ -192,7 +197,7 @@ Status SendRawFile(Browser& browser) {
       QUORATE_TRY(OpenDownloadedFile(browser, place.commit, entry, with_lfs));
   Download download = QUORATE_TRY(DownloadOfFile(browser, file));
   download.may_be_stored = true;
-  const std::string_view type = is_saved ? "" : QUORATE_TRY(ShownTypeOf(browser.repo(), file));
+  const std::string type = is_saved ? "" : QUORATE_TRY(ShownTypeOf(browser, file));
   if (!type.empty()) {
     download.content_type = type;
     // As a document of its own, an SVG could imitate the page. <img> also shows an attachment.

@@ -44,7 +44,7 @@ LinkTarget ResolveDocumentLink(std::string_view link, std::string_view folder) {
   std::string_view fragment = text;
   std::string_view with_query = TakeLine(fragment, '#');
   const std::string path = PercentDecodeLeniently(TakeLine(with_query, '?'));
-  LinkTarget target{.fragment = DecodeLine(PercentDecodeLeniently(fragment))};
+  LinkTarget target{.fragment = DecodeName(PercentDecodeLeniently(fragment))};
   if (path.empty()) {
     return target;
   }

@@ -36,12 +36,4 @@ Result<std::uint64_t> PageChanges(Repo& repo, const ObjectId& before, const Obje
                                   const ChangeOptions& options, const ListPageRange& page,
                                   const Visit<Change>& visit);
 
-struct BlamedLine {
-  ObjectId commit;
-  std::string_view text;  // The bytes of the file, but UTF-8 in place of UTF-16.
-};
-// `file` belongs to `commit`. kInvalidArgument: it is binary, or larger than 8 MiB.
-Status PageBlame(Repo& repo, const ObjectId& commit, const Entry& file, const ListPageRange& page,
-                 const Visit<BlamedLine>& visit);
-
 }  // namespace quorate::query

@@ -81,26 +81,5 @@ TEST(PagesTest, LastCommitsMatchTheirEntries) {
   });
 }
 
-TEST(PagesTest, AllPagesOfABlameNeedTwoProcesses) {
-  std::string before;
-  std::string after;
-  for (int i = 0; i < 300; ++i) {
-    before += fmt::format("\t{}\r\n", i);
-    after += i % 7 == 0 ? "@\n\n" : fmt::format("\t{}\r\n", i);
-  }
-  after += "@ no line end";
-  TestRepo test(CommitOfFiles({{"f", before}}) + CommitOfFiles({{"f", after}}));
-  const Entry file = *FindEntry(test.repo(), test.TreeOf("main"), "f").value();
-  const auto read = [&](const auto& page, const auto& add) {
-    return PageBlame(test.repo(), test.Branch("main"), file, page, add);
-  };
-  const auto describe = [&test](const BlamedLine& line) {
-    EXPECT_EQ(line.commit != test.Branch("main"), line.text.starts_with('\t'));
-    return std::string(line.text);
-  };
-  EXPECT_EQ(JoinPages<BlamedLine>(read, describe), LinesIn(after));
-  EXPECT_EQ(test.processes(), 2);
-}
-
 }  // namespace
 }  // namespace quorate::query

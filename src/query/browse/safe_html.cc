@@ -173,7 +173,7 @@ class SafeHtmlWriter {
       open_links_ += 1;
     }
     // Decoded like the fragment of a link: cmark escapes both for a footnote.
-    html_ += IdAttribute(DecodeLine(PercentDecodeLeniently(id)));
+    html_ += IdAttribute(DecodeName(PercentDecodeLeniently(id)));
     open.id_at = id.empty() && IsListedName(" h1 h2 h3 h4 h5 h6 ", name) ? html_.size() : 0;
     open.text_at = text_.size();
     open.name = IsListedName(" br hr wbr ", name) ? "" : name;

@@ -36,9 +36,13 @@ FoundLine ExcerptOfLine(std::uint64_t number, std::string_view before, std::stri
 
 class FileSearch {
  public:
-  FileSearch(Repo& repo, const SearchOptions& options, std::vector<TextFinder> finders,
-             const Visit<FoundFile>& visit)
-      : repo_(repo), options_(options), finders_(std::move(finders)), visit_(visit) {}
+  FileSearch(Repo& repo, DeclaredEncodings& declared, const SearchOptions& options,
+             std::vector<TextFinder> finders, const Visit<FoundFile>& visit)
+      : repo_(repo),
+        declared_(declared),
+        options_(options),
+        finders_(std::move(finders)),
+        visit_(visit) {}
 
   Result<SearchEnd> Run(const Entry& within) {
     const auto take = [this](const Entry& entry) -> Result<bool> {
@@ -68,7 +72,7 @@ class FileSearch {
   }
 
   Status SearchName(const Entry& entry) {
-    const std::string path = DecodeLine(entry.path);
+    const std::string path = DecodeName(entry.path);
     read_bytes_ += path.size();
     const auto finds = [&path](const TextFinder& one) { return one.FindIn(path).has_value(); };
     return std::ranges::all_of(finders_, finds) ? visit_({.entry = entry}) : Ok();
@@ -90,13 +94,25 @@ class FileSearch {
   Result<FoundFile> SearchBlob(const Entry& entry, std::uint64_t size) {
     const MemoryCharge paid = QUORATE_TRY(repo_.Charge(2 * size));
     const objects::SharedObject blob = QUORATE_TRY(repo_.Read(entry.id, ObjectType::kBlob, paid));
-    const bool is_utf16 = !Utf16EncodingOf(blob.content).empty();
-    const MemoryCharge more =
-        QUORATE_TRY(repo_.Charge(is_utf16 ? (kDecodingMemoryFactor - 2) * size : 0));
-    const DecodedText decoded = DecodeText(blob.content).value_or(DecodedText());
     FoundFile found{.entry = entry};
-    QUORATE_TRY(SearchLines(decoded.text, found));
+    QUORATE_TRY(IsPlainUtf8(blob.content) ? SearchLines(WithoutByteOrderMark(blob.content), found)
+                                          : SearchDecoded(blob.content, found));
     return found;
+  }
+
+  Status SearchDecoded(std::string_view content, FoundFile& found) {
+    constexpr std::uint64_t kGuessBytes = 256 << 10;  // Searching so much takes about as long.
+    const std::optional<Encoding> encoding =
+        FindEncoding(content, QUORATE_TRY(declared_.Find(found.entry.path)));
+    if (!encoding) {
+      return Ok();
+    }
+    read_bytes_ += encoding->is_guessed ? kGuessBytes : 0;
+    QUORATE_TRY(repo_.host().Pace());
+    const MemoryCharge paid =
+        QUORATE_TRY(repo_.Charge((kDecodingMemoryFactor - 2) * content.size()));
+    const std::string text = Decoder(*encoding).Decode(content);
+    return SearchLines(WithoutByteOrderMark(text), found);
   }
 
   Status SearchLines(std::string_view rest, FoundFile& found) {
@@ -119,6 +135,7 @@ class FileSearch {
   }
 
   Repo& repo_;
+  DeclaredEncodings& declared_;
   const SearchOptions& options_;
   const std::vector<TextFinder> finders_;
   const Visit<FoundFile>& visit_;
@@ -129,10 +146,10 @@ class FileSearch {
 
 }  // namespace
 
-Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, const SearchOptions& options,
-                              const Visit<FoundFile>& visit) {
+Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, DeclaredEncodings& declared,
+                              const SearchOptions& options, const Visit<FoundFile>& visit) {
   std::vector<TextFinder> finders = QUORATE_TRY(FindersFor(options));
-  return FileSearch(repo, options, std::move(finders), visit).Run(within);
+  return FileSearch(repo, declared, options, std::move(finders), visit).Run(within);
 }
 
 }  // namespace quorate::query

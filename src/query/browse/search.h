@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "query/common/repo.h"
+#include "query/files/declared_encodings.h"
 #include "query/files/tree.h"
 
 namespace quorate::query {
@@ -15,9 +16,10 @@ struct SearchOptions {
   std::string wanted;
   bool in_names = false;  // A path matches if it has all words of `wanted`.
   bool match_case = false;
-  std::uint64_t offset = 0;                  // SearchEnd::next of the call before.
-  std::uint64_t lines_max = 10;              // For each file.
-  std::uint64_t read_bytes_max = 256 << 20;  // A file counts with at least 4 KiB. Not 0.
+  std::uint64_t offset = 0;      // SearchEnd::next of the call before.
+  std::uint64_t lines_max = 10;  // For each file.
+  std::uint64_t read_bytes_max =
+      256 << 20;  // A file counts with at least 4 KiB, and a guess with 256 KiB. Not 0.
 };
 
 // A line, split at its first match.
@@ -41,7 +43,7 @@ struct SearchEnd {
 
 // `within` is a folder or one file. If `visit` refuses a file with Enough(), the next call begins with that file.
 // kResourceExhausted: the search has passed 2,000,000 paths.
-Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, const SearchOptions& options,
-                              const Visit<FoundFile>& visit);
+Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, DeclaredEncodings& declared,
+                              const SearchOptions& options, const Visit<FoundFile>& visit);
 
 }  // namespace quorate::query

@@ -11,6 +11,7 @@ namespace {
 // Reads all pages of `limit` files. A "|" stands between two pages.
 std::string Searched(TestRepo& test, SearchOptions options, int limit = 100) {
   const Entry top{"", git::kDirectoryMode, test.TreeOf("main")};
+  DeclaredEncodings declared(test.repo(), top.id, "");
   for (std::string text;; text += "|") {
     int count = 0;
     const auto add = [&](const FoundFile& file) -> Status {
@@ -25,7 +26,7 @@ std::string Searched(TestRepo& test, SearchOptions options, int limit = 100) {
       text += ";";
       return Ok();
     };
-    const SearchEnd end = SearchFiles(test.repo(), top, options, add).value();
+    const SearchEnd end = SearchFiles(test.repo(), top, declared, options, add).value();
     if (!end.next) {
       return text;
     }
@@ -40,6 +41,14 @@ TEST(FileSearchTest, FindsLiteralTextInEachEncoding) {
                                {"d", std::string("ä.\0", 4)}}));
   EXPECT_EQ(Searched(test, {.wanted = "ä."}), "a 2 3:1[ä.]2ä. 5:[Ä.];b 1 1:[ä.];c 1 1:[ä.];");
   EXPECT_EQ(Searched(test, {.wanted = "Ä.", .match_case = true}), "a 1 5:[Ä.];");
+}
+
+TEST(FileSearchTest, FollowsTheDeclaredEncoding) {
+  TestRepo test(CommitOfFiles({{".gitattributes", "* encoding=KOI8-R"},
+                               {"a", "\xE4\xC1"},
+                               {"b", "Да"},
+                               {"c", "\xC4\xE0"}}));
+  EXPECT_EQ(Searched(test, {.wanted = "да"}), "a 1 1:[Да];b 1 1:[Да];");
 }
 
 TEST(FileSearchTest, EachLimitIsReportedAndLosesNothing) {

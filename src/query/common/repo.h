@@ -64,6 +64,8 @@ struct GitCommand {
   std::uint64_t memory_bytes =
       0;                   // What the process is expected to need for the files that it loads.
   bool sees_tags = false;  // Those that a fetch gets, whatever the caller may see.
+  // The content of a temporary file, whose path becomes the last argument. Empty: there is none.
+  std::string_view file{};
 };
 struct GitOutcome {
   int status = 0;

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -33,33 +32,6 @@ struct Line {
   std::string_view settings;
 };
 
-// Takes a string in the quotes of C, as QuotedPath() writes it.
-std::optional<std::string> TakeQuoted(std::string_view& text) {
-  constexpr std::string_view kSpecial = "\a\b\t\n\v\f\r\"\\";
-  constexpr std::string_view kLetters = "abtnvfr\"\\";
-  std::string plain;
-  for (std::size_t at = 1; text.starts_with('"') && at < text.size(); ++at) {
-    unsigned char byte = 0;
-    if (text[at] == '"') {
-      text.remove_prefix(at + 1);
-      return plain;
-    }
-    if (text[at] != '\\' || at + 1 == text.size()) {
-      plain += text[at];
-    } else if (const std::size_t letter = kLetters.find(text[++at]);
-               letter != std::string_view::npos) {
-      plain += kSpecial[letter];
-    } else if (at + 3 <= text.size() &&
-               std::from_chars(&text[at], &text[at] + 3, byte, 8).ptr == &text[at] + 3) {
-      plain += static_cast<char>(byte);
-      at += 2;
-    } else {
-      break;
-    }
-  }
-  return std::nullopt;
-}
-
 // Nothing: Git ignores the line.
 std::optional<Line> ParseAttributeLine(std::string_view line) {
   constexpr std::size_t kLineBytesMax = 2048;
@@ -68,7 +40,7 @@ std::optional<Line> ParseAttributeLine(std::string_view line) {
   if (is_long || line.empty() || line.starts_with('#')) {
     return std::nullopt;
   }
-  std::optional<std::string> pattern = TakeQuoted(line);
+  std::optional<std::string> pattern = TakeQuotedPath(line);
   if (!pattern) {
     pattern = line.substr(0, line.find_first_of(kSpaces));
     line.remove_prefix(pattern->size());

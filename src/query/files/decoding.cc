@@ -1,37 +1,117 @@
 #include "query/files/decoding.h"
 
+#include <absl/strings/ascii.h>
+#include <uchardet/uchardet.h>
+
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
-#include "base/to_utf8.h"
+#include "base/check.h"
 #include "base/utf8.h"
 #include "query/files/blob.h"
 
 namespace quorate::query {
 namespace {
 
-// Windows-1252 leaves five bytes out. They keep their numbers, so that no two bytes give the same letter.
-std::array<std::string, 256> MakeWindows1252Letters() {
-  std::array<std::string, 256> letters;
-  for (std::size_t i = 0; i < letters.size(); ++i) {
-    const std::string byte(1, static_cast<char>(i));
-    const std::string letter = ToUtf8(byte, "WINDOWS-1252");
-    letters.at(i) = letter != byte ? letter : ToUtf8(byte, "ISO-8859-1");
-  }
-  return letters;
+constexpr std::size_t kLetterBytesMax = 4;
+
+// Files with these labels come from Windows, whose code pages have more letters. Browsers read them in the same way
+// (https://encoding.spec.whatwg.org/#names-and-labels). iconv's own Shift_JIS would also turn each backslash into a yen sign.
+std::string_view NameForIconv(std::string_view name) {
+  static constexpr auto kSupersets = std::to_array<std::pair<std::string_view, std::string_view>>({
+      {"euc-kr", "cp949"},
+      {"gb2312", "gbk"},
+      {"iso-8859-1", "cp1252"},
+      {"iso8859-1", "cp1252"},
+      {"latin1", "cp1252"},
+      {"shift-jis", "cp932"},
+      {"shift_jis", "cp932"},
+      {"sjis", "cp932"},
+  });
+  const auto* const found =
+      std::ranges::find(kSupersets, name, &decltype(kSupersets)::value_type::first);
+  return found == kSupersets.end() ? name : found->second;
 }
 
-// REQUIRES: `content` is not empty.
-std::string_view WithoutIncompleteLetter(std::string_view content) {
-  if (const std::string_view utf16 = Utf16EncodingOf(content); !utf16.empty()) {
-    content.remove_suffix(content.size() % 2);
-    const char high = content[content.size() - (utf16 == "utf-16le" ? 1 : 2)];
-    const bool begins_pair = (high & 0xFC) == 0xD8;
-    return content.substr(0, content.size() - (begins_pair ? 2 : 0));
+// Returns the name for an Encoding. Empty: the label is unknown, or the encoding's lines do not end with the byte 10.
+std::string UsableEncodingName(std::string_view label) {
+  std::string name = absl::AsciiStrToLower(std::string(label));
+  if (name == "utf-16" || name == "utf-16le" || name == "utf-16be") {
+    return name == "utf-16" ? "utf-16le" : name;
   }
-  const std::size_t last = StartOfLetter(content, content.size() - 1);
+  name = name == "latin-1" ? "latin1" : name;  // Git knows this spelling.
+  const bool is_token =
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos;
+  const bool is_usable = is_token && name != "utf-8" && name != "utf8" &&
+                         Transcode("\n", NameForIconv(name), "UTF-8") == "\n";
+  return is_usable ? name : "";
+}
+
+// Like Git's test for binary files, it looks only at the beginning.
+bool IsUtf16Text(std::string_view content, std::string_view name) {
+  constexpr std::size_t kLookedAt = 8000;
+  std::string_view start = content.substr(0, kLookedAt);
+  std::optional<Transcoder> transcoder = Transcoder::Open(name, "UTF-8");
+  std::string text;
+  if (transcoder) {
+    transcoder->Convert(start, text);
+  }
+  return transcoder && start.size() < kLetterBytesMax && text.find('\0') == std::string::npos;
+}
+
+std::string_view WithoutIncompleteUtf8(std::string_view content) {
+  const std::size_t last = content.empty() ? 0 : StartOfLetter(content, content.size() - 1);
   return IsUtf8(content.substr(last)) ? content : content.substr(0, last);
+}
+
+std::string AskUchardet(std::string_view sample) {
+  const std::unique_ptr<uchardet, void (*)(uchardet_t)> detector(uchardet_new(), uchardet_delete);
+  uchardet_handle_data(detector.get(), sample.data(), sample.size());
+  uchardet_data_end(detector.get());
+  return UsableEncodingName(uchardet_get_charset(detector.get()));
+}
+
+// Skips most of the ASCII at the start of a long line.
+std::string_view PartBeyondAscii(std::string_view line) {
+  constexpr std::ptrdiff_t kKeptBytes = 80;
+  const std::ptrdiff_t ascii_bytes =
+      std::ranges::find_if(line, [](char c) { return (c & 0x80) != 0; }) - line.begin();
+  return line.substr(static_cast<std::size_t>(std::max(ascii_bytes, kKeptBytes) - kKeptBytes));
+}
+
+// The library gets only the lines that need it. The English of source code would outweigh them.
+Encoding GuessEncoding(std::string_view content) {
+  constexpr std::size_t kSampleBytesMax = 8 << 10;
+  std::string sample;
+  std::size_t utf8_lines = 0;
+  std::size_t other_lines = 0;
+  while (!content.empty() && sample.size() < kSampleBytesMax) {
+    const std::string_view line = TakeLine(content);
+    if (IsUtf8(line)) {
+      utf8_lines += IsPlainAscii(line) ? 0 : 1;
+    } else {
+      other_lines += 1;
+      sample.append(PartBeyondAscii(WithoutByteOrderMark(line)).substr(0, kSampleBytesMax))
+          .append("\n");
+    }
+  }
+  Encoding guess{.name = AskUchardet(sample), .is_guessed = true};
+  if (guess.name.empty() || guess.is_utf16()) {
+    guess.name = "ascii";
+  }
+  // A few short lines of GBK, for example, are valid UTF-8 by chance.
+  guess.keeps_utf8_lines = utf8_lines >= other_lines || guess.name == "ascii";
+  return guess;
+}
+
+Transcoder TranscoderOf(const Encoding& encoding) {
+  std::optional<Transcoder> transcoder = Transcoder::Open(NameForIconv(encoding.name), "UTF-8");
+  // Loading a module of iconv again can fail, for example without a free file descriptor.
+  transcoder = transcoder ? std::move(transcoder) : Transcoder::Open("ASCII", "UTF-8");
+  QUORATE_CHECK(transcoder.has_value());
+  return *std::move(transcoder);
 }
 
 }  // namespace
@@ -50,31 +130,83 @@ bool IsUtf8(std::string_view bytes) {
   return true;
 }
 
-std::string DecodeLine(std::string_view line) {
-  if (IsUtf8(line)) {
-    return std::string(line);
+// ISO-2022-JP has only bytes of ASCII, and switches between alphabets with ESC $.
+bool IsPlainUtf8(std::string_view content) {
+  return !LooksBinary(content) && IsUtf8(content) &&
+         content.find("\x1B$") == std::string_view::npos;
+}
+
+bool IsPlainAscii(std::string_view lines) {
+  const auto is_plain = [](char c) { return c != '\0' && c != '\x1B' && (c & 0x80) == 0; };
+  return std::ranges::all_of(lines, is_plain);
+}
+
+std::optional<Encoding> FindEncoding(std::string_view content, std::string_view declared,
+                                     bool is_cut) {
+  const std::string_view whole_letters = is_cut ? WithoutIncompleteUtf8(content) : content;
+  if (IsPlainUtf8(whole_letters)) {
+    return Encoding();
   }
-  static const std::array<std::string, 256> letters = MakeWindows1252Letters();
+  const bool is_marked = content.starts_with("\xFF\xFE") || content.starts_with("\xFE\xFF");
+  const Encoding named{.name = !is_marked                  ? UsableEncodingName(declared)
+                               : content.front() == '\xFF' ? "utf-16le"
+                                                           : "utf-16be"};
+  const bool has_nul = LooksBinary(content);
+  if (named.is_utf16() && (is_marked || has_nul) && IsUtf16Text(content, named.name)) {
+    return named;
+  }
+  if (has_nul) {
+    return std::nullopt;
+  }
+  if (IsUtf8(whole_letters)) {
+    return named.name.find("2022") != std::string::npos ? named : Encoding();
+  }
+  const bool has_utf8_mark = WithoutByteOrderMark(content).size() < content.size();
+  if (!named.name.empty() && !named.is_utf16() && !has_utf8_mark) {
+    return named;
+  }
+  Encoding guess = GuessEncoding(content);
+  guess.keeps_utf8_lines = guess.keeps_utf8_lines || has_utf8_mark;
+  return guess;
+}
+
+Decoder::Decoder(const Encoding& encoding)
+    : transcoder_(TranscoderOf(encoding)),
+      unit_bytes_(encoding.is_utf16() ? 2 : 1),
+      keeps_utf8_lines_(encoding.keeps_utf8_lines) {
+}
+
+std::string Decoder::Decode(std::string_view bytes, bool is_cut) {
   std::string text;
-  for (const char byte : line) {
-    text += letters.at(static_cast<unsigned char>(byte));
+  if (!keeps_utf8_lines_) {
+    Append(bytes, is_cut, text);
+    return text;
+  }
+  while (!bytes.empty()) {
+    const std::string_view line = bytes.substr(0, std::min(bytes.find('\n'), bytes.size()) + 1);
+    bytes.remove_prefix(line.size());
+    const bool ends_early = is_cut && bytes.empty();
+    if (const std::string_view kept = ends_early ? WithoutIncompleteUtf8(line) : line;
+        IsUtf8(kept)) {
+      text += kept;
+    } else {
+      const std::string_view rest = WithoutByteOrderMark(line);
+      text += line.substr(0, line.size() - rest.size());
+      Append(rest, ends_early, text);
+    }
   }
   return text;
 }
 
-std::string_view Utf16EncodingOf(std::string_view content) {
-  return content.starts_with("\xFF\xFE")   ? "utf-16le"
-         : content.starts_with("\xFE\xFF") ? "utf-16be"
-                                           : "";
-}
-
-std::optional<std::string> DecodeUtf16(std::string_view content) {
-  const std::string_view encoding = Utf16EncodingOf(content);
-  if (encoding.empty()) {
-    return std::nullopt;
+void Decoder::Append(std::string_view bytes, bool is_cut, std::string& text) {
+  while (true) {
+    transcoder_.Convert(bytes, text);
+    if (bytes.empty() || (is_cut && bytes.size() < kLetterBytesMax)) {
+      return;
+    }
+    text += "\xEF\xBF\xBD";
+    bytes.remove_prefix(std::min(unit_bytes_, bytes.size()));
   }
-  std::string text = ToUtf8(content, encoding);
-  return text == content || LooksBinary(text) ? std::nullopt : std::optional(std::move(text));
 }
 
 std::string_view WithoutByteOrderMark(std::string_view text) {
@@ -82,24 +214,23 @@ std::string_view WithoutByteOrderMark(std::string_view text) {
   return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
 }
 
-std::optional<DecodedText> DecodeText(std::string_view content, bool is_cut) {
-  content = is_cut && !content.empty() ? WithoutIncompleteLetter(content) : content;
-  if (const std::optional<std::string> text = DecodeUtf16(content)) {
-    return DecodedText{std::string(WithoutByteOrderMark(*text)), Utf16EncodingOf(content)};
-  }
-  if (LooksBinary(content)) {
+std::optional<DecodedText> DecodeText(std::string_view content, std::string_view declared,
+                                      bool is_cut) {
+  std::optional<Encoding> encoding = FindEncoding(content, declared, is_cut);
+  if (!encoding) {
     return std::nullopt;
   }
-  std::string_view rest = WithoutByteOrderMark(content);
-  if (IsUtf8(rest)) {
-    return DecodedText{std::string(rest), rest.size() < content.size() ? "utf-8-bom" : "utf-8"};
-  }
-  DecodedText decoded{"", "windows-1252"};
-  while (!rest.empty()) {
-    decoded.text += DecodeLine(TakeLine(rest));
-    decoded.text += !rest.empty() || content.ends_with('\n') ? "\n" : "";
-  }
-  return decoded;
+  const bool is_utf8 = encoding->name == "utf-8";
+  std::string text = is_utf8 ? std::string(is_cut ? WithoutIncompleteUtf8(content) : content)
+                             : Decoder(*encoding).Decode(content, is_cut);
+  const std::size_t mark_bytes = text.size() - WithoutByteOrderMark(text).size();
+  text.erase(0, mark_bytes);
+  encoding->name += is_utf8 && mark_bytes > 0 ? "-bom" : "";
+  return DecodedText{std::move(text), *std::move(encoding)};
+}
+
+std::string DecodeName(std::string_view name) {
+  return IsUtf8(name) ? std::string(name) : Decoder(GuessEncoding(name)).Decode(name);
 }
 
 std::size_t StartOfLetter(std::string_view text, std::size_t position) {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,12 +13,14 @@
 
 #include "git/object/libgit2.h"
 #include "query/files/blob.h"
-#include "query/files/decoding.h"
 #include "query/files/function_line.h"
 #include "query/files/tree.h"
 
 namespace quorate::query {
 namespace {
+
+// What `git diff` needs for each line that it compares.
+constexpr std::uint64_t kGitBytesPerLine = 130;
 
 struct Side {
   objects::SharedObject blob{};
@@ -197,23 +198,21 @@ Patch WordsOfWholeFile(const Patch& lines) {
   return words;
 }
 
-Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string& driver,
-                             std::uint64_t memory_bytes, const PatchOptions& options) {
+// The arguments of `command` name the two versions.
+Result<Patch> AskGitForPatch(Repo& repo, GitCommand command, const PatchOptions& options) {
   using Whitespace = PatchOptions::Whitespace;
-  GitCommand command{.arguments = {"diff", "--text", "--no-ext-diff", "--no-textconv"},
-                     .attributes = driver.empty() ? "" : "* diff=" + driver + "\n",
-                     .memory_bytes = memory_bytes};
+  std::vector<std::string>& arguments = command.arguments;
   if (options.whitespace != Whitespace::kCounts) {
-    command.arguments.emplace_back(options.whitespace == Whitespace::kIgnored
-                                       ? "--ignore-all-space"
-                                       : "--ignore-space-change");
+    arguments.emplace(arguments.begin(), options.whitespace == Whitespace::kIgnored
+                                             ? "--ignore-all-space"
+                                             : "--ignore-space-change");
   }
-  command.arguments.insert(command.arguments.end(),
-                           {options.words ? "--word-diff=porcelain" : "--word-diff=none",
-                            change.before.id.ToHex(), change.after.id.ToHex()});
+  arguments.insert(arguments.begin(),
+                   {"diff", "--text", "--no-ext-diff", "--no-textconv",
+                    options.words ? "--word-diff=porcelain" : "--word-diff=none"});
   Patch patch;
   bool in_hunks = false;
-  QUORATE_TRY(repo.RunGit(
+  const Status ran = repo.RunGit(
       command, RecordSplitter('\n', [&](std::string_view line) -> Status {
         in_hunks = in_hunks || line.starts_with("@@");
         patch.added += in_hunks && line.starts_with('+') ? 1 : 0;
@@ -223,7 +222,10 @@ Result<Patch> AskGitForPatch(Repo& repo, const Change& change, const std::string
               .append("\n");
         }
         return Ok();
-      })));
+      }));
+  // With --no-index the process fails without a message if the files differ.
+  const std::string* const refusal = ran ? nullptr : GitRefusalOf(ran.error());
+  QUORATE_TRY(!command.file.empty() && refusal != nullptr && refusal->empty() ? Ok() : ran);
   patch.memory = QUORATE_TRY(
       repo.Charge(patch.text.size()));  // So far the charge of the process has covered it.
   return patch;
@@ -237,47 +239,10 @@ Patch WordsOfSubmodule(const Change& change) {
           .removed = 1};
 }
 
-// Replaces the content of a side in UTF-16, and returns the name of its encoding.
-std::string_view DecodeSide(Side& side) {
-  std::optional<std::string> text = DecodeUtf16(side.blob.content);
-  if (!text) {
-    return "";
-  }
-  const std::string_view encoding = Utf16EncodingOf(side.blob.content);
-  side.blob = objects::SharedObject::Of(ObjectType::kBlob, *std::move(text));
-  side.binary = false;
-  return encoding;
-}
+}  // namespace
 
-// Nothing: no side is in UTF-16, or the comparison needs a process, which would see only the bytes.
-Result<std::optional<Patch>> PatchOfUtf16(Repo& repo, Attributes& attributes, const Change& change,
-                                          const PatchOptions& options) {
-  constexpr std::uint64_t kBothBytesMax = 4 << 20;
-  Side before = QUORATE_TRY(DescribeSide(repo, attributes, change.before));
-  Side after = QUORATE_TRY(DescribeSide(repo, attributes, change.after));
-  if (before.binary || after.binary || before.size + after.size > kBothBytesMax) {
-    return std::optional<Patch>();
-  }
-  const MemoryCharge paid =
-      QUORATE_TRY(repo.Charge(kDecodingMemoryFactor * (before.size + after.size)));
-  QUORATE_TRY(LoadSide(repo, change.before.id, paid, before));
-  QUORATE_TRY(LoadSide(repo, change.after.id, paid, after));
-  const Patch empty{
-      .memory = paid, .encoding_before = DecodeSide(before), .encoding_after = DecodeSide(after)};
-  if ((empty.encoding_before.empty() && empty.encoding_after.empty()) || before.binary ||
-      after.binary || IsCostly(before.blob.content, after.blob.content)) {
-    return std::optional<Patch>();
-  }
-  HunkWriter writer{.functions = {before.blob.content, FindFunctionRule("")},
-                    .with_text = options.with_text,
-                    .patch = empty};
-  QUORATE_TRY(CompareLines(before.blob.content, after.blob.content, options, writer));
-  QUORATE_TRY(repo.host().Pace());
-  return std::optional(std::move(writer.patch));
-}
-
-Result<Patch> PatchOfBytes(Repo& repo, Attributes& attributes, const Change& change,
-                           const PatchOptions& options) {
+Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
+                        const PatchOptions& options) {
   if (change.before.id == change.after.id) {
     return Patch();
   }
@@ -294,15 +259,19 @@ Result<Patch> PatchOfBytes(Repo& repo, Attributes& attributes, const Change& cha
   if (before.binary || after.binary) {
     return Patch{.binary = true,
                  .text = fmt::format("Binary files {} and {} differ\n",
-                                     LabelOf("a/", change.before), LabelOf("b/", change.after))};
+                                     LabelOf("a/", change.before), LabelOf("b/", change.after)),
+                 .too_large = std::max(before.size, after.size) > kTextBytesMax};
   }
   const std::string& driver = before.driver.empty() ? after.driver : before.driver;
   const auto ask_git = [&] {
-    constexpr std::uint64_t kBytesPerLine = 130;
     const std::uint64_t lines = CountLines(before.blob.content, after.blob.content);
     before.blob = after.blob = {};  // A request that waits holds nothing.
     paid = nullptr;
-    return AskGitForPatch(repo, change, driver, bytes + lines * kBytesPerLine, options);
+    return AskGitForPatch(repo,
+                          {.arguments = {change.before.id.ToHex(), change.after.id.ToHex()},
+                           .attributes = driver.empty() ? "" : "* diff=" + driver + "\n",
+                           .memory_bytes = bytes + lines * kGitBytesPerLine},
+                          options);
   };
   const bool has_both = !before.blob.content.empty() && !after.blob.content.empty();
   if (options.words && has_both) {
@@ -334,18 +303,25 @@ Result<Patch> PatchOfBytes(Repo& repo, Attributes& attributes, const Change& cha
   return std::move(writer.patch);
 }
 
-}  // namespace
-
-Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
-                        const PatchOptions& options) {
-  Patch patch = QUORATE_TRY(PatchOfBytes(repo, attributes, change, options));
-  // The attribute `diff` makes even a file with NUL bytes a text.
-  if (options.decodes_utf16 && (patch.binary || LooksBinary(patch.text))) {
-    if (auto decoded = QUORATE_TRY(PatchOfUtf16(repo, attributes, change, options))) {
-      return *std::move(decoded);
-    }
+Result<Patch> CompareTexts(Repo& repo, std::string_view before, std::string_view after,
+                           const PatchOptions& options) {
+  if (before.empty() != after.empty()) {
+    return before.empty() ? WholeFile(after, '+', options.with_text)
+                          : WholeFile(before, '-', options.with_text);
   }
-  return patch;
+  if (IsCostly(before, after)) {
+    return AskGitForPatch(repo,
+                          {.arguments = {"--no-index", "--", "-"},
+                           .input = std::string(before),
+                           .memory_bytes = before.size() + after.size() +
+                                           CountLines(before, after) * kGitBytesPerLine,
+                           .file = after},
+                          options);
+  }
+  HunkWriter writer{.functions = {before, FindFunctionRule("")}, .with_text = options.with_text};
+  QUORATE_TRY(CompareLines(before, after, options, writer));
+  QUORATE_TRY(repo.host().Pace());
+  return std::move(writer.patch);
 }
 
 std::vector<Change> SplitTypeChange(const Change& change) {

@@ -20,8 +20,6 @@ struct PatchOptions {
   bool words = false;                      // --word-diff=porcelain
   bool with_text = true;                   // Otherwise it only counts lines.
   std::size_t text_bytes_max = 128 << 20;  // A longer text may be cut after the next byte.
-  // Compares files in UTF-16 as UTF-8. They stay binary if that would need a process. REQUIRES: not `words`.
-  bool decodes_utf16 = false;
 };
 
 struct Patch {
@@ -30,17 +28,20 @@ struct Patch {
   std::string text{};
   std::uint64_t added = 0;  // Lines; with `words`, runs of words.
   std::uint64_t removed = 0;
-  MemoryCharge memory{};               // Of a long text.
-  std::string_view encoding_before{};  // Static. Empty unless that side was decoded.
-  std::string_view encoding_after{};
+  MemoryCharge memory{};  // Of a long text.
+  // A version is larger than kTextBytesMax. As in Git, `binary` is then set, whatever the content is.
+  bool too_large = false;
 };
 
-// A file that is larger than this counts as binary.
 inline constexpr std::uint64_t kTextBytesMax = 50 << 20;
 
 // Words, and the headers of hunks for most diff drivers, need a process.
 Result<Patch> MakePatch(Repo& repo, Attributes& attributes, const Change& change,
                         const PatchOptions& options);
+
+// The same for two texts that are no objects. The caller has charged them, and the patch. REQUIRES: not `words`.
+Result<Patch> CompareTexts(Repo& repo, std::string_view before, std::string_view after,
+                           const PatchOptions& options);
 
 // Git shows a change of the type as a deletion and an addition.
 std::vector<Change> SplitTypeChange(const Change& change);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -54,6 +55,32 @@ std::string QuotedPath(std::string_view path) {
     }
   }
   return quoted.size() == path.size() ? quoted : '"' + quoted + '"';
+}
+
+std::optional<std::string> TakeQuotedPath(std::string_view& text) {
+  constexpr std::string_view kSpecial = "\a\b\t\n\v\f\r\"\\";
+  constexpr std::string_view kLetters = "abtnvfr\"\\";
+  std::string plain;
+  for (std::size_t at = 1; text.starts_with('"') && at < text.size(); ++at) {
+    unsigned char byte = 0;
+    if (text[at] == '"') {
+      text.remove_prefix(at + 1);
+      return plain;
+    }
+    if (text[at] != '\\' || at + 1 == text.size()) {
+      plain += text[at];
+    } else if (const std::size_t letter = kLetters.find(text[++at]);
+               letter != std::string_view::npos) {
+      plain += kSpecial[letter];
+    } else if (at + 3 <= text.size() &&
+               std::from_chars(&text[at], &text[at] + 3, byte, 8).ptr == &text[at] + 3) {
+      plain += static_cast<char>(byte);
+      at += 2;
+    } else {
+      break;
+    }
+  }
+  return std::nullopt;
 }
 
 Result<std::optional<Entry>> FindEntry(Repo& repo, const ObjectId& tree, std::string_view path) {

@@ -33,6 +33,8 @@ std::string JoinPath(std::string_view folder, std::string_view name);
 std::optional<std::string> CleanPath(std::string_view path);
 // In double quotes with the escapes of C, if the path has other than printable ASCII. Git shows paths so.
 std::string QuotedPath(std::string_view path);
+// Removes such a path from the front of `text`. Nothing: `text` does not begin with one in quotes.
+std::optional<std::string> TakeQuotedPath(std::string_view& text);
 
 // The empty path is the tree itself. A folder may have a slash after its name.
 Result<std::optional<Entry>> FindEntry(Repo& repo, const ObjectId& tree, std::string_view path);

@@ -106,6 +106,9 @@ Result<GitOutcome> TestRepo::RunGit(const GitCommand& command, const Sink& outpu
   std::ofstream(attributes) << command.attributes;
   Strings arguments = {"-c", "core.attributesFile=" + attributes};
   arguments.insert(arguments.end(), command.arguments.begin(), command.arguments.end());
+  if (!command.file.empty()) {
+    std::ofstream(arguments.emplace_back(git_.path() + "/file")) << command.file;
+  }
   git::GitOutcome outcome = git_.Run(std::move(arguments), command.input);
   QUORATE_TRY(output(outcome.out));
   return GitOutcome{.status = outcome.status, .errors = std::move(outcome.err)};

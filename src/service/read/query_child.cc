@@ -139,6 +139,31 @@ class Pipeline {
   std::string errors_;
 };
 
+// Temporary files that a process reads. They exist as long as this object.
+class ProcessFiles {
+ public:
+  explicit ProcessFiles(const Services& services) : services_(services) {}
+  ProcessFiles(const ProcessFiles&) = delete;
+  ProcessFiles& operator=(const ProcessFiles&) = delete;
+  ~ProcessFiles() {
+    for (const std::string& path : paths_) {
+      static_cast<void>(services_.deps.files.RemoveAll(path));  // The next start removes the rest.
+    }
+  }
+
+  // Returns the path.
+  Result<std::string> Add(std::string_view content) {
+    static std::atomic<std::uint64_t> count{0};
+    paths_.push_back(fmt::format("{}/input-{}", services_.options.views_directory, ++count));
+    QUORATE_TRY(services_.deps.files.WriteFile(paths_.back(), content));
+    return paths_.back();
+  }
+
+ private:
+  const Services& services_;
+  std::vector<std::string> paths_;
+};
+
 Status FeedPipeline(Worker& worker, Pipeline& pipeline, const ProcessControl& control) {
   constexpr std::size_t kPieceBytes = 64 << 10;
   std::string pending;
@@ -181,7 +206,6 @@ Result<query::GitOutcome> RunProcesses(Worker& worker, std::vector<env::ChildOpt
 Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& objects,
                                         const query::GitCommand& command,
                                         const env::ChildLimits& limits, const query::Sink& output) {
-  static std::atomic<std::uint64_t> files{0};
   const Services& services = worker.services();
   const objects::GitProcess process = QUORATE_TRY(objects.PrepareGit(command.arguments));
   std::vector<env::ChildOptions> commands = {process.options};
@@ -192,23 +216,20 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& ob
     std::erase_if(environment, [&name](const std::string& old) { return old.starts_with(name); });
     environment.push_back(variable);
   }
-  std::string file;
+  ProcessFiles files(services);
+  std::vector<std::string>& argv = commands.front().argv;
   if (!command.attributes.empty()) {
-    file = fmt::format("{}/attributes-{}", services.options.views_directory, ++files);
-    QUORATE_TRY(services.deps.files.WriteFile(file, command.attributes));
-    commands.front().argv.insert(commands.front().argv.begin() + 1,
-                                 {"-c", "core.attributesFile=" + file});
+    const std::string path = QUORATE_TRY(files.Add(command.attributes));
+    argv.insert(argv.begin() + 1, {"-c", "core.attributesFile=" + path});
+  }
+  if (!command.file.empty()) {
+    argv.push_back(QUORATE_TRY(files.Add(command.file)));
   }
   if (!command.then.empty()) {
     commands.push_back(git::MakeCommand(command.then, {"GIT_DIR=/nonexistent"}));
   }
-  Result<query::GitOutcome> outcome =
-      RunProcesses(worker, std::move(commands),
-                   {.input = command.input, .feed = command.feed, .limits = limits}, output);
-  if (!file.empty()) {
-    static_cast<void>(services.deps.files.RemoveAll(file));  // The next start removes what is left.
-  }
-  return outcome;
+  return RunProcesses(worker, std::move(commands),
+                      {.input = command.input, .feed = command.feed, .limits = limits}, output);
 }
 
 }  // namespace quorate::service

@@ -55,6 +55,6 @@ async function commitView(asked) {
       place,
       {tab: 'Commits', title: `${commit.subject.slice(0, kHeadingLength)} (${shortId(commit.id)})`},
       commitBox(place.name, commit),
-      pathNotice(place, placeLink('commit', {...place, path: ''})),
+      pathNotice(place, placeLink('commit', {...place, path: ''}, whitespaceOption())),
       diffParts(place.name, diff, commit.parents.length > 1 && ', against the first parent'));
 }

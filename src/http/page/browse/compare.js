@@ -2,7 +2,7 @@
 'use strict';
 
 function compareLink(place, isDirect) {
-  return placeLink('compare', place, `&base=${place.base}${isDirect ? '&direct=true' : ''}`);
+  return placeLink('compare', place, `&base=${place.base}${isDirect ? '&direct=true' : ''}${whitespaceOption()}`);
 }
 
 function compareBar(place, isDirect) {

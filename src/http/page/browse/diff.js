@@ -5,9 +5,27 @@
 const kOpenPatchLines = 2000;
 const kOpenListFiles = 30;
 
+// The address has the option in the spelling of GitHub and GitLab, or in that of Gitea.
+function hidesWhitespace() {
+  const options = new URLSearchParams(location.search);
+  return options.get('w') === '1' || options.get('whitespace') === 'ignore-all';
+}
+
+// For a link to another diff.
+function whitespaceOption() {
+  return hidesWhitespace() ? '&w=1' : '';
+}
+
+function whitespaceCheckbox() {
+  const [path, query = ''] = currentAddress().base.split('?');
+  const others = query.split('&').filter((part) => part !== '' && !/^(w|whitespace)=/.test(part));
+  const toggled = `${path}?${[...others, ...hidesWhitespace() ? [] : ['w=1']].join('&')}`;
+  return div('toolbar', checkbox('Hide whitespace changes', hidesWhitespace(), () => navigate(toggled)));
+}
+
 // `more` selects the base. The list of names is cheap, so it is read far ahead of the patches.
 async function readDiff(place, more = '') {
-  const patchesPath = placeRoute('diff', place, `${more}&utf16=true&limit=50`);
+  const patchesPath = placeRoute('diff', place, `${more}&ignore_whitespace=${hidesWhitespace()}&utf16=true&limit=50`);
   const namesPath = placeRoute('diff', place, `${more}&patches=false&limit=1000`);
   const [patches, names] = await Promise.all([read(patchesPath), read(namesPath)]);
   return {patchesPath, namesPath, patches, names};
@@ -26,15 +44,26 @@ function changeAnchor(file) {
   return `diff-${(file.new ?? file.old).path_escaped}`;
 }
 
-function lineCounts({binary, added, removed}) {
-  return span('counts', binary ? 'binary' : [span('plus', `+${added}`), ' ', span('minus', `−${removed}`)]);
+function lineCounts({binary, too_large: isTooLarge, added, removed}) {
+  if (binary || (isTooLarge && added + removed === 0)) {
+    return span('counts', binary ? 'binary' : 'too large');
+  }
+  return span('counts', span('plus', `+${added}`), ' ', span('minus', `−${removed}`));
 }
 
+function encodingName({encoding, encoding_guessed: isGuessed}) {
+  return isGuessed ? `${encoding} (guessed)` : encoding ?? 'utf-8';
+}
+
+// Two guesses may differ although nothing was converted.
 function changeNotes(file) {
-  const changed = (before, after) => before !== after && span('faint', `${before} → ${after}`);
-  return file.old && file.new && [
-    changed(`mode ${file.old.mode}`, `mode ${file.new.mode}`),
-    changed(file.old.encoding ?? '8-bit text', file.new.encoding ?? '8-bit text'),
+  const versions = [file.old, file.new].filter(Boolean);
+  const encodings = [...new Set(versions.map(encodingName))];
+  const shown = versions.every((one) => one.encoding_guessed) ? encodings.at(-1) : encodings.join(' → ');
+  return [
+    file.old && file.new && file.old.mode !== file.new.mode &&
+        span('faint', `mode ${file.old.mode} → mode ${file.new.mode}`),
+    shown !== 'utf-8' && span('faint', shown),
   ];
 }
 
@@ -46,13 +75,17 @@ function changeBody(file, before, after) {
   if (file.old?.id === file.new?.id) {
     return placeholder('The content is the same.');
   }
-  if (file.binary && isPicture((after ?? before).path)) {
+  if (file.patch === null && isPicture((after ?? before).path)) {
     return div('pictures', before && picture(before, 'Before:'), after && picture(after, 'After:'));
   }
   if (file.binary) {
     return placeholder('This file is binary.');
   }
-  return placeholder(file.patch === null ? 'This change is too large to show.' : 'No line has changed.');
+  if (file.too_large) {
+    return placeholder('This change is too large to show.');
+  }
+  return placeholder(
+      file.old && file.new && hidesWhitespace() ? 'Only whitespace has changed.' : 'No line has changed.');
 }
 
 function changeBox(name, page, file) {
@@ -105,5 +138,5 @@ function diffParts(name, diff, remark) {
     find()?.setAttribute('open', '');
     jumpTo(find());
   };
-  return [changedFileList(diff, remark), list, pager.control];
+  return [whitespaceCheckbox(), changedFileList(diff, remark), list, pager.control];
 }

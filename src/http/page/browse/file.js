@@ -66,7 +66,7 @@ function fileFacts(file, lineCount) {
     file.type === 'submodule' ? 'submodule' : size(file.lfs?.size ?? file.size),
     file.lfs && 'Git LFS',
     file.mode === '100755' && 'executable',
-    file.encoding !== 'utf-8' && file.encoding,
+    file.encoding && file.encoding !== 'utf-8' && encodingName(file),
     file.text?.includes('\r\n') && 'CRLF',
   ];
   return span('faint file-facts', all.filter(Boolean).join(' · '));

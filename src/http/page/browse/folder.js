@@ -63,10 +63,20 @@ function readmeBox(place) {
   return later(element('div', {id: 'readme'}), read(placeRoute('markdown', place)).then(render));
 }
 
+// The server refuses an archive without files. The answer to HEAD lacks the reason.
+async function archiveRefusal(place) {
+  const path = placeRoute('archive', place);
+  const answer = await fetch(apiUrl(path), {method: 'HEAD', headers: tabCredential()}).catch(() => null);
+  return answer?.status === 400 && ask(path).catch((error) => error.message);
+}
+
 function downloadMenu(place) {
   const choice = (format) => element('a', {class: 'choice', href: archiveUrl(place, format)}, `Download ${format}`);
-  return menu(
-      [icon('download'), span('wide-only', 'Download')], {'aria-label': 'Download'}, kArchiveFormats.map(choice));
+  const node =
+      menu([icon('download'), span('wide-only', 'Download')], {'aria-label': 'Download'}, kArchiveFormats.map(choice));
+  const explain = (reason) => reason && fill(node.querySelector('.popup'), warning(reason));
+  node.addEventListener('toggle', () => archiveRefusal(place).then(explain), {once: true});
+  return node;
 }
 
 function folderParts(place, folder, readme) {

@@ -98,7 +98,7 @@ function forgeTarget({name, word, rest}, place) {
     case 'branches':
       return repositoryLink(name, 'branches') + location.search;
     case 'commit':
-      return placeLink('commit', {name, rev: rest.join('/').replace(/\.(diff|patch)$/, '')});
+      return placeLink('commit', {name, rev: rest.join('/').replace(/\.(diff|patch)$/, '')}, whitespaceOption());
     case 'compare':
       return forgeComparison(name, rest.join('/'));
     case 'releases':

@@ -3,23 +3,13 @@
 
 const kLfsBytesShown = 1 << 20;
 
-// Returns null unless the bytes are text in UTF-8.
-function utf8Text(bytes) {
-  try {
-    return bytes.includes(0) ? null : new TextDecoder('utf-8', {fatal: true}).decode(bytes);
-  } catch {
-    return null;
-  }
-}
-
 // Replaces the pointer in an answer of the route `text` with the content, or with null and perhaps a `problem`.
 async function withLfsText(file) {
   if (file.lfs.size > kLfsBytesShown || isPicture(file.path)) {
     return {...file, text: null};
   }
-  const path = placeRoute('file', {name: file.repository, rev: file.commit, path: file.path_escaped}, '&lfs=true');
-  const parse = async (answer) => ({text: utf8Text(new Uint8Array(await answer.arrayBuffer()))});
-  const content = await read(path, visit.signal, parse).catch((error) => ({text: null, problem: error.message}));
+  const path = placeRoute('text', {name: file.repository, rev: file.commit, path: file.path_escaped}, '&lfs=true');
+  const content = await read(path).catch((error) => ({text: null, problem: error.message}));
   return {...file, ...content};
 }
 

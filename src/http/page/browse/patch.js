@@ -62,8 +62,10 @@ function patchBlock(file, oldLink, newLink) {
   markChangedWords(rows);
   rows.forEach((row) => row.code = new CodeText(row.text, row.marked));
   highlight(languageOfFile((file.new ?? file.old).path), hunkSides(rows));
+  // Lines that differ only in their encoding look alike.
+  const isRecoded = rows.some((row) => isChange(row) && !row.isConverted && /[^\0-\x7f]/.test(row.text));
   const line = (row) => codeLine(
-      `line ${row.kind}${row.isConverted && isChange(row) ? ' converted' : ''}`,
+      `line ${row.kind}${row.isConverted && isChange(row) && isRecoded ? ' converted' : ''}`,
       lineNumber(oldLink, row.before),
       lineNumber(newLink, row.after),
       span('sign', row.sign),

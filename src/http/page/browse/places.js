@@ -45,8 +45,8 @@ function commitLink(name, id) {
   return element('a', {class: 'id', href: placeLink('commit', {name, rev: id})}, shortId(id));
 }
 
-function subjectLink(name, {id, subject}) {
-  const href = placeLink('commit', {name, rev: id});
+function subjectLink(name, {id, subject}, more = '') {
+  const href = placeLink('commit', {name, rev: id}, more);
   return element('a', {class: 'subject cut', href, title: subject}, subject || '(no subject)');
 }
 

@@ -61,9 +61,9 @@ async function ask(
 }
 
 // Like ask(), but Back gets the same answer without a request. Callers must not change it.
-async function read(path, signal, parse) {
+async function read(path, signal) {
   const {answers} = visit.cache;
-  const answer = answers.get(path) ?? await ask(path, {signal, parse});
+  const answer = answers.get(path) ?? await ask(path, {signal});
   return keepRecent(answers, path, answer, kAnswersCached);
 }
 

@@ -12,6 +12,7 @@
 #include "access/reserved_names.h"
 #include "access/ssh_keys.h"
 #include "access/tokens.h"
+#include "access/way_in.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "git/rules/ref_protection.h"
@@ -209,6 +210,7 @@ Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name) {
 void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
                                std::function<Status()> is_allowed) {
   caller_expires_ = caller.expires_unix;
+  may_lock_out_ = caller.on_socket;
   check_caller_ = [&meta = meta_, &table, &caller,
                    is_allowed = std::move(is_allowed)](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(txn::AwaitSnapshot(meta));  // The table has all that the transaction sees.
@@ -235,6 +237,35 @@ Status AccessChanges::RunSetting(std::string_view scope, const Stage& stage) {
     QUORATE_TRY(stage(transaction));
     return table_ == nullptr ? Ok() : StagePreparation(transaction, meta_, *table_, scope);
   });
+}
+
+Status AccessChanges::CheckWayInRemains(txn::Transaction& transaction, std::string_view lost,
+                                        std::string_view what) const {
+  if (may_lock_out_) {
+    return Ok();
+  }
+  WayIn before(Now());
+  WayIn after(Now());
+  for (const Key::Kind kind : {Key::Kind::kUser, Key::Kind::kToken}) {
+    QUORATE_TRY(
+        transaction.ForEachKey(KeyPrefix(kind), [&](std::string_view key, std::string_view value) {
+          before.Add(key, value);
+          if (key != lost) {
+            after.Add(key, value);
+          }
+          return true;
+        }));
+  }
+  if (after.Best() == before.Best()) {
+    return Ok();
+  }
+  return Error(
+      Code::kInvalidArgument,
+      fmt::format("without {}, no administrator could manage this server{}. First give one a token "
+                  "with the level admin and the scope *{}, or use the administrator's socket",
+                  what,
+                  after.Best() == WayIn::Kind::kNone ? "" : " after the other tokens have expired",
+                  before.Best() == WayIn::Kind::kLasting ? " that does not expire" : ""));
 }
 
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,
@@ -319,6 +350,7 @@ Status AccessChanges::SetAdministrator(std::string_view user, bool administrator
     User record = QUORATE_TRY(FindUser(transaction, name));
     if (!administrator) {
       QUORATE_TRY(CheckOtherAdministrator(transaction, name));
+      QUORATE_TRY(CheckWayInRemains(transaction, UserKey(name).Encode(), name));
     }
     record.administrator = administrator;
     return Put(transaction, UserKey(name), Encode(record));
@@ -330,6 +362,7 @@ Status AccessChanges::DeleteUser(std::string_view user) {
   return Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(FindUser(transaction, name));
     QUORATE_TRY(CheckOtherAdministrator(transaction, name));
+    QUORATE_TRY(CheckWayInRemains(transaction, UserKey(name).Encode(), name));
     for (const auto& [key, token] : QUORATE_TRY(FindTokens(transaction, name))) {
       QUORATE_TRY(Remove(transaction, key));
     }
@@ -443,6 +476,10 @@ Status AccessChanges::RevokeToken(std::string_view user, std::string_view name) 
   return Run([&](txn::Transaction& transaction) -> Status {
     for (const auto& [key, token] : QUORATE_TRY(FindTokens(transaction, owner))) {
       if (token.name == wanted) {
+        // Other revocations need not conflict with every change of a user.
+        if (QUORATE_TRY(FindUser(transaction, owner)).administrator) {
+          QUORATE_TRY(CheckWayInRemains(transaction, key, "the token " + wanted));
+        }
         return Remove(transaction, key);
       }
     }

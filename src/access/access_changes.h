@@ -4,7 +4,7 @@
 // commit, and
 //   kNotFound        the user, group, grant or token does not exist
 //   kAlreadyExists   the name is in use, or reserved
-//   kInvalidArgument it would leave the server without an administrator
+//   kInvalidArgument it would leave the server without an administrator, or lock the administrators out (way_in.h)
 #pragma once
 
 #include <array>
@@ -141,6 +141,9 @@ class AccessChanges {
  private:
   Status StageToken(txn::Transaction& transaction, const Token& record,
                     std::string_view token) const;
+  // `lost` is the key of a user or a token that the change takes from the administrators, and `what` names it.
+  Status CheckWayInRemains(txn::Transaction& transaction, std::string_view lost,
+                           std::string_view what) const;
   template <class Hook>
   void SetStart(const txn::Transaction& transaction, Hook& hook) const;
   // Run() for a change that stores a setting with this scope.
@@ -153,6 +156,7 @@ class AccessChanges {
   const std::string by_;
   const AccessTable* const table_;
   std::int64_t caller_expires_ = 0;  // 0: never.
+  bool may_lock_out_ = true;         // The administrator's socket stays a way in.
   Stage check_caller_;               // Null: the server itself makes the changes.
   std::function<HookStart()> choose_hook_start_ = [] { return HookStart::kTime; };
 };

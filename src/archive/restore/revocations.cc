@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "access/expiry.h"
 #include "access/mirrors.h"
 #include "access/records.h"
+#include "access/way_in.h"
 #include "archive/restore/revoked_rights.h"
 
 namespace quorate::archive {
@@ -199,30 +199,12 @@ void KeepAuthenticationOn(ServerRecords& records, std::int64_t now_unix_micros) 
 }
 
 bool LacksAdministrator(const ServerState& server, std::int64_t now_unix_micros) {
-  std::set<std::string> administrators;
-  std::set<std::string> with_credential;
+  access::WayIn way_in(now_unix_micros / 1'000'000);
   for (const auto& [key, value] : server.records) {
-    const std::optional<access::Key> parsed = access::ParseKey(key);
-    if (parsed && parsed->kind == access::Key::Kind::kUser) {
-      const Result<access::User> user = access::DecodeUser(value);
-      if (user && user->administrator && !user->suspended) {
-        administrators.insert(parsed->first);
-      }
-      if (user && !user->issuer.empty()) {
-        with_credential.insert(parsed->first);
-      }
-    } else if (parsed && parsed->kind == access::Key::Kind::kToken) {
-      const Result<access::Token> token = access::DecodeToken(value);
-      if (token && token->level_max == access::Level::kAdmin &&
-          token->scope == access::kEverything &&
-          !access::HasExpired(*token, now_unix_micros / 1'000'000)) {
-        with_credential.insert(token->user);
-      }
-    }
+    way_in.Add(key, value);
   }
-  const auto can_sign_in = [&](const std::string& user) { return with_credential.contains(user); };
   return !server.damage.empty() ||
-         (HasAnyUser(server.records) && std::ranges::none_of(administrators, can_sign_in));
+         (HasAnyUser(server.records) && way_in.Best() == access::WayIn::Kind::kNone);
 }
 
 }  // namespace quorate::archive

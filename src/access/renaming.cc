@@ -15,6 +15,7 @@
 #include "access/mirrors.h"
 #include "access/records.h"
 #include "access/reserved_names.h"
+#include "base/field_error.h"
 
 namespace quorate::access {
 namespace {
@@ -174,10 +175,12 @@ bool CoversAfter(std::string_view scope, const Renaming& renaming) {
 }
 
 Error FormerNameInUse(std::string_view name) {
-  return {Code::kAlreadyExists,
-          fmt::format("{} is a former name of another repository, whose clones may still use it. "
-                      "`repo create` and `repo rename` take it with --reuse-name",
-                      name)};
+  return FieldError(
+      "reuse_name",
+      fmt::format("{} is a former name of another repository, whose clones may still use it. To "
+                  "take it, create, fork or rename a repository with \"reuse_name\"",
+                  name),
+      Code::kAlreadyExists);
 }
 
 std::vector<AccessShift> FindShifts(const AccessTable& table, const Renaming& renaming) {

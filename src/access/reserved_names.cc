@@ -9,7 +9,7 @@
 
 #include "access/access_table.h"
 #include "access/names.h"
-#include "base/shell_word.h"
+#include "base/field_error.h"
 #include "txn/blocking.h"
 
 namespace quorate::access {
@@ -69,18 +69,18 @@ std::vector<std::string> NameSettings::ListIdle(std::size_t limit) const {
   return idle;
 }
 
-Status CheckNotReserved(const AccessTable& table, std::string_view name) {
+Status CheckNotReserved(const AccessTable& table, std::string_view name, std::string_view remedy) {
   const std::vector<std::string_view> settings = table.FindReservation(name);
   if (settings.empty()) {
     return Ok();
   }
-  return Error(
-      Code::kAlreadyExists,
-      fmt::format("{} is reserved, because a new repository would inherit the {} of a "
-                  "deleted one. Choose another name. With admin on this one, remove those "
-                  "settings, or take them over with `quorate repo create {} --reuse-name`, and "
-                  "then push or import. A fork takes them over if you rename it to this name",
-                  name, fmt::join(settings, ", "), ShellWord(name)));
+  return FieldError(
+      "reuse_name",
+      fmt::format(
+          "{} is reserved, because a new repository would inherit the {} of a deleted one. Choose "
+          "another name. With admin on this one, remove those settings, or take them over: {}",
+          name, fmt::join(settings, ", "), remedy),
+      Code::kAlreadyExists);
 }
 
 Status StagePreparation(txn::Transaction& transaction, txn::TransactionManager& meta,

@@ -41,8 +41,10 @@ class NameSettings {
   std::set<std::string, std::less<>> prepared_;
 };
 
-// For a name that no repository has. kAlreadyExists: it is reserved.
-Status CheckNotReserved(const AccessTable& table, std::string_view name);
+// For a name that no repository has. kAlreadyExists: it is reserved. `remedy` is how the client takes it over.
+Status CheckNotReserved(
+    const AccessTable& table, std::string_view name,
+    std::string_view remedy = R"(create or fork the repository with "reuse_name")");
 
 // For the transaction that stores a setting with this scope. `table` follows `meta`. Blocks.
 Status StagePreparation(txn::Transaction& transaction, txn::TransactionManager& meta,

@@ -26,6 +26,7 @@ quorate_module(cli UNOPTIMIZED
     common/command_line.h
     common/credentials.h
     common/empty_values.h
+    common/flag_names.h
     common/git_process.h
     common/long_lists.h
     common/secret_input.h
@@ -92,6 +93,7 @@ quorate_module(cli UNOPTIMIZED
     common/command_line.cc
     common/credentials.cc
     common/empty_values.cc
+    common/flag_names.cc
     common/git_process.cc
     common/long_lists.cc
     common/secret_input.cc
@@ -145,6 +147,7 @@ quorate_module(cli UNOPTIMIZED
     cluster/cluster_commands_test.cc
     cluster/cluster_health_test.cc
     commands_test.cc
+    common/flag_names_test.cc
     import/lfs_complaints_test.cc
     import/plan_test.cc
     import/tasks_test.cc

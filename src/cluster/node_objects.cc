@@ -115,6 +115,8 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   CreateRepositoryOptions create{.name = options.to,
                                  .format = origin->format(),
                                  .removed_if_unchanged = !hidden,
+                                 .reuses_name = options.reuses_name,
+                                 .takes_settings = options.takes_settings,
                                  .origin = hidden ? origin->partition() : PartitionId{},
                                  .origin_at = info->ref_version};
   if (!info->head.symref.empty()) {

@@ -23,6 +23,8 @@ void ProcessProbe::Register(RpcServer& rpc) {
              [this](const Call& call) { return AskHere(ProbeTopic::kUsage, call.request); });
   rpc.Handle({internal::kRunMirrors}, Pool::kWatch,
              [this](const Call& call) { return AskHere(ProbeTopic::kMirrors, call.request); });
+  rpc.Handle({internal::kFindUserTraces}, Pool::kRemote,
+             [this](const Call& call) { return AskHere(ProbeTopic::kUserTraces, call.request); });
 }
 
 Result<std::string> ProcessProbe::AskHere(ProbeTopic topic, const std::string& question) const {
@@ -42,8 +44,9 @@ std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, Nod
                                                            peer::Links* links,
                                                            const std::string& question) const {
   constexpr std::array kMethods = {internal::kProbeProcess, internal::kDescribeUsage,
-                                   internal::kRunMirrors};
-  const std::chrono::seconds timeout(topic == ProbeTopic::kGitLab ? 30 : 3);
+                                   internal::kRunMirrors, internal::kFindUserTraces};
+  constexpr std::array kTimeoutSeconds = {30, 3, 3, 10};
+  const std::chrono::seconds timeout(kTimeoutSeconds.at(static_cast<std::size_t>(topic)));
   std::vector<NodeId> others = nodes;
   const bool asks_self = std::erase(others, self) > 0;
   internal::Answers pending =

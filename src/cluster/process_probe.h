@@ -34,7 +34,7 @@ class ProcessProbe {
   Result<std::string> AskHere(ProbeTopic topic, const std::string& question) const;
 
   mutable Mutex mutex_;
-  std::array<Probe, 3> probes_ QUORATE_GUARDED_BY(mutex_);
+  std::array<Probe, 4> probes_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/field_error.h"
 #include "http_client/url.h"
 
 namespace quorate::hooks {
@@ -16,16 +17,16 @@ Status CheckAuthorization(const access::Webhook& webhook) {
   }
   // A line end would begin another header.
   if (std::ranges::any_of(value, [](unsigned char c) { return c < ' ' || c > '~'; })) {
-    return Error(Code::kInvalidArgument,
-                 "the Authorization header must be one line of printable ASCII");
+    return FieldError("authorization",
+                      "the Authorization header must be one line of printable ASCII");
   }
   if (value.substr(0, value.find(' ')).ends_with("uthorization:")) {
-    return Error(Code::kInvalidArgument,
-                 "give the value of the Authorization header without its name: Bearer TOKEN");
+    return FieldError("authorization",
+                      "give the value of the Authorization header without its name: Bearer TOKEN");
   }
   if (http_client::HasCredential(webhook.url)) {
-    return Error(
-        Code::kInvalidArgument,
+    return FieldError(
+        "authorization",
         "a user or password in the URL is an Authorization header too; give only one of them");
   }
   return Ok();
@@ -37,10 +38,11 @@ Status CheckAuthorizationMayMove(const access::Webhook& former, const std::strin
   if (former.authorization.empty() || url == former.url || (is_same_server && is_administrator)) {
     return Ok();
   }
-  return Error(Code::kInvalidArgument,
-               fmt::format("the stored Authorization header is not sent to another {}; give it "
-                           "again with --authorization-file, or remove it with --no-authorization",
-                           is_same_server ? "path" : "host, port or protocol"));
+  return FieldError(
+      "authorization",
+      fmt::format("the stored Authorization header is not sent to another {}; give it "
+                  "again with \"authorization\", or remove it with \"authorization\": null",
+                  is_same_server ? "path" : "host, port or protocol"));
 }
 
 }  // namespace quorate::hooks

@@ -61,9 +61,8 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
         .WithDetail(std::make_shared<RedirectDetail>(*std::move(url)));
   }
   if (response.status == kUnauthorized) {
-    reason += fmt::format(
-        "; if it wants a new token, run `quorate webhook set {} {}`", event.webhook_name,
-        http_client::HasCredential(event.webhook.url) ? "--url URL" : "--authorization-file FILE");
+    reason += fmt::format(R"(; if it wants a new token, set "{}")",
+                          http_client::HasCredential(event.webhook.url) ? "url" : "authorization");
   }
   return Refuses(response) ? Refusal(std::move(reason))
                            : Error(Code::kUnavailable, std::move(reason));

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "access/records.h"
@@ -17,9 +16,9 @@ struct RedirectDetail final : ErrorDetail {
   std::string url;  // As http_client::PublicUrl() returns it.
 };
 
-// Names `url` and the command that adopts it. Only for callers that may see the webhook's own URL.
+// Names `url` and the fields that adopt it. Only for callers that may see the webhook's own URL.
 // `is_administrator` is as for CheckAuthorizationMayMove().
-std::string AdviseOnRedirect(std::string_view name, const access::Webhook& webhook,
-                             const std::string& url, bool is_administrator);
+std::string AdviseOnRedirect(const access::Webhook& webhook, const std::string& url,
+                             bool is_administrator);
 
 }  // namespace quorate::hooks

@@ -7,7 +7,6 @@
 
 #include "access/ownership.h"
 #include "base/catch_exceptions.h"
-#include "base/shell_word.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/cluster_version.h"
 #include "env/wait.h"
@@ -188,10 +187,9 @@ void Webhooks::NoteFailure(Task& task, const Error& error) {
   const auto* const redirect = dynamic_cast<const RedirectDetail*>(error.detail());
   state.redirect = redirect == nullptr ? "" : redirect->url;
   if (IsRefusal(error)) {
-    state.reason += fmt::format(
-        " (later events wait: `quorate webhook skip {} {}` skips this one, and `--on-refusal "
-        "skip` all that are refused)",
-        task.name, ShellWord(task.repository.name()));
+    state.reason +=
+        " (later events wait: skip this event, or all that are refused with \"on_refusal\": "
+        "\"skip\")";
   }
   deps_.logger.Warn("webhook not delivered", {{"webhook", task.name},
                                               {"repository", task.repository.name()},

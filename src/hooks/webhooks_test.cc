@@ -267,7 +267,7 @@ TEST_F(WebhooksTest, AReceiverThatIsBusyDoesNotRefuse) {
 TEST_F(WebhooksTest, AQueueThatWaitsAtARefusalNamesTheWayOut) {
   PushUnwantedTag(/*skips_refused=*/false, 403);
   EXPECT_EQ(State().skipped.count, 0U);
-  EXPECT_THAT(State().reason, testing::HasSubstr("quorate webhook skip ci tool"));
+  EXPECT_THAT(State().reason, testing::HasSubstr("skip this event"));
 }
 
 TEST_F(WebhooksTest, AnEventGoesThroughTheProxy) {

@@ -12,6 +12,7 @@
 #include "http/transport_options.h"
 #include "net/certificate_watch.h"
 #include "net/listener.h"
+#include "service/commands/user_traces.h"
 
 namespace quorate::http {
 
@@ -81,6 +82,7 @@ Status HttpServer::Impl::Open() {
                                      }));
   }
   ShareUsage(frontend_.services);
+  service::ShareUserTraces(frontend_.services);
   TransportDeps transport = metrics_.ForTransport(node_deps_.clock, node_deps_.logger);
   if (certificate_ != nullptr) {
     transport.tls = [watch = certificate_] { return watch->context(); };

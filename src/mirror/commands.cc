@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "access/ownership.h"
-#include "base/shell_word.h"
+#include "base/field_error.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/wait.h"
 #include "mirror/calls.h"
@@ -86,11 +86,12 @@ Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   mirror.calls_any_host = calls_any_host.has_value();
   const HostPort endpoint = QUORATE_TRY(service::AccessOf({.url = mirror.url})).endpoint;
   if (!mirror.calls_any_host && !hooks::IsAllowed(UrlOfEndpoint(endpoint), allowed)) {
-    return Error(Code::kPermissionDenied,
-                 endpoint.host +
-                     " is not in [webhooks] allow, so only an "
-                     "administrator of the server may set up this mirror: " +
-                     calls_any_host.error().message());
+    return FieldError("url",
+                      endpoint.host +
+                          " is not in [webhooks] allow, so only an "
+                          "administrator of the server may set up this mirror: " +
+                          calls_any_host.error().message(),
+                      Code::kPermissionDenied);
   }
   return Ok();
 }
@@ -118,14 +119,12 @@ Description DescribeStored(const Subject& subject, const access::Mirror& mirror)
   return stored;
 }
 
-Status CheckIsAdopted(const Subject& subject, const access::Mirror& mirror) {
+Status CheckIsAdopted(const access::Mirror& mirror) {
   if (!access::AwaitsAdoption(mirror)) {
     return Ok();
   }
   return Error(Code::kConflict,
-               fmt::format("the mirror is paused, because its owner was deleted; `quorate mirror "
-                           "set {} {} --adopt` resumes it",
-                           ShellWord(subject.repository.name()), mirror.name));
+               "the mirror is paused, because its owner was deleted; adopt it to resume it");
 }
 
 // Repeats the order until it has run. It stays with one node while the mirror runs there.
@@ -138,13 +137,12 @@ Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
   do {
     if (runs == NodeId{}) {
       const access::Mirror mirror = QUORATE_TRY(FindMirror(node, order.repository, order.mirror));
-      QUORATE_TRY(CheckIsAdopted(subject, mirror));
+      QUORATE_TRY(CheckIsAdopted(mirror));
       if (!mirror.stopped.empty() && !order.force) {
-        return Error(
-            Code::kConflict,
-            fmt::format(
-                "the mirror is stopped, because {}; `quorate mirror sync --force` continues it",
-                mirror.stopped));
+        return FieldError("force",
+                          fmt::format(R"(the mirror is stopped, because {}; "force" continues it)",
+                                      mirror.stopped),
+                          Code::kConflict);
       }
       QUORATE_TRY(txn::AwaitSnapshot(subject.repository.transactions(), cancelled));
       runs = cluster::AwaitLeader(subject.repository.transactions(), node.id());
@@ -263,7 +261,7 @@ Result<Description> SyncMirror(const Subject& subject, const std::string& name, 
                                const std::stop_token& cancelled) {
   cluster::Node& node = subject.services.deps.node;
   const access::Mirror mirror = QUORATE_TRY(FindNamed(subject, name));
-  QUORATE_TRY(CheckIsAdopted(subject, mirror));
+  QUORATE_TRY(CheckIsAdopted(mirror));
   const Order order{.repository = subject.repository.partition(),
                     .mirror = mirror.id,
                     .ticket = NewRandomId(),

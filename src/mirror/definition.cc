@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/check.h"
+#include "base/field_error.h"
 #include "base/percent.h"
 #include "base/secret_text.h"
 #include "cluster/common/versions.h"
@@ -19,10 +20,6 @@
 namespace quorate::mirror {
 namespace {
 
-Error BadMirror(std::string why) {
-  return {Code::kInvalidArgument, std::move(why)};
-}
-
 bool HasOnlyAlnumAnd(std::string_view text, std::string_view others) {
   return std::ranges::all_of(text, [others](unsigned char c) {
     return std::isalnum(c) != 0 || others.find(static_cast<char>(c)) != std::string_view::npos;
@@ -32,7 +29,8 @@ bool HasOnlyAlnumAnd(std::string_view text, std::string_view others) {
 Status CheckRefPatterns(const std::vector<std::string>& patterns) {
   constexpr std::size_t kPatternsMax = 32;
   if (patterns.size() > kPatternsMax) {
-    return BadMirror(fmt::format("a mirror has at most {} patterns of references", kPatternsMax));
+    return FieldError("refs",
+                      fmt::format("a mirror has at most {} patterns of references", kPatternsMax));
   }
   for (const std::string& pattern : patterns) {
     std::string example = pattern;
@@ -40,7 +38,8 @@ Status CheckRefPatterns(const std::vector<std::string>& patterns) {
       example[star] = 'x';
     }
     if (!git::IsValidRefName(example) || example.starts_with("refs/quorate/")) {
-      return BadMirror(
+      return FieldError(
+          "refs",
           fmt::format("'{}' is not a pattern of references: give a full name with at most one *, "
                       "such as refs/tags/v*",
                       pattern));
@@ -54,14 +53,15 @@ Result<service::RemoteAccess> ParseMirrorUrl(const std::string& url) {
   Result<service::RemoteAccess> access = service::AccessOf({.url = std::string(TrimSecret(url))});
   if (!access || access->scheme == "git" || url.size() > kBytesMax ||
       http_client::IsMulticast(access->endpoint.host)) {
-    return BadMirror(
-        "a mirror needs a URL of the form http://HOST/PATH, https://HOST/PATH, "
-        "ssh://USER@HOST/PATH or USER@HOST:PATH, with a host name in ASCII");
+    return FieldError("url",
+                      "a mirror needs a URL of the form http://HOST/PATH, https://HOST/PATH, "
+                      "ssh://USER@HOST/PATH or USER@HOST:PATH, with a host name in ASCII");
   }
   if (access->scheme != "ssh" && access->path.find_first_of("?#") != std::string::npos) {
-    return BadMirror(
+    return FieldError(
+        "url",
         "the URL of a mirror is shown to its users, so it cannot have a query; give a token with "
-        "--credential-file");
+        "\"credential\"");
   }
   return access;
 }
@@ -70,8 +70,8 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
                   access::Mirror& mirror) {
   constexpr std::size_t kBytesMax = 8192;
   if (!wanted.host_key.empty() || !wanted.private_key.empty()) {
-    return BadMirror(fmt::format("{} is only for SSH",
-                                 wanted.host_key.empty() ? "--private-key" : "--host-key"));
+    const std::string_view field = wanted.host_key.empty() ? "private_key" : "host_key";
+    return FieldError(field, fmt::format(R"("{}" is only for SSH)", field));
   }
   const std::string in_url = PercentDecodeLeniently(access.user_info);
   const std::string given =
@@ -82,14 +82,14 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
   if (given.empty()) {
     mirror.credential = in_url.empty() || has_password(in_url) ? in_url : in_url + ":";
   } else if (has_password(in_url)) {
-    return BadMirror("give the password either in the URL or with --credential-file");
+    return FieldError("credential", "give the password either in the URL or with \"credential\"");
   } else {
     mirror.credential =
         has_password(given) ? given : fmt::format("{}:{}", in_url.empty() ? "git" : in_url, given);
   }
   const auto is_control = [](unsigned char c) { return std::iscntrl(c) != 0; };
   if (mirror.credential.size() > kBytesMax || std::ranges::any_of(mirror.credential, is_control)) {
-    return BadMirror("a credential is one line with USER:PASSWORD or a token");
+    return FieldError("credential", "a credential is one line with USER:PASSWORD or a token");
   }
   return Ok();
 }
@@ -106,16 +106,18 @@ bool IsUsualSshUrl(const service::RemoteAccess& access) {
 Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
                  access::Mirror& mirror) {
   if (!wanted.credential.empty() || access.user_info.find(':') != std::string::npos) {
-    return BadMirror(
-        "SSH takes no password: the server makes a key for the mirror, or takes --private-key");
+    return FieldError(
+        wanted.credential.empty() ? "url" : "credential",
+        "SSH takes no password: the server makes a key for the mirror, or takes \"private_key\"");
   }
   if (access.path.empty() || access.path.starts_with('-')) {
-    return BadMirror("an SSH URL needs a path that does not begin with a hyphen");
+    return FieldError("url", "an SSH URL needs a path that does not begin with a hyphen");
   }
   mirror.has_unusual_url = !IsUsualSshUrl(access);
-  mirror.known_hosts = QUORATE_TRY(KnownHostsOf(wanted.host_key));
-  const KeyPair key =
-      QUORATE_TRY(wanted.private_key.empty() ? MakeKeyPair() : AdoptKeyPair(wanted.private_key));
+  mirror.known_hosts = QUORATE_TRY(AboutField("host_key", KnownHostsOf(wanted.host_key)));
+  const KeyPair key = QUORATE_TRY(
+      wanted.private_key.empty() ? MakeKeyPair()
+                                 : AboutField("private_key", AdoptKeyPair(wanted.private_key)));
   mirror.credential = key.private_file;
   mirror.public_key = fmt::format("{} quorate-mirror-{}", key.public_line, mirror.name);
   return Ok();
@@ -137,9 +139,10 @@ Result<std::string> CredentialAfter(const std::string& stored, const MirrorChang
     return std::string();
   }
   if (!may_keep) {
-    return BadMirror(
-        "the stored credential is not sent to this new URL; add --credential-file or "
-        "--no-credential");
+    return FieldError("credential",
+                      "the stored credential is not sent to this new URL; give it again with "
+                      "\"credential\", or remove it with "
+                      "\"credential\": null");
   }
   return stored;
 }
@@ -151,7 +154,7 @@ Result<access::Mirror> Define(const NewMirror& wanted) {
   constexpr std::int64_t kEveryMax = std::int64_t{30} * 86'400;
   const service::RemoteAccess access = QUORATE_TRY(ParseMirrorUrl(wanted.url));
   QUORATE_TRY(CheckRefPatterns(wanted.refs));
-  const std::string name = QUORATE_TRY(access::ParseName(wanted.name));
+  const std::string name = QUORATE_TRY(AboutField("name", access::ParseName(wanted.name)));
   access::Mirror mirror{.id = NewRandomId(),
                         .name = name,
                         .pushes = wanted.pushes,
@@ -160,7 +163,7 @@ Result<access::Mirror> Define(const NewMirror& wanted) {
                         .every_seconds = wanted.every_seconds.value_or(kEveryUsual),
                         .skips_lfs = wanted.skips_lfs};
   if (mirror.every_seconds < 1 || mirror.every_seconds > kEveryMax) {
-    return BadMirror("the interval of a mirror is between 1 second and 30 days");
+    return FieldError("every_seconds", "the interval of a mirror is between 1 second and 30 days");
   }
   if (mirror.refs.empty()) {
     mirror.refs = {"refs/heads/*", "refs/tags/*"};
@@ -225,16 +228,19 @@ std::uint32_t VersionNeededBy(const access::Mirror& mirror) {
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {
   constexpr std::size_t kMirrorsMax = 10;
   if (std::ranges::count(others, mirror.name, &access::Mirror::name) > 0) {
-    return Error(Code::kAlreadyExists, fmt::format("there is a mirror {} already", mirror.name));
+    return FieldError("name", fmt::format("there is a mirror {} already", mirror.name),
+                      Code::kAlreadyExists);
   }
   for (const access::Mirror& other : others) {
     if (!other.pushes && !mirror.pushes) {
-      return BadMirror(
+      return FieldError(
+          "direction",
           fmt::format("a repository has one source, and the mirror {} pulls already", other.name));
     }
     if (other.pushes != mirror.pushes && other.url == mirror.url) {
-      return BadMirror(fmt::format(
-          "the mirror {} uses this URL in the other direction; remove it first", other.name));
+      return FieldError(
+          "url", fmt::format("the mirror {} uses this URL in the other direction; remove it first",
+                             other.name));
     }
   }
   if (others.size() >= kMirrorsMax) {

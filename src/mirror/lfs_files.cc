@@ -14,7 +14,6 @@
 #include "git/object/source_faults.h"
 #include "mirror/lfs_client.h"
 #include "mirror/lfs_config.h"
-#include "mirror/remedies.h"
 #include "objects/lfs_store.h"
 #include "service/lfs/transfers.h"
 #include "service/lfs/upload_space.h"
@@ -126,9 +125,8 @@ Status LfsCopier::NoteFault(const Sha256Digest& id, int status) {
 Status LfsCopier::NoteFailedBatch(const LfsSizes& files, const Error& failure) {
   const bool has_no_api = failure.code() == Code::kNotFound;
   const std::string why =
-      fmt::format("{}; if {} has no LFS API, {} leaves the files out", failure.message(),
-                  run_.mirror().pushes ? "the target" : "the source",
-                  SetCommand(run_.repository_name(), run_.mirror(), "--no-lfs"));
+      fmt::format("{}; if {} has no LFS API, set \"lfs\": false to leave the files out",
+                  failure.message(), run_.mirror().pushes ? "the target" : "the source");
   if (run_.mirror().pushes || !(has_no_api || failure.code() == Code::kPermissionDenied)) {
     return Error(failure.code(), why);
   }
@@ -280,11 +278,9 @@ Result<MissingFiles> CopyDueFiles(Run& run, cluster::Repository& repository, con
 
 }  // namespace
 
-void NoteUncopiedFiles(Run& run, const MissingFiles& missing, Outcome& outcome) {
+void NoteUncopiedFiles(const MissingFiles& missing, Outcome& outcome) {
   if (missing.cause == Cause::kNotCopied) {
-    LeaveOutLfsFiles(fmt::format("{}; {} leaves the files out", missing.example,
-                                 SetCommand(run.repository_name(), run.mirror(), "--no-lfs")),
-                     outcome);
+    LeaveOutLfsFiles(missing.example + R"(; set "lfs": false to leave the files out)", outcome);
   }
 }
 
@@ -295,7 +291,7 @@ Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& hi
   after.since_unix =
       after.count > before.count ? run.node().wall_clock().NowSeconds() : before.since_unix;
   outcome.warning = WarnOfMissing(run.mirror(), after);
-  NoteUncopiedFiles(run, after, outcome);
+  NoteUncopiedFiles(after, outcome);
   return WriteMissingFiles(repository, run.mirror().id, before, after);
 }
 

@@ -23,6 +23,6 @@ Status CopyLfsFiles(Run& run, cluster::Repository& repository, const History& hi
                     Outcome& outcome);
 
 // Makes the outcome partial if `missing` has a file that the source has not lost.
-void NoteUncopiedFiles(Run& run, const MissingFiles& missing, Outcome& outcome);
+void NoteUncopiedFiles(const MissingFiles& missing, Outcome& outcome);
 
 }  // namespace quorate::mirror

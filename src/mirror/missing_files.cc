@@ -32,7 +32,7 @@ std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& miss
     return "";
   }
   if (missing.cause == MissingFiles::Cause::kLeftOut) {
-    return fmt::format("--no-lfs leaves out {} of the LFS files, such as {}", missing.count,
+    return fmt::format("\"lfs\": false leaves out {} of the LFS files, such as {}", missing.count,
                        missing.example);
   }
   return fmt::format(

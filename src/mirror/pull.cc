@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/shell_word.h"
+#include "git/config/mirror_marks.h"
 #include "git/object/source_faults.h"
 #include "mirror/lfs_files.h"
 #include "mirror/own_refs.h"
@@ -28,9 +29,23 @@ namespace {
 using service::RefMove;
 using service::ScratchResults;
 
-std::optional<std::string> NewHeadOf(const Listing& theirs, const service::RepositoryView& view) {
-  return theirs.head.empty() || theirs.head == view.info.head.symref ? std::nullopt
-                                                                     : std::optional(theirs.head);
+// A default branch that a user has set stays for as long as that branch does.
+Result<bool> KeepsHead(const access::Mirror& mirror, const Listing& theirs,
+                       const service::RepositoryView& view) {
+  const std::string& head = view.info.head.symref;
+  const auto kept = QUORATE_TRY(view.snapshot.FindConfig(view.info.id, git::kKeptHeadVariable));
+  if (kept.empty() || kept.back() != head) {
+    return false;
+  }
+  return mirror.Covers(head) ? theirs.refs.contains(head)
+                             : QUORATE_TRY(view.snapshot.FindRef(view.info.id, head)).has_value();
+}
+
+Result<std::optional<std::string>> NewHeadOf(const access::Mirror& mirror, const Listing& theirs,
+                                             const service::RepositoryView& view) {
+  const bool stays = theirs.head.empty() || theirs.head == view.info.head.symref ||
+                     QUORATE_TRY(KeepsHead(mirror, theirs, view));
+  return stays ? std::nullopt : std::optional(theirs.head);
 }
 
 Result<bool> NeedsAgreement(const access::Mirror& mirror, const Listing& theirs,
@@ -111,7 +126,7 @@ std::string DescribeSpared(const std::vector<std::string>& rewound,
   }
   return deeds.empty() ? ""
                        : "references that were set here differ from the source, and stay; "
-                         "`quorate mirror sync --force` " +
+                         "\"force\" " +
                              deeds;
 }
 
@@ -186,7 +201,7 @@ Result<Outcome> Puller::Finish() {
       !git::ObjectId::FromHex(repository_->format(), theirs_.refs.begin()->second)) {
     return Error(
         Code::kInvalidArgument,
-        "the source has another object format; create the repository with --object-format");
+        "the source has another object format; create the repository with that \"object_format\"");
   }
   quota_.emplace();
   ScratchResults results = QUORATE_TRY(service::FetchIntoScratch(
@@ -220,7 +235,7 @@ Result<service::RefWalk> Puller::Prepare() {
   outcome_.ref_warning = WarnOfUnmatched(run_.mirror(), theirs_.refs);
   ours_ = QUORATE_TRY(run_.ListOwn(view));
   head_ = view.info.head.symref;
-  new_head_ = NewHeadOf(theirs_, view);
+  new_head_ = QUORATE_TRY(NewHeadOf(run_.mirror(), theirs_, view));
   basis_ = run_.BasisOf(theirs_, view);
   if (QUORATE_TRY(NeedsAgreement(run_.mirror(), theirs_, view))) {
     agreement_ = QUORATE_TRY(AgreementAfterRun(view.snapshot, view.info.id, run_.mirror()));
@@ -277,7 +292,7 @@ Status Puller::Guard(ScratchResults& results) {
   const std::vector<std::string> deleted = DeletedBy(results);
   if (run_.is_forced() && !deleted.empty()) {
     outcome_.ref_warning =
-        JoinReasons(outcome_.ref_warning, "--force has deleted " + NameDeleted(deleted));
+        JoinReasons(outcome_.ref_warning, "the forced run has deleted " + NameDeleted(deleted));
   }
   if (loses_too_much && !deleted.empty() && !run_.is_forced()) {
     outcome_.stop = JoinReasons(fmt::format("the source lacks {} of {} references ({})", missing,
@@ -479,7 +494,8 @@ Status Puller::CommitWithAgreement(const ScratchResults& results) {
 }
 
 Result<bool> HasNoNews(Run& run, const Listing& theirs, const service::RepositoryView& stored) {
-  return !NewHeadOf(theirs, stored) && QUORATE_TRY(run.ListOwn(stored)) == theirs.refs &&
+  return !QUORATE_TRY(NewHeadOf(run.mirror(), theirs, stored)) &&
+         QUORATE_TRY(run.ListOwn(stored)) == theirs.refs &&
          !QUORATE_TRY(NeedsAgreement(run.mirror(), theirs, stored));
 }
 
@@ -491,7 +507,7 @@ Result<Outcome> Pull(Run& run) {
       stored && run.RecallMissing(*stored) && !run.searches_all()) {
     Outcome known = run.Repeat(theirs, *stored);
     if (!known.left_out.empty() || QUORATE_TRY(HasNoNews(run, theirs, *stored))) {
-      NoteUncopiedFiles(run, run.missing(), known);
+      NoteUncopiedFiles(run.missing(), known);
       known.ref_warning = WarnOfUnmatched(run.mirror(), theirs.refs);
       return known;
     }

@@ -95,7 +95,7 @@ Result<ComparedRefs> ReadCompared(Run& run, const Listing& theirs,
   }
   if (!skipped.empty()) {
     refs.left_out =
-        fmt::format("symbolic at the target, and so not sent: {}; change the target or --refs",
+        fmt::format("symbolic at the target, and so not sent: {}; change the target or \"refs\"",
                     NameSome(skipped));
   }
   return refs;
@@ -119,11 +119,10 @@ Result<bool> IsForward(query::Repo& repo, const std::string& from, const std::st
 }
 
 std::string DescribeDiverged(const PushPlan& plan) {
-  return fmt::format(
-      "others have changed {} at the target; `quorate mirror sync --force` overwrites that{}{}",
-      NameSome(plan.diverged),
-      plan.foreign.empty() ? "" : ", and deletes what only the target has: ",
-      NameDeleted({plan.foreign.begin(), plan.foreign.end()}));
+  return fmt::format("others have changed {} at the target; \"force\" overwrites that{}{}",
+                     NameSome(plan.diverged),
+                     plan.foreign.empty() ? "" : ", and deletes what only the target has: ",
+                     NameDeleted({plan.foreign.begin(), plan.foreign.end()}));
 }
 
 // The part of a push that needs the open repository.
@@ -176,8 +175,9 @@ Result<Outcome> Pusher::Finish() {
   std::erase_if(deleted_,
                 [&plan](const std::string& name) { return !plan.foreign.contains(name); });
   if (!deleted_.empty()) {
-    outcome_.ref_warning = JoinReasons(
-        outcome_.ref_warning, "--force has deleted " + NameDeleted(deleted_) + " at the target");
+    outcome_.ref_warning =
+        JoinReasons(outcome_.ref_warning,
+                    "the forced run has deleted " + NameDeleted(deleted_) + " at the target");
   }
   if (!plan.diverged.empty()) {
     outcome_.basis = outcome_.refs == 0 && outcome_.left_out.empty() ? basis_ : "";

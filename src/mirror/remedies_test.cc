@@ -32,20 +32,20 @@ TEST(RemediesTest, FollowsWhateverTheEncodingOfThePath) {
 
 TEST(RemediesTest, AsksAMemberForTheCredentialAgain) {
   const access::Mirror mirror{.name = "old", .url = "https://old.test/a", .credential = "ann:word"};
-  EXPECT_THAT(DescribeRedirect(301, "https://old.test/b/info/refs", "tool", mirror),
-              EndsWith(" --url https://old.test/b --credential-file FILE`"));
+  EXPECT_THAT(DescribeRedirect(301, "https://old.test/b/info/refs", mirror),
+              EndsWith(R"(set "url": "https://old.test/b" and "credential")"));
 }
 
 TEST(RemediesTest, NamesAnotherRedirectAsTextAndWithoutSecrets) {
   access::Mirror mirror{.name = "old", .url = "https://old.test/a", .credential = "ann:word"};
   mirror.calls_any_host = true;
   const auto text = [&mirror](const std::string& location) {
-    return DescribeRedirect(301, location, "tool", mirror);
+    return DescribeRedirect(301, location, mirror);
   };
   EXPECT_THAT(text("https://old.test/$(b)/info/refs"),
-              EndsWith("`quorate mirror set tool old --url 'https://old.test/$(b)'`"));
+              EndsWith(R"x(set "url": "https://old.test/$(b)")x"));
   EXPECT_THAT(text("https://bob:s3cret@new.test/a/info/refs?token=s3cret"),
-              EndsWith(" --url https://new.test/a --credential-file FILE`"));
+              EndsWith(R"(set "url": "https://new.test/a" and "credential")"));
   EXPECT_THAT(text("https://sso.test/login?state=s3cret"),
               HasSubstr("https://sso.test/login (HTTP 301), which is no repository"));
   for (const char* const location : {"https://bob:s3cret@new.test/a/info/refs#s3cret",

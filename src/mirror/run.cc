@@ -103,8 +103,7 @@ Error Run::Diagnose(const Error& failure) {
   // The message has the URL, whose words can look like those of a refused certificate.
   if (git::Complains(failure.message(), git::Complaint::kRedirected)) {
     if (const Result<http_client::Response> answer = Probe(); answer && answer->status / 100 == 3) {
-      return {Code::kUnavailable,
-              DescribeRedirect(answer->status, answer->location, repository_name(), mirror_)};
+      return {Code::kUnavailable, DescribeRedirect(answer->status, answer->location, mirror_)};
     }
   } else if (git::Complains(failure.message(), git::Complaint::kCertificateRefused)) {
     const Result<http_client::Response> answer = Probe();

@@ -92,11 +92,10 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   if (cancelled.stop_requested() || !IsInForce(node_, order.repository, mirror)) {
     return;
   }
-  const std::string repository = node_.FindName(order.repository).value_or("");
-  RunStatus after =
-      StatusAfter(board_.Find(mirror.id), repository, mirror, result, began, clock.Now().count());
+  RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
   after.node = node_.id();
   if (!result && after.outcome.warning.empty()) {
+    const std::string repository = node_.FindName(order.repository).value_or("");
     after.outcome.warning = StoredWarningOf(node_, repository, mirror);
   }
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;

@@ -84,8 +84,8 @@ void Schedule::Poll() {
 
 void Schedule::NoteNoReplica(const access::Mirror& mirror) {
   const Error reason(Code::kUnavailable, "no node with a replica of the repository answers");
-  RunStatus status = StatusAfter(board_.Find(mirror.id), /*repository=*/"", mirror, reason, 0,
-                                 node_.wall_clock().Now().count());
+  RunStatus status =
+      StatusAfter(board_.Find(mirror.id), mirror, reason, 0, node_.wall_clock().Now().count());
   status.node = node_.id();
   board_.Merge({{mirror.id, status}});
 }

@@ -101,7 +101,7 @@ Error WhyNoPrivateKey(std::string_view text) {
         "the key is encrypted; remove its passphrase with `ssh-keygen -p -N '' -f FILE`");
   }
   if (has("PUBLIC KEY") || access::ParsePublicKey(text)) {
-    return BadPrivateKey("this is a public key; --private-key needs the file without .pub");
+    return BadPrivateKey("this is a public key; \"private_key\" needs the file without .pub");
   }
   if (has("DSA PRIVATE KEY")) {
     return BadPrivateKey("OpenSSH no longer takes DSA; use ed25519, ecdsa or rsa");
@@ -112,11 +112,10 @@ Error WhyNoPrivateKey(std::string_view text) {
 }
 
 Error NoHostKey(const std::string& cause) {
-  return {
-      Code::kInvalidArgument,
-      fmt::format("SSH needs --host-key with the public key of the other server, such as "
-                  "'ssh-ed25519 AAAA...', or with a file that `ssh-keyscan HOST` has written{}{}",
-                  cause.empty() ? "" : "; ", cause)};
+  return {Code::kInvalidArgument,
+          fmt::format("SSH needs \"host_key\" with the public key of the other server, such as "
+                      "'ssh-ed25519 AAAA...', or with what `ssh-keyscan HOST` has written{}{}",
+                      cause.empty() ? "" : "; ", cause)};
 }
 
 std::string_view TakeField(std::string_view& line) {

@@ -41,9 +41,8 @@ std::string JoinReasons(const std::string& first, const std::string& second) {
   return first + (first.empty() || second.empty() ? "" : "; ") + second;
 }
 
-RunStatus StatusAfter(RunStatus status, std::string_view repository, const access::Mirror& mirror,
-                      const Result<Outcome>& result, std::int64_t began_unix,
-                      std::int64_t now_unix_micros) {
+RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,
+                      std::int64_t began_unix, std::int64_t now_unix_micros) {
   std::int64_t pause = mirror.every_seconds;
   if (result) {
     status.outcome = *result;
@@ -57,8 +56,8 @@ RunStatus StatusAfter(RunStatus status, std::string_view repository, const acces
   } else {
     const std::int64_t usual = hooks::PauseAfter(status.failures++, 0, mirror.id / 2);
     pause = mirror.pushes ? usual : std::min(pause, usual);
-    status.problem = WithRemedy(WithoutCredential(result.error().message(), mirror.credential),
-                                repository, mirror);
+    status.problem =
+        WithRemedy(WithoutCredential(result.error().message(), mirror.credential), mirror);
   }
   // It must replace the former status, whatever the clock of that node showed.
   status.ended_unix_micros = std::max(now_unix_micros, status.ended_unix_micros + 1);

@@ -42,9 +42,8 @@ using RunStatuses = std::map<std::uint64_t, RunStatus>;  // By the id of the mir
 std::string JoinReasons(const std::string& first, const std::string& second);
 
 // The status after one more run. Removes the credential from its texts. Pure, like the next two.
-RunStatus StatusAfter(RunStatus status, std::string_view repository, const access::Mirror& mirror,
-                      const Result<Outcome>& result, std::int64_t began_unix,
-                      std::int64_t now_unix_micros);
+RunStatus StatusAfter(RunStatus status, const access::Mirror& mirror, const Result<Outcome>& result,
+                      std::int64_t began_unix, std::int64_t now_unix_micros);
 // "ok", "unchecked", "late", "partial", "failing", "stopped" or "paused".
 std::string_view StateOf(const access::Mirror& mirror, const RunStatus& status,
                          std::int64_t now_unix);

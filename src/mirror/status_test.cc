@@ -7,7 +7,7 @@ namespace {
 
 RunStatus RunAt(std::int64_t second, const RunStatus& before, const access::Mirror& mirror,
                 const Result<Outcome>& result) {
-  return StatusAfter(before, "tool", mirror, result, second, second * 1'000'000);
+  return StatusAfter(before, mirror, result, second, second * 1'000'000);
 }
 
 TEST(MirrorStatusTest, OnlyARecentCompleteRunIsOk) {

@@ -22,11 +22,13 @@ quorate_module(service
     commands/move_refs.h
     commands/purge.h
     commands/name_preparation.h
+    commands/name_reuse.h
     commands/rename.h
     commands/repository_commands.h
     commands/restoration.h
     commands/sessions.h
     commands/transact.h
+    commands/user_traces.h
     commands/webhook_commands.h
     config_overlay.h
     download/commit_archive.h
@@ -142,11 +144,13 @@ quorate_module(service
     commands/move_refs.cc
     commands/purge.cc
     commands/name_preparation.cc
+    commands/name_reuse.cc
     commands/rename.cc
     commands/repository_commands.cc
     commands/restoration.cc
     commands/sessions.cc
     commands/transact.cc
+    commands/user_traces.cc
     commands/webhook_commands.cc
     config_overlay.cc
     download/commit_archive.cc

@@ -27,7 +27,7 @@ std::string TextOfTime(std::int64_t unix_micros) {
 }
 
 std::string AdviseOtherMoment(const TimeSpan& span) {
-  std::string advice = "Add --approximate to take the likeliest state";
+  std::string advice = "Add \"approximate\" to take the likeliest state";
   // Spans of the archive's first files begin near 0.
   if (std::chrono::microseconds(span.earliest) > std::chrono::years(1)) {
     advice += fmt::format(", or name a moment before {} UTC", TextOfTime(span.earliest));
@@ -35,7 +35,7 @@ std::string AdviseOtherMoment(const TimeSpan& span) {
   if (span.latest < ClampTime(kLatest)) {
     advice += fmt::format(", or name a moment after {} UTC", TextOfTime(span.latest));
   }
-  return advice + ", or leave out --until";
+  return advice + ", or leave out \"until_unix_micros\"";
 }
 
 // A moment before the oldest manifest has expired, unless the archive began with that manifest.

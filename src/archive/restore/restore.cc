@@ -571,7 +571,7 @@ class Restorer {
         WidenToFaults(FindTimeOf(archived_, segment, index, previous_), archived_.dating->faults());
     return Error(Code::kNotFound,
                  DescribeUnplaced(fmt::format("entry {}", segment.changes[index].lsn.value), span) +
-                     ", or name an entry with --lsn. Delete the result of this attempt first");
+                     ", or name an entry with \"lsn\". Delete the result of this attempt first");
   }
 
   // Webhooks and pruning of the new repository would wait for a time far in the future. This node's clock may be the wrong

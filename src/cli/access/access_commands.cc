@@ -116,6 +116,24 @@ Status ChangeMembers(ApiClient& client, const AccessArguments& arguments, std::s
   return status;
 }
 
+void PrintUserTraces(const Json& answer, const std::string& user) {
+  for (const Json& rule : answer.value("rules", Json::array())) {
+    Print("the rule for {} in {} still names {}. To see it: quorate repo protect {}\n",
+          Text(rule, "pattern"), Text(rule, "scope"), user, ShellWord(Text(rule, "scope")));
+  }
+  for (const Json& lock : answer.value("locks", Json::array())) {
+    Print("{} in {} stays locked by {}. To unlock it: quorate lfs unlock {} {}\n",
+          Text(lock, "path"), Text(lock, "repository"), user, ShellWord(Text(lock, "repository")),
+          ShellWord(Text(lock, "path")));
+  }
+  if (!answer.value("complete", false)) {
+    Print(
+        "there may be other rules and locks of {}: `quorate repo protect` and `quorate lfs locks` "
+        "list those of one repository\n",
+        user);
+  }
+}
+
 void PrintOwnGrants(const Json& grants) {
   if (grants.empty()) {
     Print("No grant applies. Ask an administrator for one.\n");
@@ -208,10 +226,7 @@ Status UserSetAdministrator(ApiClient& client, const AccessArguments& arguments)
 
 Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
   const Json answer = QUORATE_TRY(Ask(client, "DELETE", UserPath(arguments.user)));
-  Print(
-      "deleted {}, with its tokens and grants. Rules of branches (`quorate repo protect`) keep the "
-      "name\n",
-      arguments.user);
+  Print("deleted {}, with its tokens and grants\n", arguments.user);
   for (const Json& webhook : answer.value("webhooks", Json::array())) {
     Print(
         "webhook {0} for {2}, which {1} added, is paused. To resume it: quorate webhook set {0} "
@@ -230,6 +245,7 @@ Status UserDelete(ApiClient& client, const AccessArguments& arguments) {
     Print("mirror {0} of {1}, which {2} added, {3}. To end it: quorate mirror remove {1} {0}\n",
           name, repository, arguments.user, state);
   }
+  PrintUserTraces(answer, arguments.user);
   WarnOfOthers(answer);
   return Ok();
 }
@@ -316,6 +332,7 @@ Status TokenCreate(ApiClient& client, const AccessArguments& arguments) {
   const Json token = QUORATE_TRY(Ask(client, "POST", UserPath(user) + "/tokens", request.dump()));
   PrintToken(Text(token, "token"));
   PrintEarlierExpiry(token, expires);
+  PrintWarning(token);
   return Ok();
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/edit_distance.h"
 #include "cli/common/empty_values.h"
+#include "cli/common/flag_names.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -163,7 +164,9 @@ int CommandLine::Run(int argc, const char* const* argv) {
     return Complain(fit.error(), kExitUsage);
   }
   const Status done = Act();
-  return done ? 0 : Complain(done.error(), kExitFailed);
+  return done
+             ? 0
+             : Complain(Error(done.error().code(), NameFlags(done.error().message())), kExitFailed);
 }
 
 // Turns exceptions into errors: the JSON library throws for some input of a server or a terminal.

@@ -11,6 +11,7 @@
 #include "base/shell_word.h"
 #include "base/time_span.h"
 #include "base/to_utf8.h"
+#include "cli/common/flag_names.h"
 #include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
 
@@ -63,6 +64,17 @@ std::string MirrorAgeText(const Json& object, const char* member) {
   return DescribeTimeSpan(std::chrono::seconds(object.value(member, std::int64_t{0}))) + " ago";
 }
 
+// `member` is a text of the server, such as the reason of a failure.
+std::string MirrorText(const Json& mirror, const char* member) {
+  return NameMirrorCommands(Text(mirror, member), Text(mirror, "repository"), Text(mirror, "name"));
+}
+
+void PrintMirrorWarning(const Json& mirror) {
+  if (mirror.contains("warning")) {
+    PrintWarning({{"warning", MirrorText(mirror, "warning")}});
+  }
+}
+
 // Empty if there is nothing to say.
 std::string MirrorTroubleOf(const Json& mirror) {
   const std::string state = Text(mirror, "state");
@@ -79,9 +91,9 @@ std::string MirrorTroubleOf(const Json& mirror) {
   }
   if (state == "stopped") {
     return fmt::format("{}; `{} --force` continues, and deletes here what the source lacks",
-                       Text(mirror, "reason"), command);
+                       MirrorText(mirror, "reason"), command);
   }
-  return mirror.value("reason", Json()).is_null() ? "" : Text(mirror, "reason");
+  return mirror.value("reason", Json()).is_null() ? "" : MirrorText(mirror, "reason");
 }
 
 void PrintMirrors(const Json& mirrors, std::size_t count_max) {
@@ -98,7 +110,7 @@ void PrintMirrors(const Json& mirrors, std::size_t count_max) {
       Print("  {}\n", trouble);
     }
     if (mirror.contains("warning")) {
-      Print("  warning: {}\n", Text(mirror, "warning"));
+      Print("  warning: {}\n", MirrorText(mirror, "warning"));
     }
   }
 }
@@ -150,7 +162,7 @@ Status MirrorAdd(ApiClient& client, const MirrorArguments& arguments) {
     Print("Allow this key to {} there, and then run `quorate mirror sync {} {}`:\n{}\n",
           pushes ? "write" : "read", ShellWord(arguments.repository), arguments.name, key);
   }
-  PrintWarning(answer);
+  PrintMirrorWarning(answer);
   return Ok();
 }
 
@@ -178,7 +190,7 @@ Status MirrorSet(ApiClient& client, const MirrorArguments& arguments) {
   if (const std::string trouble = MirrorTroubleOf(answer); !trouble.empty()) {
     Print("It does not run yet: {}\n", trouble);
   }
-  PrintWarning(answer);
+  PrintMirrorWarning(answer);
   return Ok();
 }
 
@@ -197,14 +209,19 @@ Status MirrorList(ApiClient& client, const MirrorArguments& arguments) {
 
 Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
   const Json request = {{"force", arguments.force}};
-  const Json answer = QUORATE_TRY(
-      FollowJob(client, "POST", PathOfMirror(arguments, "/sync"), arguments.json, request.dump()));
+  const Result<Json> synced =
+      FollowJob(client, "POST", PathOfMirror(arguments, "/sync"), arguments.json, request.dump());
+  if (!synced) {
+    return Error(synced.error().code(), NameMirrorCommands(synced.error().message(),
+                                                           arguments.repository, arguments.name));
+  }
+  const Json& answer = *synced;
   if (arguments.json) {
     PrintJson(answer);
   } else if (answer.contains("refs_changed")) {
     Print("references changed: {}; LFS files copied: {}\n", Text(answer, "refs_changed"),
           Text(answer, "lfs_files_copied"));
-    PrintWarning(answer);
+    PrintMirrorWarning(answer);
   }
   const std::string trouble = MirrorTroubleOf(answer);
   // A node of 0.2.0 has only the warning.

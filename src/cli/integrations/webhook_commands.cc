@@ -11,6 +11,7 @@
 #include "base/secret_text.h"
 #include "base/to_utf8.h"
 #include "cli/common/answers.h"
+#include "cli/common/flag_names.h"
 #include "cli/common/long_lists.h"
 #include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
@@ -48,7 +49,7 @@ bool IsPausedWebhook(const Json& webhook) {
 }
 
 // Empty if the webhook neither fails nor is paused.
-std::string WebhookTroubleOf(const Json& webhook) {
+std::string WebhookTroubleOf(const Json& webhook, const std::string& repository) {
   if (IsPausedWebhook(webhook)) {
     return fmt::format(
         "paused, because its owner {} was deleted; `quorate webhook set {} --adopt` resumes it",
@@ -57,7 +58,9 @@ std::string WebhookTroubleOf(const Json& webhook) {
   if (webhook.value("attempts", 0) == 0) {
     return "";
   }
-  return fmt::format("failed {} times: {}", Text(webhook, "attempts"), Text(webhook, "reason"));
+  return fmt::format(
+      "failed {} times: {}", Text(webhook, "attempts"),
+      NameWebhookCommands(Text(webhook, "reason"), repository, Text(webhook, "name")));
 }
 
 // The scopes of the webhooks and scripts for `post-receive` that the caller administers.
@@ -114,7 +117,7 @@ void PrintFailures(const Json& failures, const Json& errors) {
   }
   for (const Json& failure : failures) {
     Print("{:<20} {:<24} {}\n", Text(failure, "name"), Text(failure, "repository"),
-          WebhookTroubleOf(failure));
+          WebhookTroubleOf(failure, Text(failure, "repository")));
   }
   for (const Json& error : errors) {
     Print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"), Text(error, "message"));
@@ -210,12 +213,14 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
         Text(webhook, "url");  // Empty: the caller does not administer its scope.
     Print("{:<20} {:<24} {:<40} {}\n", Text(webhook, "name"), middle, url.empty() ? "-" : url,
           Text(webhook, "owner"));
-    if (const std::string trouble = WebhookTroubleOf(webhook); !trouble.empty()) {
+    if (const std::string trouble = WebhookTroubleOf(webhook, arguments.repository);
+        !trouble.empty()) {
       Print("{:<20} {}\n", "", trouble);
     }
     if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
       Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",
-            Text(webhook, "refused"), Text(last, "lsn"), Text(last, "reason"));
+            Text(webhook, "refused"), Text(last, "lsn"),
+            NameWebhookCommands(Text(last, "reason"), arguments.repository, Text(webhook, "name")));
     }
   }
   return Ok();
@@ -232,10 +237,14 @@ Status WebhookRedeliver(ApiClient& client, const WebhookArguments& arguments) {
   if (arguments.from > 0) {
     request["from"] = arguments.from;
   }
-  QUORATE_TRY(Ask(
+  const Result<Json> answer = Ask(
       client, "POST",
       WebhookPath(arguments.name) + "/redeliver?repository=" + PercentEncode(arguments.repository),
-      request.dump()));
+      request.dump());
+  if (!answer) {
+    return Error(answer.error().code(), NameWebhookCommands(answer.error().message(),
+                                                            arguments.repository, arguments.name));
+  }
   Print("the next attempt begins now\n");
   return Ok();
 }

@@ -35,6 +35,7 @@ struct RepoArguments {
   bool unshare = false;
   bool lfs_without_pointers = false;
   bool json = false;
+  bool reuses_name = false;
 };
 
 // A CLI11 validator returns an empty text if the argument is valid.
@@ -215,13 +216,14 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });
   const auto make_fork = [&arguments](ApiClient& c) {
-    return RepoFork(c, arguments.name, arguments.fork);
+    return RepoFork(c, arguments.name, arguments.fork, arguments.reuses_name);
   };
   CLI::App* fork = line.AddClientCommand(repo, "fork", "Create a fork of a repository.", make_fork);
   // A fork takes dozens of syncs and round trips, and the server is silent meanwhile.
   fork->callback([&line, make_fork] { line.ChooseClient(make_fork, std::chrono::minutes(10)); });
   fork->add_option("NAME", arguments.name)->required();
   fork->add_option("NEW", arguments.fork)->required()->check(RepositoryName());
+  fork->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
   CLI::App* fsck = line.AddClientCommand(
       repo, "fsck",
       "Check the objects on all nodes, and repair damaged replicas from intact ones. Fails unless "

@@ -83,8 +83,12 @@ std::string AdviseOnDamage(const CheckedNodes& nodes) {
 
 }  // namespace
 
-Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork) {
-  const Json request = {{"name", fork}};
+Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork,
+                bool reuses_name) {
+  Json request = {{"name", fork}};
+  if (reuses_name) {  // Release 0.4.0 refuses the member.
+    request["reuse_name"] = true;
+  }
   const std::string target = RepositoryApiPath(name, "fork");
   const Json answer = QUORATE_TRY(Ask(client, "POST", target, request.dump()));
   Print("{} has what {} has\n", fork, name);

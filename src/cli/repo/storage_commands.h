@@ -14,7 +14,8 @@ namespace quorate::cli {
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
               bool without_archive, bool unshare, bool lfs_without_pointers, bool json);
 Status RepoArchive(ApiClient& client, const std::string& name, bool json);
-Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork);
+Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork,
+                bool reuses_name);
 // Damage is an error, too.
 Status RepoFsck(ApiClient& client, const std::string& name, bool json);
 

@@ -101,7 +101,7 @@ struct DiskDescription {
 };
 
 // What else one node may ask the programs around all nodes.
-enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors };
+enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors, kUserTraces };
 
 // Why other nodes lead better than this one, although it works (liveness/handicap_judge.h).
 struct Handicap {

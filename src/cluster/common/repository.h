@@ -92,6 +92,9 @@ struct ForkOptions {
   bool removes_inherited_objects = false;
   // No later step adds references that need objects of the origin. So a fork without references loses them all at once.
   bool is_complete = false;
+  // As in CreateRepositoryOptions.
+  bool reuses_name = false;
+  bool takes_settings = false;
   std::stop_token cancelled{};
 };
 

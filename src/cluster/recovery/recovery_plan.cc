@@ -468,13 +468,14 @@ class RecoveryPlanner {
       const bool known =
           listed != directory.nodes.end() && listed->incarnation == survivor.incarnation;
       if (!known && nodes_.size() > 1) {
-        return NoPlan(
-            fmt::format(plan_.forks.empty()
-                            ? fmt::runtime("node {0} is no longer a member of the cluster. Omit it")
-                            : fmt::runtime("the chosen history does not know node {0}. Choose "
-                                           "--history {0}, or omit the node and keep its data "
-                                           "directory: it may have the only copy of its history"),
-                        survivor.node.value));
+        return NoPlan(fmt::format(
+            plan_.forks.empty()
+                ? fmt::runtime("node {0} is no longer a member of the cluster. Omit it")
+                : fmt::runtime(
+                      "the chosen history does not know node {0}. Choose that of node {0} with "
+                      "\"histories\", or omit the node and keep its data "
+                      "directory: it may have the only copy of its history"),
+            survivor.node.value));
       }
       surviving.insert(survivor.node);
       plan_.survivors.push_back(known ? *listed
@@ -594,9 +595,9 @@ Status RecoveryPlan::CheckDecided() const {
   const std::string what = "the survivors have different histories of " +
                            NameOfPartition(open->partition, open->repository);
   return NoPlan(uncompared.empty()
-                    ? what + ". Choose the one that continues with --history NODE"
+                    ? what + ". Choose the one that continues with \"histories\""
                     : fmt::format("{}, and the release of node {} cannot choose one. Upgrade it, "
-                                  "make all summaries again, and choose with --history NODE",
+                                  "make all summaries again, and choose with \"histories\"",
                                   what, uncompared.front().value));
 }
 

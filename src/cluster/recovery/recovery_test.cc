@@ -358,7 +358,7 @@ TEST(RecoveryTest, TwoHistoriesNeedAChoiceWhateverTheirNumbers) {
                                    Compared(4, term, log)};
     const RecoveryPlan open = PlanRecovery(survivors).value();
     ASSERT_NE(open.FindOpenFork(), nullptr) << log;
-    EXPECT_THAT(open.CheckDecided().error().message(), HasSubstr("--history"));
+    EXPECT_THAT(open.CheckDecided().error().message(), HasSubstr("histories\""));
     EXPECT_EQ(open.forks[0].histories[0].nodes, std::vector{NodeId{1}});
     EXPECT_EQ(open.forks[0].histories[1].nodes, std::vector{NodeId{4}});
     EXPECT_FALSE(PlanRecovery(survivors, {{.node = NodeId{2}}})->CheckDecided())

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
+#include "base/field_error.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/proto_calls.h"
@@ -92,13 +93,15 @@ Status GroupDeletion::DeleteNow(const std::string& name, PartitionId meant,
     }
   }
   if (!committed && without_majority == WithoutMajority::kRefuse) {
-    return Error(committed.error().code() == Code::kOutcomeUnknown ? Code::kOutcomeUnknown
-                                                                   : Code::kUnavailable,
-                 fmt::format("most replicas of {} do not confirm the deletion ({}). Start their "
-                             "nodes. If they are lost for good, "
-                             "an administrator can add --force: replicas that are only cut off "
-                             "then accept pushes which are lost",
-                             name, committed.error().message()));
+    return FieldError(
+        "force",
+        fmt::format("most replicas of {} do not confirm the deletion ({}). Start their "
+                    "nodes. If they are lost for good, "
+                    "an administrator can add \"force\": replicas that are only cut off "
+                    "then accept pushes which are lost",
+                    name, committed.error().message()),
+        committed.error().code() == Code::kOutcomeUnknown ? Code::kOutcomeUnknown
+                                                          : Code::kUnavailable);
   }
   if (!committed) {
     deps_.env.logger.Warn("deletion forced",

@@ -82,6 +82,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"found/2", kBootstrapGroup},
       {"give-up-replica/1", kGiveUpReplica},
       {"health/1", kHealth},
+      {"find-user-traces/1", kFindUserTraces},
       {"health/2", kReportHealth},
       {"init/1", kInit},
       {"join", kJoin},

@@ -56,6 +56,7 @@ inline constexpr std::string_view kDescribeProcess = "describe-process/1";
 inline constexpr std::string_view kProbeProcess = "probe-process/1";
 inline constexpr std::string_view kDescribeUsage = "describe-usage/1";
 inline constexpr std::string_view kRunMirrors = "run-mirrors/1";
+inline constexpr std::string_view kFindUserTraces = "find-user-traces/1";
 
 // From a leader, to the node of a replica that it is about to remove: a PartitionRequest. Answer: ReleaseResponse.
 inline constexpr std::string_view kReleaseReplica = "release-replica/1";

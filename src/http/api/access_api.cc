@@ -11,11 +11,14 @@
 
 #include "access/access_changes.h"
 #include "access/own_rights.h"
+#include "access/ssh_keys.h"
+#include "base/field_error.h"
 #include "cluster/common/versions.h"
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/change_access.h"
 #include "service/commands/guard_warnings.h"
+#include "service/commands/user_traces.h"
 #include "txn/blocking.h"
 
 namespace quorate::http {
@@ -55,11 +58,15 @@ Json TokenJson(const access::Token& token, bool is_suspended) {
           {"suspended", is_suspended}};
 }
 
+Result<std::string> NameIn(const JsonRequest& request) {
+  return AboutField("name", access::ParseName(QUORATE_TRY(request.RequiredText("name"))));
+}
+
 Result<access::Level> LevelIn(const JsonRequest& request, access::Level otherwise) {
   const std::optional<std::string> name = QUORATE_TRY(request.Text("level"));
   const auto level = name ? access::ParseLevel(*name) : std::optional(otherwise);
   if (!level) {
-    return Error(Code::kInvalidArgument, "\"level\" must be read, write or admin");
+    return FieldError("level", "\"level\" must be read, write or admin");
   }
   return *level;
 }
@@ -88,6 +95,18 @@ Result<Json> Remove(const Request& request, std::string_view how,
                     const service::AccessChange& change, const Make& make) {
   Json not_told = QUORATE_TRY(Change(request, change, make));
   return Json{{how, request.arguments.back()}, {"nodes_not_told", std::move(not_told)}};
+}
+
+Json TracesJson(const service::UserTraces& traces) {
+  Json json = {
+      {"rules", Json::array()}, {"locks", Json::array()}, {"complete", traces.is_complete}};
+  for (const auto& [scope, pattern] : traces.rules) {
+    json["rules"].push_back({{"scope", scope}, {"pattern", pattern}});
+  }
+  for (const auto& [repository, path] : traces.locks) {
+    json["locks"].push_back({{"repository", repository}, {"path", path}});
+  }
+  return json;
 }
 
 Result<Json> ResumeUser(const Request& request, const std::string& user) {
@@ -136,7 +155,7 @@ Result<Json> CreateUser(Request& request) {
       QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "robot", "administrator", "token"}));
   const bool first = !request.node().access().has_users();
   AccessChanges::NewUser user;
-  user.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  user.name = QUORATE_TRY(NameIn(json));
   user.robot = QUORATE_TRY(json.Flag("robot")).value_or(false);
   user.administrator = QUORATE_TRY(json.Flag("administrator")).value_or(false);
   user.token = QUORATE_TRY(json.Text("token")).value_or("");
@@ -144,7 +163,7 @@ Result<Json> CreateUser(Request& request) {
   std::int64_t expires = 0;
   const auto make = [&](AccessChanges& changes) -> Status {
     expires = user.token.empty() ? 0 : changes.ExpiryOf(0);
-    token = QUORATE_TRY(changes.CreateUser(user));
+    token = QUORATE_TRY(AboutField("name", changes.CreateUser(user), Code::kAlreadyExists));
     return Ok();
   };
   const std::string what =
@@ -180,7 +199,7 @@ Result<Json> ChangeUser(Request& request) {
       {"name", user}, {"administrator", *administrator}, {"nodes_not_told", std::move(not_told)}};
 }
 
-// Others may depend on the user's webhooks and mirrors, so the answer names them.
+// Others may depend on the user's webhooks, mirrors, rules and locks, so the answer names them.
 Result<Json> DeleteUser(Request& request) {
   const std::string user = QUORATE_TRY(access::ParseName(request.arguments[0]));
   Json webhooks = Json::array();
@@ -198,6 +217,7 @@ Result<Json> DeleteUser(Request& request) {
   Json answer = QUORATE_TRY(Remove(request, "deleted", OfUsers("delete user " + user), make));
   answer["webhooks"] = std::move(webhooks);
   answer["mirrors"] = std::move(mirrors);
+  answer.update(TracesJson(service::FindUserTraces(request.services, user)));
   return answer;
 }
 
@@ -214,19 +234,25 @@ Result<Json> CreateToken(Request& request) {
   const auto json =
       QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "level", "scope", "expires_unix"}));
   access::NewToken token{.user = request.arguments[0]};
-  token.name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  token.name = QUORATE_TRY(NameIn(json));
   token.level_max = QUORATE_TRY(LevelIn(json, access::Level::kAdmin));
-  token.scope = QUORATE_TRY(json.Text("scope")).value_or("*");
+  token.scope = QUORATE_TRY(
+      AboutField("scope", access::ParseScope(QUORATE_TRY(json.Text("scope")).value_or("*"))));
   token.expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0);
   std::string secret;
   const auto make = [&](AccessChanges& changes) -> Status {
     token.expires_unix = changes.ExpiryOf(token.expires_unix);
-    secret = QUORATE_TRY(changes.CreateToken(token));
+    secret = QUORATE_TRY(AboutField("name", changes.CreateToken(token), Code::kAlreadyExists));
     return Ok();
   };
   QUORATE_TRY(Change(request, OfCredentials(request, "create token", token.name), make));
-  return Json{
+  Json answer = {
       {"name", token.name}, {"token", secret}, {"expires_unix", TimeJson(token.expires_unix)}};
+  if (const auto warning =
+          service::WarningForScope(request.services, request.context, token.scope)) {
+    answer["warning"] = *warning;
+  }
+  return answer;
 }
 
 Result<Json> RevokeToken(Request& request) {
@@ -251,8 +277,9 @@ Result<Json> ListKeys(Request& request) {
 
 Result<Json> AddKey(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "key"}));
-  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
+  const std::string name = QUORATE_TRY(NameIn(json));
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
+  QUORATE_TRY(AboutField("key", access::ParsePublicKey(key)));
   // An earlier release would ignore the expiry.
   const bool may_expire = request.node().version_in_use() >= cluster::kVersionOfSuspensions;
   std::int64_t expires = 0;
@@ -281,8 +308,10 @@ Result<Json> ListGroups(Request& request) {
 
 Result<Json> CreateGroup(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
-  const std::string name = QUORATE_TRY(access::ParseName(QUORATE_TRY(json.RequiredText("name"))));
-  const auto make = [&](AccessChanges& changes) { return changes.CreateGroup(name); };
+  const std::string name = QUORATE_TRY(NameIn(json));
+  const auto make = [&](AccessChanges& changes) {
+    return AboutField("name", changes.CreateGroup(name), Code::kAlreadyExists);
+  };
   QUORATE_TRY(Change(request, OfUsers("create group " + name), make));
   return Json{{"name", name}};
 }
@@ -325,7 +354,7 @@ Result<Json> SetGrant(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"subject", "level", "scope"}));
   const std::string subject = QUORATE_TRY(json.RequiredText("subject"));
   const std::string scope =
-      QUORATE_TRY(access::ParseScope(QUORATE_TRY(json.RequiredText("scope"))));
+      QUORATE_TRY(AboutField("scope", access::ParseScope(QUORATE_TRY(json.RequiredText("scope")))));
   QUORATE_TRY(json.RequiredText("level"));
   const access::Level level = QUORATE_TRY(LevelIn(json, access::Level::kNone));
   const auto make = [&](AccessChanges& changes) -> Status {
@@ -339,7 +368,8 @@ Result<Json> SetGrant(Request& request) {
     }
     // Its message may say which name is meant.
     const auto known = table.FindHolders(request.context.caller, {subject});
-    return Error(Code::kNotFound, known ? granted.error().message() : known.error().message());
+    return FieldError("subject", known ? granted.error().message() : known.error().message(),
+                      Code::kNotFound);
   };
   const service::AccessChange change{
       .action = service::Action::kGrant,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/ownership.h"
+#include "base/field_error.h"
 #include "base/secret_text.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -53,7 +54,7 @@ Result<mirror::NewMirror> ParseNewMirror(const std::string& body) {
                                             "credential", "host_key", "private_key", "lfs"}));
   const std::string direction = QUORATE_TRY(json.RequiredText("direction"));
   if (direction != "pull" && direction != "push") {
-    return Error(Code::kInvalidArgument, "the direction is 'pull' or 'push'");
+    return FieldError("direction", "the direction is 'pull' or 'push'");
   }
   mirror::NewMirror wanted{.pushes = direction == "push"};
   wanted.name = QUORATE_TRY(json.RequiredText("name"));
@@ -80,10 +81,10 @@ Result<mirror::MirrorChange> ParseMirrorChange(const std::string& body) {
     change.skips_lfs = !*lfs;
   }
   if (change.private_key == "") {
-    return Error(Code::kInvalidArgument, "'private_key' is empty");
+    return FieldError("private_key", "\"private_key\" is empty");
   }
   if (change.refs && change.refs->empty()) {
-    return Error(Code::kInvalidArgument, "'refs' needs at least one pattern");
+    return FieldError("refs", "\"refs\" needs at least one pattern");
   }
   if (json.IsNull("credential")) {
     change.credential = "";
@@ -91,7 +92,7 @@ Result<mirror::MirrorChange> ParseMirrorChange(const std::string& body) {
   }
   change.credential = QUORATE_TRY(json.Text("credential"));
   if (change.credential && TrimSecret(*change.credential).empty()) {
-    return Error(Code::kInvalidArgument, "'credential' is empty; null removes the stored one");
+    return FieldError("credential", "\"credential\" is empty; null removes the stored one");
   }
   return change;
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/field_error.h"
 #include "cluster/common/versions.h"
 #include "cluster/housekeeping/quotas.h"
 #include "http/common/json_request.h"
@@ -36,7 +37,7 @@ Result<std::string> ScopeOfQuota(const Request& request) {
   if (!scope) {
     return Error(Code::kInvalidArgument, "the query needs a scope: a repository, 'group/' or '*'");
   }
-  return access::ParseScope(*scope);
+  return AboutField("scope", access::ParseScope(*scope));
 }
 
 Result<access::Quota> ParseQuota(const std::string& body, const std::string& scope) {
@@ -53,9 +54,8 @@ Result<access::Quota> ParseQuota(const std::string& body, const std::string& sco
     return Error(Code::kInvalidArgument, "a quota needs at least one limit");
   }
   if (quota.repositories && !access::IsPrefix(scope)) {
-    return Error(
-        Code::kInvalidArgument,
-        "only a prefix can limit the number of repositories; did you mean " + scope + "/?");
+    return FieldError("scope", "only a prefix can limit the number of repositories; did you mean " +
+                                   scope + "/?");
   }
   return quota;
 }

@@ -9,6 +9,7 @@
 
 #include "access/mirrors.h"
 #include "access/renaming.h"
+#include "base/field_error.h"
 #include "cluster/disk/replica_size.h"
 #include "http/api/storage_api.h"
 #include "http/common/json_request.h"
@@ -50,6 +51,18 @@ Json ListPageOfRepositories(const Request& request, const PageQuery& page) {
   return {{"repositories", std::move(list)}, {"next", nullptr}};
 }
 
+Result<std::string> RepositoryNameIn(const JsonRequest& json) {
+  std::string name = QUORATE_TRY(json.RequiredText("name"));
+  QUORATE_TRY(AboutField("name", cluster::Node::CheckRepositoryName(name)));
+  return name;
+}
+
+// For a request that gives a repository its name.
+template <class T>
+Result<T> AboutName(Result<T> result) {
+  return AboutField("name", std::move(result), Code::kAlreadyExists);
+}
+
 Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
   if (replicas == 1 || (replicas > 1 && std::cmp_less_equal(replicas, node.CountReplicasKept()))) {
     return Ok();
@@ -66,13 +79,15 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request,
   const auto format =
       git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
   if (!format) {
-    return Error(Code::kInvalidArgument, "object_format must be sha1 or sha256");
+    return FieldError("object_format", "\"object_format\" must be sha1 or sha256");
   }
   cluster::CreateRepositoryOptions options{.name = QUORATE_TRY(json.RequiredText("name")),
                                            .format = *format};
   options.reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false);
   if (const auto branch = QUORATE_TRY(json.Text("default_branch"))) {
     options.default_branch = service::FullBranchName(*branch);
+    QUORATE_TRY(
+        AboutField("default_branch", cluster::Node::CheckDefaultBranch(options.default_branch)));
   }
   return options;
 }
@@ -196,7 +211,7 @@ Result<Json> PostRepository(Request& request) {
       request.body, {"name", "object_format", "default_branch", "replicas", "reuse_name"}));
   const cluster::CreateRepositoryOptions options = QUORATE_TRY(ParseCreate(request, json));
   const service::RepositoryHandle made =
-      QUORATE_TRY(service::CreateRepository(request.services, request.context, options));
+      QUORATE_TRY(AboutName(service::CreateRepository(request.services, request.context, options)));
   request.name = made->name();  // For the access log.
   const service::NamedDefaults named{.branch = options.default_branch == service::kInitialBranch &&
                                                QUORATE_TRY(json.Text("default_branch")).has_value(),
@@ -224,9 +239,12 @@ Result<Json> ChangeRepository(Request& request) {
 }
 
 Result<Json> PostFork(Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name"}));
-  const std::string name = QUORATE_TRY(json.RequiredText("name"));
-  QUORATE_TRY(service::Fork(request.services, request.context, *request.repository, name));
+  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "reuse_name"}));
+  const std::string name = QUORATE_TRY(RepositoryNameIn(json));
+  const service::ForkChoices choices{.reuses_name =
+                                         QUORATE_TRY(json.Flag("reuse_name")).value_or(false)};
+  QUORATE_TRY(AboutName(
+      service::Fork(request.services, request.context, *request.repository, name, choices)));
   return WithNameWarning(request, name, {{"name", name}, {"from", request.name}});
 }
 
@@ -234,10 +252,10 @@ Result<Json> PostRename(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "reuse_name"}));
   const access::Renaming renaming{
       .from = request.former_name.empty() ? request.name : request.former_name,
-      .to = QUORATE_TRY(json.RequiredText("name")),
+      .to = QUORATE_TRY(RepositoryNameIn(json)),
       .reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false)};
-  const service::RenameReport report = QUORATE_TRY(
-      service::RenameRepository(request.services, request.context, *request.repository, renaming));
+  const service::RenameReport report = QUORATE_TRY(AboutName(
+      service::RenameRepository(request.services, request.context, *request.repository, renaming)));
   Json answer = {{"name", renaming.to},
                  {"from", renaming.from},
                  {"gains", Json::array()},

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "access/ownership.h"
+#include "base/field_error.h"
 #include "base/secret_text.h"
 #include "cluster/common/no_local_replica.h"
 #include "hooks/allowed_hosts.h"
@@ -45,7 +46,7 @@ Result<std::optional<std::string>> AuthorizationIn(const JsonRequest& json) {
   }
   const std::string_view trimmed = TrimSecret(*value);
   if (trimmed.empty()) {
-    return Error(Code::kInvalidArgument, "'authorization' has only blanks");
+    return FieldError("authorization", "\"authorization\" has only blanks");
   }
   return std::optional(std::string(trimmed));
 }
@@ -57,7 +58,7 @@ Result<std::optional<std::string>> SecretChange(const JsonRequest& json, const s
     return std::optional<std::string>("");
   }
   if (value && *value == "") {
-    return Error(Code::kInvalidArgument, "'" + member + "' is empty; null removes the stored one");
+    return FieldError(member, "\"" + member + "\" is empty; null removes the stored one");
   }
   return value;
 }
@@ -106,7 +107,7 @@ Result<Json> ShowWebhookStates(Request& request) {
     if (!request.Allows(service::Action::kShowSettings, webhook.scope)) {
       json["url"] = "";  // Its path or query may contain a token.
     } else if (!state.redirect.empty()) {
-      reason += ": " + hooks::AdviseOnRedirect(hook, webhook, state.redirect,
+      reason += ": " + hooks::AdviseOnRedirect(webhook, state.redirect,
                                                request.Allows(service::Action::kCallAnyHost, ""));
     }
     json["delivered"] = state.delivered.value;
@@ -167,7 +168,7 @@ Result<Json> PostRedelivery(Request& request) {
   const std::string repository = QUORATE_TRY(json.RequiredText("repository"));
   const std::int64_t from = QUORATE_TRY(json.Number("from")).value_or(0);
   if (from < 0) {
-    return Error(Code::kInvalidArgument, "'from' must be the number of an entry");
+    return FieldError("from", "\"from\" must be the number of an entry");
   }
   const Status moved = service::Redeliver(request.services, request.context, request.arguments[0],
                                           repository, static_cast<std::uint64_t>(from));
@@ -189,7 +190,7 @@ Result<Json> PostSkip(Request& request) {
 Result<bool> SkipsRefused(const JsonRequest& json) {
   const std::string choice = QUORATE_TRY(json.Text("on_refusal")).value_or("retry");
   if (choice != "retry" && choice != "skip") {
-    return Error(Code::kInvalidArgument, "on_refusal must be retry or skip");
+    return FieldError("on_refusal", "\"on_refusal\" must be retry or skip");
   }
   return choice == "skip";
 }

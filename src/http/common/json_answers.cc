@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/field_error.h"
 #include "http/common/browser_site.h"
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
@@ -43,7 +44,11 @@ Awaitable<void> SendJsonText(Exchange& exchange, unsigned status, std::string te
 }
 
 Json ErrorJson(const Error& error) {
-  return {{"error", {{"code", CodeName(error.code())}, {"message", error.message()}}}};
+  Json json = {{"error", {{"code", CodeName(error.code())}, {"message", error.message()}}}};
+  if (const std::string_view field = FieldOf(error); !field.empty()) {
+    json["error"]["field"] = field;
+  }
+  return json;
 }
 
 Awaitable<void> SendJsonError(Exchange& exchange, const Error& error) {

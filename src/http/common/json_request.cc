@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/field_error.h"
 
 namespace quorate::http {
 namespace {
@@ -18,7 +19,7 @@ template <class T>
 Result<T> Required(Result<std::optional<T>> found, std::string_view member) {
   std::optional<T> value = QUORATE_TRY(std::move(found));
   if (!value) {
-    return Error(Code::kInvalidArgument, fmt::format("\"{}\" is missing", member));
+    return FieldError(member, fmt::format("\"{}\" is missing", member));
   }
   return *std::move(value);
 }
@@ -142,7 +143,7 @@ Result<std::optional<T>> JsonRequest::Find(std::string_view member, bool (*fits)
     return std::optional<T>();
   }
   if (!fits(*found)) {
-    return Error(Code::kInvalidArgument, fmt::format("\"{}\" must be {}", member, type));
+    return FieldError(member, fmt::format("\"{}\" must be {}", member, type));
   }
   return std::optional<T>(found->template get<T>());
 }
@@ -186,7 +187,7 @@ bool JsonRequest::IsNull(std::string_view member) const {
 
 Status JsonRequest::CheckNotEmpty(std::string_view member) const {
   if (const auto text = QUORATE_TRY(Text(member)); text && text->empty()) {
-    return Error(Code::kInvalidArgument, fmt::format("\"{}\" is empty", member));
+    return FieldError(member, fmt::format("\"{}\" is empty", member));
   }
   return Ok();
 }

@@ -9,6 +9,7 @@
 #include "base/byte_size.h"
 #include "base/utf8.h"
 #include "cli/common/answers.h"
+#include "cli/common/flag_names.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::server {
@@ -67,7 +68,7 @@ void PrintExport(const exporter::Report& report) {
     cli::Print("  warning: {}\n", warning);
   }
   for (const std::string& error : report.errors) {
-    cli::Print("  error: {}\n", error);
+    cli::Print("  error: {}\n", cli::NameFlags(error));
   }
 }
 

@@ -19,6 +19,7 @@
 #include "archive/restore/server_restore.h"
 #include "archive/write/manifest_ages.h"
 #include "base/shell_word.h"
+#include "cli/common/flag_names.h"
 #include "cli/common/terminal.h"
 #include "server/data/local_node.h"
 #include "server/data/restore_mark.h"
@@ -84,7 +85,7 @@ void NoteRestored(const std::string& name, const archive::Restored& restored, To
   totals.behind += restored.is_behind && !is_refused ? 1 : 0;
   cli::Print("{}: {} after {} pushes: {}\n", name,
              has_expired || is_refused || restored.is_behind ? "INCOMPLETE" : "DAMAGED",
-             restored.changes, restored.end.error().message());
+             restored.changes, cli::NameFlags(restored.end.error().message()));
 }
 
 void PrintBoundary(const Totals& totals) {

@@ -12,10 +12,12 @@
 #include "query/common/repo.h"
 #include "service/authorize.h"
 #include "service/commands/name_preparation.h"
+#include "service/commands/name_reuse.h"
 #include "service/push/commit_rules.h"
 #include "service/push/protections.h"
 #include "service/push/pusher.h"
 #include "service/repository_settings.h"
+#include "txn/blocking.h"
 
 namespace quorate::service {
 namespace {
@@ -101,8 +103,14 @@ Status Fork(const Services& services, const RequestContext& context,
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
+  const NameReuse reuse =
+      choices.reuses_name ? QUORATE_TRY(AuthorizeNameReuse(node, context, name)) : NameReuse();
   const auto stage = [&](const txn::Snapshot& snapshot, const RepositoryHandle& made,
                          txn::Transaction& transaction) -> Status {
+    if (reuse
+            .is_former) {  // Until then the name leads to the rules and scripts of the other repository.
+      QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    }
     CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin, choices.branch));
     QUORATE_TRY(refs.head ? transaction.StageHead(made->id(), *refs.head) : Ok());
     const Push::Pusher pusher =
@@ -113,14 +121,20 @@ Status Fork(const Services& services, const RequestContext& context,
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
     return push.StageCopy(transaction, std::move(refs.peeled), pusher);
   };
-  QUORATE_TRY(node.Fork({.from = origin.name(),
-                         .meant = origin.partition(),
-                         .to = name,
-                         .actor = context.actor,
-                         .stage_refs = stage,
-                         .removes_inherited_objects = choices.removes_inherited_objects,
-                         .is_complete = !context.is_gitlab,
-                         .cancelled = choices.cancelled}));
+  const Status forked = node.Fork({.from = origin.name(),
+                                   .meant = origin.partition(),
+                                   .to = name,
+                                   .actor = context.actor,
+                                   .stage_refs = stage,
+                                   .removes_inherited_objects = choices.removes_inherited_objects,
+                                   .is_complete = !context.is_gitlab,
+                                   .reuses_name = reuse.is_former,
+                                   .takes_settings = reuse.is_reserved,
+                                   .cancelled = choices.cancelled});
+  // A fork that fails may have taken the former name, too.
+  const Status announced = reuse.is_former ? AnnounceNameReuse(node) : Ok();
+  QUORATE_TRY(forked);
+  QUORATE_TRY(announced);
   EndPreparationEarly(node, context.actor, name);
   return Ok();
 }

@@ -12,7 +12,8 @@
 namespace quorate::service {
 
 struct ForkChoices {
-  std::string branch{};  // A full name: the fork gets only this reference, and HEAD names it.
+  std::string branch{};      // A full name: the fork gets only this reference, and HEAD names it.
+  bool reuses_name = false;  // The name may be a former or a reserved one (name_reuse.h).
   // As in cluster::ForkOptions.
   bool removes_inherited_objects = false;
   std::stop_token cancelled{};

@@ -2,17 +2,22 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "access/access_changes.h"
+#include "access/mirrors.h"
 #include "base/bytes.h"
+#include "base/field_error.h"
 #include "cluster/common/format_choice.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/meta/catalog.h"
 #include "env/wait.h"
+#include "git/config/mirror_marks.h"
 #include "service/authorize.h"
 #include "service/commands/name_preparation.h"
+#include "service/commands/name_reuse.h"
 #include "service/commands/rename.h"
 #include "service/commands/transact.h"
 #include "service/push/default_branch.h"
@@ -57,25 +62,17 @@ Result<PartitionId> FindForDeletion(cluster::Node& node, const RequestContext& c
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
                                           cluster::CreateRepositoryOptions options) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(cluster::Node::CheckRepositoryName(options.name));
+  QUORATE_TRY(AboutField("name", cluster::Node::CheckRepositoryName(options.name)));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
   const bool reuses_name = options.reuses_name;
-  if (reuses_name) {  // Another node may have freed it a moment ago.
-    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-    // If it becomes a former name only after this check, the creation must not take it.
-    options.reuses_name = node.access().PresentName(options.name) != options.name;
-    options.takes_settings = !node.access().FindReservation(options.name).empty();
-  }
-  if (reuses_name && (options.reuses_name || options.takes_settings)) {
-    QUORATE_TRY(Authorize(node.access(), context, Action::kReuseName, options.name));
+  if (reuses_name) {
+    const NameReuse reuse = QUORATE_TRY(AuthorizeNameReuse(node, context, options.name));
+    options.reuses_name = reuse.is_former;
+    options.takes_settings = reuse.is_reserved;
   }
   RepositoryHandle made = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(
       [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));
-  if (reuses_name) {  // A node that lacks the change would send pushes to the other repository.
-    const Result<txn::Snapshot> applied = txn::AwaitSnapshot(node.meta());
-    node.ShareAccess();
-    QUORATE_TRY(txn::AfterCommit(applied));
-  }
+  QUORATE_TRY(reuses_name ? AnnounceNameReuse(node) : Ok());
   EndPreparationEarly(node, context.actor, made->name());
   return cluster::HoldReplica(std::move(made));  // An import or a restore goes on to fill it.
 }
@@ -106,10 +103,11 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
       services.deps.logger.Warn("deletion does not wait for the archive", {{"repository", name}});
     }
   } else if (const Status archived = node.AwaitArchived(name); !archived) {
-    return Error(Code::kUnavailable,
-                 name + " is not deleted, because the archive may lack its last pushes (" +
-                     archived.error().message() +
-                     "). Try again later. An administrator can add --without-archive");
+    return FieldError("without_archive",
+                      name + " is not deleted, because the archive may lack its last pushes (" +
+                          archived.error().message() +
+                          "). Try again later. An administrator can add \"without_archive\"",
+                      Code::kUnavailable);
   }
   if (const Status ended = EndPreparation(node, context.actor, name); !ended) {
     return Error(Code::kUnavailable,
@@ -123,9 +121,14 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
 Status SetDefaultBranch(const Services& services, const RequestContext& context,
                         cluster::Repository& repository, const std::string& branch) {
   const std::string full_name = FullBranchName(branch);
-  QUORATE_TRY(cluster::Node::CheckDefaultBranch(full_name));
-  const auto stage = [&](txn::Transaction& transaction) {
-    return StageDefaultBranch(transaction, repository, full_name);
+  QUORATE_TRY(AboutField("default_branch", cluster::Node::CheckDefaultBranch(full_name)));
+  const bool is_pulled = !std::ranges::all_of(
+      *services.deps.node.access().MirrorsOf(repository.name()), &access::Mirror::pushes);
+  const auto stage = [&](txn::Transaction& transaction) -> Status {
+    QUORATE_TRY(StageDefaultBranch(transaction, repository, full_name));
+    return is_pulled ? transaction.StageConfig(repository.id(), git::kKeptHeadVariable,
+                                               std::nullopt, {full_name})
+                     : Ok();
   };
   QUORATE_TRY(Transact(services, context, Action::kConfigure, repository, stage));
   return Ok();

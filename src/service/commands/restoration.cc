@@ -13,6 +13,7 @@
 #include "archive/format/words.h"
 #include "archive/restore/hook_positions.h"
 #include "archive/write/positions.h"
+#include "base/field_error.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/versions.h"
 #include "env/wait.h"
@@ -69,9 +70,8 @@ Status CheckNoLeapFollows(const cluster::Node& node, const archive::ServerState&
                                  node.wall_clock().Now())) {
     return Ok();
   }
-  return Error(Code::kInvalidArgument,
-               "this node cannot place that moment, because " + *difference +
-                   ". Correct the clock. If it is right, add --approximate");
+  return FieldError("approximate", "this node cannot place that moment, because " + *difference +
+                                       ". Correct the clock. If it is right, add \"approximate\"");
 }
 
 Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
@@ -180,9 +180,10 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
     place.key_file = source.key_file;
   }
   if (place.target.empty()) {
-    return Error(
-        Code::kNotFound,
-        "this server writes no archive: [backup] target is not set. --archive names another one");
+    return FieldError(
+        "archive",
+        "this server writes no archive: [backup] target is not set. \"archive\" names another one",
+        Code::kNotFound);
   }
   archive::ArchiveFiles files =
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));

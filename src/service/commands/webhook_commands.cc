@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/ownership.h"
+#include "base/field_error.h"
 #include "cluster/meta/cluster_version.h"
 #include "env/wait.h"
 #include "git/rules/held_refs.h"
@@ -76,12 +77,13 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
 Result<Action> AdmitWebhook(const Services& services, const RequestContext& context,
                             const access::Webhook& webhook) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
+  QUORATE_TRY(AboutField("url", hooks::CheckWebhookUrl(webhook.url)));
   QUORATE_TRY(hooks::CheckAuthorization(webhook));
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const Action action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost;
   if (Status may = is_allowed ? Ok() : Authorize(node.access(), context, action); !may) {
-    return std::move(may).error().Wrap("the host is not in [webhooks] allow");
+    return FieldError("url", "the host is not in [webhooks] allow: " + may.error().message(),
+                      may.error().code());
   }
   if (webhook.skips_refused || !webhook.authorization.empty()) {
     QUORATE_TRY(Authorize(node.access(), context, action, webhook.scope));
@@ -121,8 +123,8 @@ Status CheckNodesFollowCatalog(const Services& services) {
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook) {
   cluster::Node& node = services.deps.node;
-  webhook.scope = QUORATE_TRY(access::ParseScope(webhook.scope));
-  QUORATE_TRY(access::ParseName(name));  // Before the cluster version rises.
+  webhook.scope = QUORATE_TRY(AboutField("scope", access::ParseScope(webhook.scope)));
+  QUORATE_TRY(AboutField("name", access::ParseName(name)));  // Before the cluster version rises.
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
   TakeOwnership(node, context, webhook);
   const AccessChange change{.action = action,
@@ -132,7 +134,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
       ChangeAccess(services, context, change, [&](access::AccessChanges& changes) -> Status {
         QUORATE_TRY(node.access().CheckWebhookLimit());
         QUORATE_TRY(CheckNodesFollowCatalog(services));
-        return changes.AddWebhook(name, webhook);
+        return AboutField("name", changes.AddWebhook(name, webhook), Code::kAlreadyExists);
       }));
   return Ok();
 }
@@ -154,7 +156,7 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
   webhook.authorization = change.authorization.value_or(former.authorization);
   webhook.skips_refused = change.skips_refused.value_or(former.skips_refused);
   if (!change.authorization) {
-    QUORATE_TRY(hooks::CheckWebhookUrl(webhook.url));
+    QUORATE_TRY(AboutField("url", hooks::CheckWebhookUrl(webhook.url)));
     const bool is_administrator =
         Authorize(node.access(), context, Action::kCallAnyHost).has_value();
     QUORATE_TRY(hooks::CheckAuthorizationMayMove(former, webhook.url, is_administrator));
@@ -193,10 +195,11 @@ Status Redeliver(const Services& services, const RequestContext& context, const 
   }
   const access::Webhook& webhook = queue.target.webhook;
   if (const std::optional<std::string> owner = access::FindDeletedOwner(webhook.owner)) {
-    return Error(Code::kConflict,
-                 fmt::format("webhook {0} is paused, because its owner {1} was deleted; `quorate "
-                             "webhook set {0} --adopt` resumes it",
-                             StoredName(name), *owner));
+    return Error(
+        Code::kConflict,
+        fmt::format(
+            "webhook {0} is paused, because its owner {1} was deleted; adopt it to resume it",
+            StoredName(name), *owner));
   }
   hooks::WebhookState& state = queue.state;
   if (from > 0) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/reserved_names.h"
+#include "base/shell_word.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_holds.h"
 #include "net/hop.h"
@@ -62,7 +63,9 @@ Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
   }
   Status is_free = co_await CheckLetterCase(services, context, name);
   if (is_free) {  // The creation checks this too, but only after Git has made its pack.
-    is_free = access::CheckNotReserved(services.deps.node.access(), name);
+    const std::string remedy =
+        "run `quorate repo create " + ShellWord(name) + " --reuse-name`, and push again";
+    is_free = access::CheckNotReserved(services.deps.node.access(), name, remedy);
   }
   if (!is_free) {
     co_return std::move(is_free).error();

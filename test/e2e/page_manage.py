@@ -192,7 +192,7 @@ def administrator_builds_a_team(page: Page) -> None:
     )
     page.tab_to("Edit: team/")
     page.press(ENTER)
-    assert page.value("all('form input').map((it) => it.value)") == ["team/", "1536m", "500m", "20"]
+    assert page.value("all('form input').map((it) => it.value)") == ["team/", "1.5g", "500m", "20"]
 
 
 def owner_grants_access(page: Page) -> None:
@@ -400,7 +400,7 @@ def script_is_retried_with_plain_slashes(page: Page) -> None:
 
 
 def quota_loses_no_limit_without_a_question(page: Page) -> None:
-    asks = "total size 1536m, size of each 500m, repositories 20. Replace them all?"
+    asks = "total size 1.5g, size of each 500m, repositories 20. Replace them all?"
     check(page, Form("-/quotas", "Set quota", {"Scope": "team/", "Repositories": "30"}, [], "is set.", asks, ["of 30"]))
     for other_change, asks in [({}, ""), ({"each_bytes": 1024}, "size of each 1k.")]:
         page.tab_to("Edit: team/")

@@ -6,10 +6,22 @@ function credentialsPath(user, kind) {
   return `${userPath(user)}/${kind}s`;
 }
 
-function newTokenReport(text, answer) {
+// A sentence if the new token or key ends earlier than `wanted`, which is undefined for never. Otherwise it is empty.
+function earlierExpiry({expires_unix: granted}, wanted) {
+  if (!isPresent(granted) || granted === wanted) {
+    return '';
+  }
+  return ` It expires on ${kMomentFormat.format(granted * 1000)}, because it cannot outlive the token ` +
+      'with which you have signed in.';
+}
+
+function newTokenReport(text, answer, wantedExpiry) {
   const field = copyable('New token', answer.token);
   field.prepend(span('faint cut', answer.name));  // The field outlasts the text.
-  return [confirmation(`${text} Copy it now; it is never shown again.`, answer), field];
+  return [
+    confirmation(`${text} Copy it now; it is never shown again.${earlierExpiry(answer, wantedExpiry)}`, answer),
+    field
+  ];
 }
 
 function removalButton(caller, user, label, kind, name) {
@@ -24,6 +36,18 @@ function removalButton(caller, user, label, kind, name) {
   });
 }
 
+// A token cannot be corrected later, so this asks before a scope without a final slash names no repository.
+async function checkTokenScope(scope) {
+  const name = bareName(scope);
+  const isMissing = !/(^|[*/])$/.test(name) &&
+      await ask(repositoryPath(name), kBeforeChange).then(() => false, ({status}) => status === 404);
+  const advice = `There is no repository ${name}. For the repositories below it, write ${name}/ with the slash.`;
+  if (isMissing && !confirm(`${advice} Create a token for a future repository ${name} instead?`)) {
+    throw new Refused(0, advice, 'scope');
+  }
+  return true;
+}
+
 function tokenForm(caller, user) {
   const levels = kLevels.map((level) => [level, tokenLevelName(level, user === caller.user)]);
   const fields = [
@@ -32,14 +56,13 @@ function tokenForm(caller, user) {
     textField('Scope', 'scope', {value: '*', required: true}),
     textField('Days (empty: no end)', 'days', {type: 'number', min: 1, max: 36500, value: 90}),
   ];
-  return submitting(
-      'Create token',
-      fields,
-      ({name, level, scope = '', days}) => reported(async () => {
-        const body = {name, level, scope, expires_unix: days && Math.floor(Date.now() / 1000) + days * 86400};
-        const made = await ask(credentialsPath(user, 'token'), {method: 'POST', body});
-        return newTokenReport(`This is the token ${made.name}.`, made);
-      }));
+  return submitting('Create token', fields, ({name, level, scope = '', days}) => {
+    const body = {name, level, scope, expires_unix: days && Math.floor(Date.now() / 1000) + days * 86400};
+    return reportedIf(checkTokenScope(scope), async () => {
+      const made = await ask(credentialsPath(user, 'token'), {method: 'POST', body});
+      return newTokenReport(`This is the token ${made.name}.`, made, body.expires_unix);
+    });
+  });
 }
 
 function keyForm(user) {
@@ -54,7 +77,7 @@ function keyForm(user) {
   ];
   const add = async (body) => {
     const added = await ask(credentialsPath(user, 'key'), {method: 'POST', body});
-    return notice(`The key ${added.name} was added.`);
+    return notice(`The key ${added.name} was added.${earlierExpiry(added)}`);
   };
   return submitting('Add key', fields, (body) => reported(() => add(body)), {stacked: true});
 }

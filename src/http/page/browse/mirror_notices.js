@@ -24,7 +24,7 @@ function mirrorExplanation(mirror) {
     paused: awaitsAdoption(mirror) ? `Its owner ${mirror.deleted_owner} was deleted, and it waits to be adopted.` :
                                      'It was restored from a backup, and waits for a sync.',
   };
-  return withCode(meanings[state] ?? reason ?? '');
+  return serverText(meanings[state] ?? reason ?? '');
 }
 
 function mirrorNotice(mirror) {
@@ -43,7 +43,7 @@ function mirrorNotice(mirror) {
     lastMirrorSuccess(mirror),
     '.',
     state !== 'ok' && span('line-of-its-own', mirrorExplanation(mirror)),
-    mirror.warning && span('line-of-its-own', withCode(mirror.warning)),
+    mirror.warning && span('line-of-its-own', serverText(mirror.warning)),
   ];
   return isFine ? notice(text) : warning(text);
 }

@@ -24,7 +24,10 @@ function descriptionForm({name, description}) {
 function defaultBranchForm({name, head}, {refs, next}) {
   const choices = [...new Set([head, ...refs.map(({ref}) => ref)])].map((ref) => [ref, shortReference(ref)]);
   const field = refs.length === 0 || next ?
-      textField('Default branch', 'branch', {id: 'default-branch', value: shortReference(head), required: true}) :
+      textField(
+          'Default branch',
+          'branch',
+          {id: 'default-branch', 'data-field': 'default_branch', value: shortReference(head), required: true}) :
       choiceField('Default branch', 'branch', choices, {id: 'default-branch'});
   return submitting('Set default branch', field, async ({branch = ''}) => {
     const answer = await ask(repositoryPath(name), {method: 'PATCH', body: {default_branch: branch}});

@@ -1,10 +1,12 @@
 // Requests to the JSON API.
 'use strict';
 
+// `field` is the field of the request that must be corrected or added, if there is one.
 class Refused extends Error {
-  constructor(status, message) {
+  constructor(status, message, field) {
     super(message);
     this.status = status;
+    this.field = field;
   }
 }
 
@@ -48,7 +50,8 @@ async function ask(
     return never();
   }
   if (answer?.ok === false) {
-    throw new Refused(answer.status, content?.error?.message ?? `The server answered ${answer.status}.`);
+    const {message = `The server answered ${answer.status}.`, field} = content?.error ?? {};
+    throw new Refused(answer.status, message, field);
   }
   if (!content) {
     throw new Refused(0, 'The server does not answer.');

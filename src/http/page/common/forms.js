@@ -64,7 +64,7 @@ function changedValues(values, before) {
   for (const [key, value] of Object.entries(values)) {
     const secret = key.match(/^without_(.+)/)?.[1];
     if (secret && value && values[secret]) {
-      throw new Error(`Either enter a new ${secret}, or remove the stored one.`);
+      throw new Refused(0, `Either enter a new ${secret}, or remove the stored one.`, secret);
     }
     if (secret ? value : JSON.stringify(value) !== JSON.stringify(before[key])) {
       body[secret ?? key] = secret ? null : value;
@@ -99,8 +99,10 @@ function submitting(label, fields, send, {stacked, cancel, danger} = {}) {
   const attempt = async () => send(formValues(made));
   const submit = () => whileBusy(control, async () => {
     dismissReports();
-    fill(outcome, await attempt().catch((error) => warning(withCode(error.message))));
+    unmarkFields(made);
+    fill(outcome, await attempt().catch((error) => markRefusal(made, error)));
     outcome.scrollIntoView({block: 'nearest'});
+    made.querySelector('[aria-invalid]')?.focus();
   });
   const controls = cancel ? div('buttons', control, buttonLink(cancel, 'Cancel')) : control;
   const made = form({class: stacked ? 'fields stacked' : 'fields'}, submit, fields, controls, outcome);
@@ -110,7 +112,7 @@ function submitting(label, fields, send, {stacked, cancel, danger} = {}) {
 // Confirms a change, and adds the reservations of the server's answer.
 function confirmation(text, {warning: warnings, nodes_not_told: missed = []} = {}) {
   const notes = [
-    ...warnings?.split('\n').map((line) => [' Warning: ', withCode(line)]) ?? [],
+    ...warnings?.split('\n').map((line) => [' Warning: ', serverText(line)]) ?? [],
     ...missed.length > 0 ? [` These nodes could not be told yet: ${missed.join(', ')}.`] : [],
   ];
   return notes.length > 0 ? warning(text, notes) : notice(text);
@@ -167,6 +169,6 @@ function showReport() {
 function changeButton(label, subject, {question, href}, change) {
   const agrees = async () => !question || confirm(typeof question === 'function' ? await question() : question);
   const attempt = ({signal}) =>
-      reportedIf(agrees(), change, href).catch((error) => reportOn(signal, warning(withCode(error.message))));
+      reportedIf(agrees(), change, href).catch((error) => reportOn(signal, warning(serverText(error.message))));
   return action(label, () => attempt(visit), {'aria-label': `${label}: ${subject}`});
 }

@@ -57,7 +57,7 @@ function someOf(items, most) {
 function card({name, state, controls, trouble, details}) {
   return box(
       [element('h3', {}, name), state, div('controls', controls)],
-      trouble && element('p', {class: 'notice warning'}, withCode(trouble)),
+      trouble && element('p', {class: 'notice warning'}, serverText(trouble)),
       div('card-facts', facts(details)));
 }
 

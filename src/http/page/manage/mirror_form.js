@@ -65,6 +65,7 @@ function mirrorFields(place, caller, mirror) {
     textField('Interval', 'every', {
       required: true,
       value: withUnit(mirror.every_seconds, kTimeUnits),
+      'data-field': 'every_seconds',
       help: 'From `1s` to `30d`, such as `5m` or `2h`.'
     }),
     flagField('Copy LFS files', 'lfs', mirror.lfs ?? true),
@@ -74,7 +75,8 @@ function mirrorFields(place, caller, mirror) {
 function mirrorRequest({every = '', refs = '', ...values}, before) {
   const patterns = refs.split(/,?\s+|,(?=refs\/)/);  // A name may contain a comma.
   return changedValues(
-      {...values, refs: patterns, every_seconds: parseWithUnit(every, kTimeUnits)}, {...kNewMirror, ...before});
+      {...values, refs: patterns, every_seconds: parseWithUnit(every, kTimeUnits, 'every_seconds')},
+      {...kNewMirror, ...before});
 }
 
 // What a request may destroy or publish, as sentences. The server keeps a key for a new URL only for its own administrators.

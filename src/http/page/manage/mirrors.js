@@ -34,15 +34,16 @@ async function syncMirror(mirror, force) {
 function mirrorControls(mirror) {
   const {repository, name, state, direction, reason} = mirror;
   const victim = direction === 'pull' ? repository : mirror.url;
-  const question = `Force the mirror ${name}? It rewinds and deletes references of ${victim}.\n\n${reason}`;
+  const question =
+      `Force the mirror ${name}? It rewinds and deletes references of ${victim}.\n\n${withLabels(reason ?? '')}`;
   const remove = async () =>
       confirmation(`The mirror ${name} is removed.`, await ask(mirrorPath(mirror), {method: 'DELETE'}));
   const adopt = async () =>
       confirmation(`The mirror ${name} is yours.`, await ask(mirrorPath(mirror), {method: 'PATCH', body: {}}));
   const adoption = {question: `Resume the mirror ${name} as yours? It pushes to ${mirror.url}.`};
-  // Force does not help a pull whose references are protected here.
+  // Force does not help a pull whose references are protected here. A node of release 0.4.0 names the flag.
   const needsForce =
-      state === 'stopped' || (state === 'partial' && (direction === 'push' || reason?.includes('--force')));
+      state === 'stopped' || (state === 'partial' && (direction === 'push' || / "force" |--force/.test(reason)));
   return [
     awaitsAdoption(mirror) ? changeButton('Adopt', name, adoption, adopt) :
                              state !== 'stopped' && changeButton('Sync now', name, {}, () => syncMirror(mirror, false)),

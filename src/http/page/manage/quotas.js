@@ -34,9 +34,9 @@ function quotaEditor() {
     textField('Size of each', 'each', {placeholder: 'no limit'}),
     textField('Repositories', 'repositories', {type: 'number', min: 0, placeholder: 'no limit'}),
   ];
-  const bytes = (text) => text && parseWithUnit(text, kSizeUnits);
+  const bytes = (text, field) => text && parseWithUnit(text, kSizeUnits, field);
   const content = submitting('Set quota', fields, async ({scope = '', total, each, repositories}) => {
-    const body = {total_bytes: bytes(total), each_bytes: bytes(each), repositories};
+    const body = {total_bytes: bytes(total, 'total'), each_bytes: bytes(each, 'each'), repositories};
     const put = async () => {
       const answer = await ask(quotaPath(scope), {method: 'PUT', body});
       return confirmation(`The quota for ${scopeName(answer.scope)} is set.`, answer);

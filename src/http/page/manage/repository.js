@@ -4,22 +4,19 @@
 const kEffectsShown = 20;
 
 // Posts a new name to a route of the repository, and opens a view of the repository of that name.
-function namingForm({name}, caller, {label, route, view, value, fields, risks = () => [], describe}) {
+function namingForm({name}, caller, {label, route, view, value, risks = () => [], describe}) {
   if (scopesToCreateIn(caller).length === 0) {
     return lackingRight(caller, 'This needs the right to create the new name. ', whereToCreate(caller));
   }
   const send = (values) => {
     const body = {...values, name: bareName(values.name)};
-    const post = async () => describe(await ask(`${repositoryPath(name)}/${route}`, {method: 'POST', body}));
+    const post = async () => describe(await postName(`${repositoryPath(name)}/${route}`, body));
     const agrees = async () =>
         acceptsRisks([...risks(body), ...await audienceGained(name, body.name, route === 'rename')]);
     return reportedIf(agrees(), post, repositoryLink(body.name, view));
   };
   const field = textField('New name', 'name', {required: true, value, 'data-focus': true});
-  return [
-    hint(whereToCreate({...caller, create_on_push: false})),
-    submitting(label, [field, fields], send, {stacked: true})
-  ];
+  return [hint(whereToCreate({...caller, create_on_push: false})), submitting(label, field, send, {stacked: true})];
 }
 
 function forkView(asked) {
@@ -59,18 +56,13 @@ function renameEffects(answer) {
 }
 
 function renameForm(place, caller) {
-  const risks = ({name, reuse_name: reuses}) =>
-      [`Rename ${place.name} to ${name}: the grants of the new name will apply.`,
-       ...reuses ? ['Clones that still use that name will reach this repository.'] : [],
-  ];
+  const risks = ({name}) => [`Rename ${place.name} to ${name}: the grants of the new name will apply.`];
   const describe = (answer) => {
     const text = `${answer.from} is now ${answer.name}.`;
     return [confirmation(text, answer), effectList(renameEffects(answer))];
   };
-  const fields = flagField('Take the name even if another repository had it before', 'reuse_name');
   const label = 'Rename repository';
-  return namingForm(
-      place, caller, {label, route: 'rename', view: 'settings', value: place.name, fields, risks, describe});
+  return namingForm(place, caller, {label, route: 'rename', view: 'settings', value: place.name, risks, describe});
 }
 
 function renameView(asked) {
@@ -80,10 +72,16 @@ function renameView(asked) {
   return repositorySection(asked, {section: 'Rename'}, build);
 }
 
+// Only the command deletes a repository without its majority or its archive.
+function referToDeleteCommand({status, message, field}) {
+  const command = `run \`quorate repo delete NAME --${field?.replace('_', '-')}\``;
+  throw new Refused(status, message.replace(`add "${field}"`, command));
+}
+
 async function deleteRepository(name) {
   // Without a final slash, a name such as a/consumers/b would mean a consumer. The server refuses it after other names.
   const path = repositoryPath(name) + (/\/consumers\/[^/]+$/.test(name) ? '/' : '');
-  const {reserved_by: settings = []} = await ask(path, {method: 'DELETE'});
+  const {reserved_by: settings = []} = await ask(path, {method: 'DELETE'}).catch(referToDeleteCommand);
   const {grants} = await ask('grants', {signal: null}).catch(() => ({grants: []}));
   const subjects = grants.filter(({scope}) => scope === name).map(({subject}) => subject);
   const remaining = subjects.length > 0 &&

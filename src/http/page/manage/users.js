@@ -85,7 +85,15 @@ function userDeletionButton(caller, {name}) {
           ({name: mirror, repository, direction}) => `The mirror ${mirror} of ${repository} ` +
               (direction === 'push' ? 'is paused until it is adopted' : 'continues')),
     ];
-    return [confirmation(`The user ${name} is deleted.`, answer), effectList(effects)];
+    const {rules = [], locks = [], complete} = answer;
+    const ofRule = ({scope, pattern}) =>
+        `The rule for ${shortPattern(pattern)} in ${scopeName(scope)} still names ${name}`;
+    const ofLock = ({repository, path}) => `The LFS lock of ${path} in ${repository} stays`;
+    return [
+      confirmation(`The user ${name} is deleted.${complete ? '' : ' Further rules and LFS locks may remain.'}`, answer),
+      [effects, rules.map(ofRule), locks.map(ofLock)].map(effectList),
+      locks.length > 0 && hint(withCode('`quorate lfs unlock REPOSITORY PATH` removes a lock.')),
+    ];
   });
 }
 

@@ -81,7 +81,7 @@ function webhookCard(name, caller, hook) {
       'Pushes waiting': waiting > 0 && waitingPushes(hook),
       'Next attempt':
           attempts > 0 && !hook.deleted_owner && [moment(hook.next_unix), `, after ${counted(attempts, 'failure')}`],
-      'Skipped': last && [`${counted(refused, 'event')}, the last in entry ${last.lsn}: `, last.reason],
+      'Skipped': last && [`${counted(refused, 'event')}, the last in entry ${last.lsn}: `, serverText(last.reason)],
       'Added by': hook.owner,
     },
   });

@@ -11,11 +11,26 @@ function bareName(name = '') {
   return name.replace(/\.git$/, '');
 }
 
+// Sends a request that gives a repository its name. It asks before it takes the name of another one.
+function postName(path, body) {
+  return ask(path, {method: 'POST', body}).catch((error) => {
+    if (error.field !== 'reuse_name') {
+      throw error;
+    }
+    const question = `Another repository has had the name ${body.name}. Clones that still use it will reach this ` +
+        'one. Any grants, webhooks, scripts and tokens that remain on the name will apply. Take the name?';
+    if (!confirm(question)) {
+      throw new Refused(error.status, `Another repository has had the name ${body.name}. Choose a new one.`, 'name');
+    }
+    return ask(path, {method: 'POST', body: {...body, reuse_name: true}});
+  });
+}
+
 function createRepository(values) {
   const body = {...values, name: bareName(values.name)};
   const agrees = async () => acceptsRisks(publicAudience(await ask('whoami', kBeforeChange), body.name));
   return reportedIf(agrees(), async () => {
-    const made = await ask('repositories', {method: 'POST', body});
+    const made = await postName('repositories', body);
     return made.warning && warning(withCode(made.warning));
   }, repositoryLink(body.name));
 }
@@ -30,7 +45,6 @@ async function newRepositoryView({options}) {
   const fields = [
     textField('Name', 'name', {required: true, value, placeholder: 'team/tool', 'data-focus': true}),
     textField('Default branch (optional)', 'default_branch', {placeholder: 'main'}),
-    flagField('Take the name, with its grants and webhooks, even if another repository had it', 'reuse_name'),
   ];
   const {title, content} = titled(
       'New repository',

@@ -22,8 +22,8 @@ async function followedRepositories() {
 
 function webhookFailures(name) {
   const fails = (hook) => hook.attempts > 0 || (hook.deleted_owner && hook.waiting > 0);
-  const row =
-      (hook) => [name, hook.name, waitingPushes(hook), hook.deleted_owner ? 'its owner was deleted' : hook.reason];
+  const row = (hook) =>
+      [name, hook.name, waitingPushes(hook), hook.deleted_owner ? 'its owner was deleted' : serverText(hook.reason)];
   return readWebhooks(name).then(
       (hooks) => hooks.filter(fails).map(row), (error) => [[name, 'unknown', 'unknown', error.message]]);
 }

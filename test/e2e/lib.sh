@@ -4,6 +4,7 @@
 #   test_on_one_node 'what holds' 'commands'       the same for what does not hold in a cluster
 #   test_must_fail COMMAND...                       fails, but by exit code, not by a signal
 #   start_server [options of quorate serve]; stop_server; kill_server; $url, $server_pid, $data
+#   start_follower [options]                        like start_server, but $url is a follower of three nodes
 #   start_member NAME [options]; ${pid[NAME]}, ${url_of[NAME]}
 #   resume_tasks NAME...; resume_all_tasks          nodes that start afterwards run these background tasks
 #
@@ -69,12 +70,19 @@ resume_tasks() {
   paused_tasks=("${left[@]}")
 }
 
-# with_paused_tasks FILE: prints that configuration with the key unsafe.paused_tasks.
-with_paused_tasks() {
-  awk -v key="paused_tasks = \"${paused_tasks[*]}\"" '
+# with_key TABLE LINE [options]: sets $with_key to these options of quorate serve, whose configuration now has the line in that table.
+with_key() {
+  local table=[$1] line=$2 config=/dev/null changed
+  shift 2
+  with_key=()
+  while (($#)); do
+    if [[ $1 == --config ]]; then config=$2 && shift; else with_key+=("$1"); fi
+    shift
+  done
+  changed=$(mktemp "$work/config.XXXXXX") && with_key+=(--config "$changed") && awk -v table="$table" -v line="$line" '
     { print }
-    $0 == "[unsafe]" { print key; added = 1 }
-    END { if (!added) print "[unsafe]\n" key }' <"$1"
+    $0 == table { print line; added = 1 }
+    END { if (!added) print table "\n" line }' <"$config" >"$changed"
 }
 
 # Starts the server on $data and waits until it is ready; $url is then its address.
@@ -87,15 +95,11 @@ start_server() {
 
 # start_node NAME DATA [options]: $node_pid and $node_url; its files are $work/NAME.out and $work/NAME.log.
 start_node() {
-  local name=$1 directory=$2 tries config=/dev/null options=()
+  local name=$1 directory=$2 tries
   shift 2
   if ((${#paused_tasks[@]})); then
-    while (($#)); do
-      if [[ $1 == --config ]]; then config=$2 && shift; else options+=("$1"); fi
-      shift
-    done
-    with_paused_tasks "$config" >"$work/$name.paused" || return
-    set -- "${options[@]}" --config "$work/$name.paused"
+    with_key unsafe "paused_tasks = \"${paused_tasks[*]}\"" "$@" || return
+    set -- "${with_key[@]}"
   fi
   # Other nodes find a node that was restarted at the same address.
   [[ -s $work/$name.peer ]] || free_port >"$work/$name.peer"
@@ -163,16 +167,35 @@ while True:
 
 # $url stays that of the first node, whose data and log the tests look at.
 start_others() {
-  local node peer
-  peer=127.0.0.1:$(<"$work/server.peer")
+  local node
   for ((node = 2; node <= QUORATE_NODES; node++)); do
-    start_node "node$node" "$data-$node" --join "$peer" "$@" || return
-    other_pids+=("$node_pid")
+    join_server "$node" "$@" || return
   done
   url=unix:$data/admin.sock eventually has_voters "$QUORATE_NODES" || return
   rm -f "$work/moves"
   (python3 "$source_dir/test/e2e/move_leaders.py" "$data/admin.sock" "$server_pid" >"$work/moves" 2>"$work/moves.log" &)
   eventually test -s "$work/moves"
+}
+
+# join_server NUMBER [options]
+join_server() {
+  start_node "node$1" "$data-$1" --join "127.0.0.1:$(<"$work/server.peer")" "${@:2}" && other_pids+=("$node_pid")
+}
+
+# The first node is outside the leader zones, so it leads a repository only briefly after it has created it.
+# With QUORATE_NODES=3 the leaders change all the time instead.
+start_follower() {
+  ((${QUORATE_NODES:-1} == 1)) || { start_server "$@"; return; }
+  with_key cluster 'leader_zones = ["b", "c"]' "$@" && set -- "${with_key[@]}" &&
+    start_server --zone a "$@" && join_server 2 --zone b "$@" && join_server 3 --zone c "$@" &&
+    url=unix:$data/admin.sock eventually has_voters 3 && eventually leads_nothing
+}
+
+# Other nodes than the first one lead all partitions.
+leads_nothing() {
+  "$QUORATE" cluster status --json --server "unix:$data/admin.sock" |
+    python3 -c 'import json, sys
+sys.exit(any(p["leader"] not in (2, 3) for p in json.load(sys.stdin)["partitions"]))'
 }
 
 # Each partition has so many voters.

@@ -3,7 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-start_server --create-on-push true && cd "$work" || exit 1
+start_follower --create-on-push true && cd "$work" || exit 1
 quorate() { "$QUORATE" "$@" --server "unix:$data/admin.sock"; }
 token_of() { quorate "$@" | grep --only-matching 'qrt_[[:alnum:]]*'; }
 git init --quiet w && test_commit w one && test_commit w two && git -C w push --quiet "$url/team/tool" main main:next main:release/1.0 || exit 1
@@ -15,7 +15,7 @@ git init --quiet w && test_commit w one && test_commit w two && git -C w push --
 } >/dev/null || exit 1
 
 test_expect_success 'the forms work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_forms.py" "$url" "$bob" "$cat"'
+  eventually leads_nothing && python3 -B "$source_dir/test/e2e/page_forms.py" "$url" "$bob" "$cat"'
 
 test_expect_success 'Git meets what the forms have set' '
   remote=http://bob:$bob@${url#http://}/team/tool &&

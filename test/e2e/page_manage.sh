@@ -5,7 +5,7 @@ source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/mirror_lib.sh
 source "$(dirname "$0")/mirror_lib.sh"
 
-start_server --create-on-push true --config "$work/config" && cd "$work" || exit 1
+start_follower --create-on-push true --config "$work/config" && cd "$work" || exit 1
 git init --quiet w && test_commit w one && git -C w push --quiet "$url/team/tool" main || exit 1
 git clone --quiet --bare w trash/old/private/tool.git && ssh-keygen -q -t ed25519 -N '' -f key || exit 1
 printf '#!/bin/sh\necho %s; exit 1\n' "'\"><i id=injected>'" >failing.sh &&

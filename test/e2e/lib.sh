@@ -14,6 +14,8 @@
 
 set -uo pipefail
 
+[[ ${QUORATE_BROWSER:-} != firefox ]] || command -v firefox-esr >/dev/null || { echo "skipped: run tools/install firefox"; exit 77; }
+
 source_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 QUORATE=${QUORATE:-$source_dir/build/dev/src/server/quorate}
 work=$(mktemp -d "${TMPDIR:-/tmp}/quorate-e2e.XXXXXX")
@@ -318,6 +320,9 @@ wait_for_all() {
   for child; do wait "$child" || status=$?; done
   return "$status"
 }
+
+# in_browser SCRIPT ARGUMENT...: runs the scenarios of test/e2e/SCRIPT. Debian's Python has the library that drives Firefox.
+in_browser() { /usr/bin/python3 -B "$source_dir/test/e2e/$1" "${@:2}"; }
 
 # test_commit DIR FILE [TEXT]: one more commit in DIR.
 test_commit() {

@@ -38,6 +38,6 @@ token=$("$QUORATE" user create ann --admin --server "$url" | sed -n 's/^token: /
 git -C "$work/b" push --quiet --force "http://ann:$token@${url#http://}/platform/billing.git" feature/search || exit 1
 
 test_expect_success 'the page works in a browser' '
-  python3 -B "$source_dir/test/e2e/page.py" "$url" "$token" "${scenarios[@]}"'
+  in_browser page.py "$url" "$token" "${scenarios[@]}"'
 
 test_done

@@ -53,6 +53,6 @@ test_expect_success 'a stranger gets the same answer whether a repository exists
   same "$(answer_for a/raw/b/c)" "$(answer_for a/raw/b/d)"'
 
 test_expect_success 'the addresses work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_addresses.py" "$proxy"'
+  in_browser page_addresses.py "$proxy"'
 
 test_done

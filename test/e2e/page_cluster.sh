@@ -37,6 +37,6 @@ test_expect_success 'a reader learns that a repository is a mirror, and nothing 
   done'
 
 test_expect_success 'the views work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_cluster.py" "$url" "$ann" "$bob" "$QUORATE" "${pid[3]}"'
+  in_browser page_cluster.py "$url" "$ann" "$bob" "$QUORATE" "${pid[3]}"'
 
 test_done

@@ -12,8 +12,9 @@ PROBE = """{
   const fail = (what) => sessionStorage.failures = `${sessionStorage.failures ?? ''} ${what}`;
   addEventListener('error', (event) => fail(event.error?.stack ?? event.message));
   addEventListener('unhandledrejection', (event) => fail(event.reason.stack));
+  const defaultIcon = `${location.origin}/favicon.ico`;  // Firefox itself asks for it on the server's plain pages of refusal.
   addEventListener('securitypolicyviolation', ({violatedDirective: rule, blockedURI}) =>
-      (window.parsesInlineCode && rule.endsWith('-attr')) || fail(`${rule} ${blockedURI}`));
+      (window.parsesInlineCode && rule.endsWith('-attr')) || blockedURI === defaultIcon || fail(`${rule} ${blockedURI}`));
   const real = fetch;
   window.writes = 0;
   const send = async (to, how) => {
@@ -64,7 +65,7 @@ class Page(Browser):
     def download(self, name: str) -> bytes:
         with tempfile.TemporaryDirectory() as folder:
             saved = Path(folder, name)
-            self.command("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
+            self.engine.save_downloads_in(folder)
             self.click("Download")
             self.until(lambda: os.listdir(folder) == [name] and saved.stat().st_size > 0, "the download")
             return saved.read_bytes()
@@ -105,8 +106,7 @@ def run_scenarios(scenarios: list[Callable[[Page], None]]) -> None:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
         page = Page(profile)
         try:
-            page.command("Page.addScriptToEvaluateOnNewDocument", source=PROBE)
-            page.call("/timeouts", {"script": 100_000})  # Some scripts wait for the server, and the default is 30 seconds.
+            page.engine.run_before_each_page(PROBE)
             page.resize(1100, 760)
             page.scheme("light")
             for scenario in scenarios:

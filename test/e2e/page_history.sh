@@ -52,6 +52,6 @@ push closed long~298:refs/heads/secret && push closed +main:secret || exit 1
 } >/dev/null || exit 1
 
 test_expect_success 'the views work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_history.py" "$url" "$bob" "$cat" "$work/w" "$QUORATE" "unix:$data/admin.sock" "${scenarios[@]}"'
+  in_browser page_history.py "$url" "$bob" "$cat" "$work/w" "$QUORATE" "unix:$data/admin.sock" "${scenarios[@]}"'
 
 test_done

@@ -49,6 +49,6 @@ test_expect_success 'a repository whose name looks like a link keeps its downloa
   answer_for team/tool/tree/own/raw/main/second --user "bob:$bob" | tail -n 1 | cmp - "$work/w/second"'
 
 test_expect_success 'the links work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_links.py" "$proxy" "$url" "$bob" "$first"'
+  in_browser page_links.py "$proxy" "$url" "$bob" "$first"'
 
 test_done

@@ -12,6 +12,6 @@ printf '#!/bin/sh\necho %s; exit 1\n' "'\"><i id=injected>'" >failing.sh &&
   "$QUORATE" hook set post-receive failing.sh --scope lab/tool --server "unix:$data/admin.sock" &>setup || ! cat setup || exit 1
 
 test_expect_success 'the forms work in a browser' '
-  python3 -B "$source_dir/test/e2e/page_manage.py" "$url" "$old/private/tool.git" "$(free_port)" "$work"'
+  in_browser page_manage.py "$url" "$old/private/tool.git" "$(free_port)" "$work"'
 
 test_done

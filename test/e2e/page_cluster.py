@@ -148,6 +148,7 @@ def lost_node_changes_the_verdict(page: Page) -> None:
     assert "The failure of one node can now stop" in page.texts(".verdict")[0]
     assert "3 (" not in page.texts(".verdict p")[-1], "a node that is down is not offered to be stopped"
     assert page.texts("[data-head=State]")[2] == "does not answer" and page.texts("[data-head=Disk]")[2] == "unknown"
+    assert page.texts("[data-head=Leads]")[2] == "unknown" and "in trouble" not in page.texts("[data-head=State]")[0]
     assert "too few replicas" in page.texts("[data-head=Trouble]")
     page.check_widths()
 

@@ -32,6 +32,15 @@ test_expect_success 'commands of the documentation: users, groups, grants' '
   quorate grant list | grep "^developers .*write .*team/"'
 bob=$(token_in "$work/bob")
 
+test_expect_success 'a user leaves a group and its rights, and becomes an administrator and a member again' '
+  quorate group remove developers bob && test_must_fail git ls-remote "$(as "$bob")/team/tool.git" &&
+  quorate user set bob --admin true && QUORATE_TOKEN=$bob quorate user list &&
+  quorate user set bob --admin false && QUORATE_TOKEN=$bob test_must_fail quorate user list && quorate group add developers bob'
+
+test_expect_success 'the first token of a user has another name, or is left out' '
+  quorate user create deploy --robot --token nightly && quorate token list --user deploy | grep "^nightly " &&
+  quorate user create later --no-token >said && prints_nothing token_in said && quorate user delete deploy && quorate user delete later'
+
 test_expect_success 'a group takes and loses several users, also beside a wrong name' '
   quorate group create both && quorate group add both ann bob && quorate group list | grep "^both .*ann,bob" &&
   test_must_fail quorate group remove both ann bbo bob 2>err && grep "no member bbo" err && quorate group list | grep "^both  *-$" &&

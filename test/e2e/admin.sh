@@ -95,6 +95,7 @@ test_on_one_node 'inspect refuses a running node and shows a stopped one' '
   test_must_fail git -C a push --quiet "$url/logged.git" HEAD:refs/heads/unread && wait_for_server_death &&
   "$QUORATE" inspect "$data" >out && grep logged out &&
   "$QUORATE" inspect "$data" log >out && grep refs/heads/unread out && grep "no entries" out &&
+  "$QUORATE" inspect "$data" log --partition 1 >out && test -s out && test_must_fail grep refs/heads/unread out &&
   "$QUORATE" inspect "$data" state >out && grep -i applied out && start_server'
 
 push_was_indexed() { curl --silent "$url/metrics" | grep '^quorate_push_stage_seconds_count{stage="index"} [1-9]' >/dev/null; }

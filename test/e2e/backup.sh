@@ -41,6 +41,10 @@ test_expect_success 'a repository comes back as it was after any push, beside th
   test_must_fail quorate repo restore team/tool --lsn 9999 --as x 2>said && grep "up to entry" said && test_must_fail quorate repo restore team/tool --lsn 1 --as x 2>said && grep "is later" said &&
   test_must_fail quorate repo restore nothing --as x 2>said && grep "the archive has no repository nothing" said'
 
+test_expect_success 'the list has the repositories, and on request the deleted ones' '
+  lists() { "$QUORATE" backup list "$archive" "$@" >listed && grep team/tool listed; } &&
+  lacks_gone() { lists && test_must_fail grep gone listed; } && eventually lacks_gone && lists --long && grep gone listed'
+
 test_expect_success 'a deleted repository comes back' '
   test_must_fail quorate repo restore gone --as gone 2>said && grep "before it was deleted" said &&
   quorate repo restore gone --until "$(<"$work/kept")" --as gone && same "$(refs "$url/gone.git" | wc -l)" 2'

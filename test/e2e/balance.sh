@@ -47,7 +47,7 @@ test_expect_success 'small repositories move to it, and the large one is not cop
   same "$(voters large)" "2 3 4" && has_load 2 1 bytes 0'
 
 test_expect_success 'a person moves it, and it stays there' '
-  large=$(partition large) && timeout 60 "$QUORATE" cluster replace "$large" 3 1 --server "${url_of[4]}" >moved && grep "node 1 has the replica" moved &&
+  large=$(partition large) && timeout 60 "$QUORATE" cluster move-replica "$large" 3 1 --server "${url_of[4]}" >moved && grep "node 1 has the replica" moved &&
   same "$(voters large)" "1 2 4" && git clone --quiet "${url_of[1]}/large.git" copy &&
   test_must_fail "$QUORATE" cluster replace "$large" 2 1 --server "${url_of[4]}" 2>error && grep "node 1 has a replica of partition $large already" error &&
   test_must_fail "$QUORATE" cluster replace "$large" 3 1 --server "${url_of[4]}" 2>error && grep "node 3 has no replica" error &&

@@ -66,6 +66,7 @@ test_expect_success 'the owner unlocks with any token, and an administrator with
   git -C ann lfs unlock "b +ö.bin" &&
   same "$(ask root "locks/$id/unlock" --data {})" 403 && same "$(ask root "locks/$id/unlock" --data "{\"force\":true}")" 200 &&
   same "$(ask root "locks/$id/unlock" --data {})" 404 &&
+  git -C bob lfs lock a.bin && as root lfs unlock $name a.bin | grep bob &&
   git -C bob lfs lock "b +ö.bin" && as root lfs unlock $name "b +ö.bin" | grep bob && refused "has no lock of a.bin" as root lfs unlock $name a.bin &&
   same "$(as ann lfs locks $name --json | pick "j[\"locks\"]")" "[]"'
 

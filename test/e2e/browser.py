@@ -16,8 +16,8 @@ ENGINES: dict[str, type[Chromium | Firefox]] = {"chromium": Chromium, "firefox":
 
 
 class Browser:
-    def __init__(self, profile: str) -> None:
-        self.engine = ENGINES[os.environ.get("QUORATE_BROWSER", "chromium")](profile)
+    def __init__(self, profile: str, accepts_questions: bool = False) -> None:
+        self.engine = ENGINES[os.environ.get("QUORATE_BROWSER", "chromium")](profile, accepts_questions)
 
     def call(self, path: str, body: object = None) -> Any:
         """Sends a command of WebDriver."""
@@ -30,9 +30,6 @@ class Browser:
 
     def value(self, expression: str, *arguments: object) -> Any:
         return self.run("return " + expression, *arguments)
-
-    def command(self, name: str, **parameters: object) -> Any:
-        return self.engine.command(name, **parameters)
 
     def open(self, url: str) -> None:
         self.call("/url", {"url": url})
@@ -64,6 +61,16 @@ class Browser:
         """Waits for a link or a button with this text."""
         script = "const it = all('a, button').find((it) => it.textContent === arguments[0]); it?.focus(); it?.click(); return !!it"
         self.until(lambda: self.run(script, label), f"{label!r} to click")
+
+    def point(self, label: str) -> None:
+        """Like click(), but with the mouse, which misses a control that is hidden or covered."""
+        script = """const it = all('a, button').find((it) => [it.textContent, it.ariaLabel].includes(arguments[0]) && it.checkVisibility());
+            it?.scrollIntoView({block: 'center'});
+            const box = it?.getClientRects()[0];
+            return box && {x: Math.round(box.x + box.width / 2), y: Math.round(box.y + box.height / 2)};"""
+        self.until(lambda: self.run(script, label), f"{label!r} to point at")
+        steps = [{"type": "pointerMove", **self.run(script, label)}, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
+        self.call("/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": steps}]})
 
     def resize(self, width: int, height: int) -> None:
         self.engine.resize(width, height)

@@ -10,7 +10,8 @@ from typing import Any
 
 
 class Chromium:
-    def __init__(self, profile: str) -> None:
+    def __init__(self, profile: str, accepts_questions: bool) -> None:
+        self.accepts_questions = accepts_questions
         self.driver = subprocess.Popen(["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         port = next(found[1] for line in self.driver.stdout or [] if (found := re.search(r"successfully on port (\d+)", line)))
         self.base = f"http://127.0.0.1:{port}/session"
@@ -21,7 +22,8 @@ class Chromium:
         root = ["--no-sandbox", "--disable-dev-shm-usage"] if os.geteuid() == 0 else []
         options = {"args": ["--headless=new", "--disable-gpu", f"--user-data-dir={profile}", *quiet, *local, *root]}
         # The tests make their own certificates.
-        session = self.call("", {"capabilities": {"alwaysMatch": {"acceptInsecureCerts": True, "goog:chromeOptions": options}}})
+        wanted = {"acceptInsecureCerts": True, "unhandledPromptBehavior": "accept" if accepts_questions else "dismiss and notify"}
+        session = self.call("", {"capabilities": {"alwaysMatch": {**wanted, "goog:chromeOptions": options}}})
         self.base += "/" + session["sessionId"]
         self.call("/timeouts", {"script": 100_000})  # Some scripts wait for the server, and the default is 30 seconds.
 
@@ -32,7 +34,10 @@ class Chromium:
             with self.opener.open(request, timeout=120) as answer:
                 return json.load(answer)["value"]
         except urllib.error.HTTPError as error:
-            raise AssertionError(json.load(error)["value"]["message"]) from None
+            failure = json.load(error)["value"]
+        # The driver answers a question only before a command. One that opens during a script aborts that script.
+        assert self.accepts_questions and failure["error"] == "unexpected alert open", failure["message"]
+        return self.call(path, body, method) if path == "/execute/sync" else None
 
     def command(self, name: str, **parameters: object) -> Any:
         return self.call("/goog/cdp/execute", {"cmd": name, "params": parameters})

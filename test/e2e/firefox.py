@@ -16,7 +16,7 @@ PREFERENCES = {
 
 
 class Firefox:
-    def __init__(self, profile: str) -> None:
+    def __init__(self, profile: str, accepts_questions: bool) -> None:
         import websocket  # Only the slow tests install it.
 
         Path(profile, "user.js").write_text("".join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in PREFERENCES.items()))
@@ -29,7 +29,8 @@ class Firefox:
         threading.Thread(target=said.read, daemon=True).start()  # A full pipe would stop the browser.
         connection = socket.create_connection(("127.0.0.1", port), timeout=120)
         self.socket = websocket.create_connection(f"ws://127.0.0.1:{port}/session", socket=connection, suppress_origin=True)
-        self.command("session.new", capabilities={"alwaysMatch": {"acceptInsecureCerts": True}})
+        wanted = {"acceptInsecureCerts": True, "unhandledPromptBehavior": "accept" if accepts_questions else "dismiss"}
+        self.command("session.new", capabilities={"alwaysMatch": wanted})
         self.tab = self.command("browsingContext.create", type="tab")["context"]  # In the first tab, the address bar has the focus.
 
     def command(self, name: str, **parameters: object) -> Any:

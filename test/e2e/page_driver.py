@@ -74,13 +74,16 @@ class Page(Browser):
         self.open(url)
         self.settle()
 
-    def submit(self, label: str, values: dict[str, str]) -> None:
-        """Fills the fields with these labels, and presses the button."""
+    def fill(self, values: dict[str, str]) -> None:
+        """Fills the fields with these labels."""
         script = """const {control} = all('label').find((it) => it.textContent === arguments[0]);
             control.value = arguments[1];
             control.dispatchEvent(new Event('input'));"""
         for name, value in values.items():
             self.run(script, name, value)
+
+    def submit(self, label: str, values: dict[str, str]) -> None:
+        self.fill(values)
         self.click(label)
 
     def tab_to(self, label: str) -> None:
@@ -102,9 +105,9 @@ class Page(Browser):
             self.paste(text)
 
 
-def run_scenarios(scenarios: list[Callable[[Page], None]]) -> None:
+def run_scenarios(scenarios: list[Callable[[Page], None]], accepts_questions: bool = False) -> None:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile:
-        page = Page(profile)
+        page = Page(profile, accepts_questions)
         try:
             page.engine.run_before_each_page(PROBE)
             page.resize(1100, 760)

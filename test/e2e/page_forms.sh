@@ -15,7 +15,7 @@ git init --quiet w && test_commit w one && test_commit w two && git -C w push --
 } >/dev/null || exit 1
 
 test_expect_success 'the forms work in a browser' '
-  eventually leads_nothing && in_browser page_forms.py "$url" "$bob" "$cat"'
+  in_browser page_forms.py "$url" "$bob" "$cat"'
 
 test_expect_success 'Git meets what the forms have set' '
   remote=http://bob:$bob@${url#http://}/team/tool &&

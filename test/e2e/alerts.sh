@@ -67,6 +67,9 @@ check() {
     sed -n 's/.*--fire//p' <<<"$*" | sed 's/--.*//' >>fired
 }
 
+test_expect_success 'the Helm chart has a copy of the rules' '
+  test ! -L "$source_dir/packaging/helm/quorate/alerts.yml" && cmp "$rules" "$source_dir/packaging/helm/quorate/alerts.yml"'
+
 test_expect_success 'promtool accepts the rules, the queries of the dashboard, and the configuration in the manual' '
   "$QUORATE" cluster certificates tls --node 127.0.0.1 && promtool check rules "$rules" &&
   { echo "groups: [{name: dashboard, rules: [" && sed -n "s/^ *\(\"expr\": .*\),$/{record: panel, \1},/p" "${rules%/*}/grafana.json" && echo "]}]"; } >panels.yml &&

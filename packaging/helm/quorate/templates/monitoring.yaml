@@ -46,6 +46,6 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- /* A link to packaging/monitoring/alerts.yml. Helm does not expand the templates of Prometheus in it. */}}
+  {{- /* A copy of packaging/monitoring/alerts.yml. Helm does not expand the templates of Prometheus in it. */}}
   {{- .Files.Get "alerts.yml" | required "the chart lacks alerts.yml" | nindent 2 }}
 {{- end }}

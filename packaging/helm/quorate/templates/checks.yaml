@@ -36,19 +36,21 @@
 {{- end }}
 
 {{- $pods := dig "spec" "replicas" 0 $running | int }}
+{{- $unready := include "quorate.unreadyPods" . | fromJsonArray }}
+{{- if and .Release.IsUpgrade .Values.bootstrap.enabled (not .Values.restore.from) (eq (len $unready) $pods) }}
+  {{- /* Helm takes the retry of a failed installation for an upgrade, which has no bootstrap Job. */}}
+  {{- if include "quorate.installationIsUnfinished" . }}
+    {{- fail (include "quorate.reinstallAdvice" .) }}
+  {{- end }}
+{{- end }}
+
 {{- if and $pods (not .Values.skipUpgradeChecks) }}
   {{- if lt (add .Values.replicas 1) $pods }}
     {{- fail (printf "replicas would fall from %d to %d: remove one node at a time" $pods (int .Values.replicas)) }}
   {{- end }}
   {{- /* A rolling update stops the last pod at once, whatever the state of the others. */}}
-  {{- range $index := until (sub $pods 1 | int) }}
-    {{- $ready := false }}
-    {{- range lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $index) | dig "status" "conditions" list }}
-      {{- $ready = or $ready (and (eq .type "Ready") (eq .status "True")) }}
-    {{- end }}
-    {{- if not $ready }}
-      {{- fail (printf "%s-%d is not ready, and an upgrade would stop another pod: wait for it, or set skipUpgradeChecks=true" $name $index) }}
-    {{- end }}
+  {{- if without $unready (printf "%s-%d" $name (sub $pods 1)) }}
+    {{- fail (include "quorate.repairAdvice" .) }}
   {{- end }}
 {{- end }}
 

@@ -146,6 +146,16 @@ resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
 
+# For the pods of the nodes and of the Jobs. Where the platform assigns the ids, as OpenShift does, set the three ids to null.
+# The nodes read their volumes and Secrets through fsGroup. The SSH sidecar needs 708 as runAsUser and runAsGroup.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 708
+  runAsGroup: 708
+  fsGroup: 708
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
 # "preferred" lets pods share a machine, for a trial. The loss of that machine can then stop the cluster.
 antiAffinity: required
 nodeSelector: {}

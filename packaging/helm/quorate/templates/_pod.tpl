@@ -4,13 +4,9 @@ serviceAccountName: {{ include "quorate.name" . }}
 automountServiceAccountToken: false
 {{- /* Otherwise Kubernetes adds variables named QUORATE_* for the Services. */}}
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 708
-  runAsGroup: 708
-  fsGroup: 708
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+{{- with .Values.podSecurityContext }}
+securityContext: {{ toJson . }}
+{{- end }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}

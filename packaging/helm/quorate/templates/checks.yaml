@@ -4,6 +4,10 @@
 {{- if and .Values.ingress.enabled (not .Values.hosts) }}
   {{- fail "ingress.enabled needs hosts" }}
 {{- end }}
+{{- $account := .Values.podSecurityContext | default dict }}
+{{- if and .Values.ssh.enabled (or (ne (int $account.runAsUser) 708) (ne (int $account.runAsGroup) 708)) }}
+  {{- fail "ssh.enabled needs 708 as runAsUser and runAsGroup of podSecurityContext, because sshd serves only the account with its own ids" }}
+{{- end }}
 {{- if and .Values.certManager.issuerRef (not (and .Values.certManager.enabled .Values.hosts)) }}
   {{- fail "certManager.issuerRef needs certManager.enabled and hosts" }}
 {{- end }}

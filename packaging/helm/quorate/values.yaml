@@ -18,7 +18,8 @@ replicas: 3
 # Allows an upgrade while a pod is not ready, or one that lowers `replicas` by more than one. Either can cost the majority.
 skipUpgradeChecks: false
 
-# The DNS names by which clients outside of Kubernetes reach the server, for the certificate and the Ingress.
+# The DNS names and IP addresses by which clients outside of Kubernetes reach the server.
+# The certificate has all of them. The Ingress and the HTTPRoute have only the names.
 hosts: []
 
 # The server's configuration file, in TOML. Its keys override those that the chart derives from other values.
@@ -38,9 +39,10 @@ admin:
 
 # HTTPS on the pods.
 tls:
-  # false: plain HTTP, behind an Ingress that speaks HTTPS. Nodes then also forward requests to each other in plain HTTP.
+  # false: plain HTTP, behind an Ingress or Gateway that speaks HTTPS. Nodes then also forward requests to each other in plain HTTP.
   enabled: true
   # A Secret with `tls.crt` and `tls.key`. Empty: the chart or cert-manager generates one.
+  # The chart's certificate is valid for two years, and an upgrade in the second year renews it.
   existingSecret: ""
 
 # TLS between the nodes, which is always on.
@@ -67,7 +69,7 @@ ingress:
   className: ""
   # The Secret with the Ingress's certificate for `hosts`. Empty: the controller's default certificate.
   tlsSecret: ""
-  # A push or a clone can be large and slow. Other controllers than ingress-nginx need their own settings for that.
+  # A push or a clone can be large and slow. These annotations are for ingress-nginx, and the manual has the settings for Traefik.
   annotations:
     nginx.ingress.kubernetes.io/proxy-body-size: "0"
     nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
@@ -133,7 +135,7 @@ metrics:
 networkPolicy:
   # Closes the peer port to all but the pods of this release.
   enabled: false
-  # The peers of a NetworkPolicy that may use HTTP and SSH, including the Ingress controller and Prometheus. Empty: all.
+  # The peers of a NetworkPolicy that may use HTTP and SSH, including the Ingress controller or Gateway, and Prometheus. Empty: all.
   clients: []
 
 persistence:

@@ -2,7 +2,7 @@
 {{- define "quorate.config" -}}
 {{- $server := dict -}}
 {{- if .Values.ingress.enabled -}}
-  {{- $_ := set $server "url" (printf "https://%s" (first .Values.hosts)) -}}
+  {{- $_ := set $server "url" (printf "https://%s" (include "quorate.hostNames" . | fromJsonArray | first)) -}}
 {{- end -}}
 {{- if .Values.zones.enabled -}}
   {{- $_ := set $server "zone" "@ZONE@" -}}

@@ -49,11 +49,40 @@ labels:
 {{ include "quorate.name" . }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
-{{/* The names in a certificate from the release's own authority, as a JSON list. localhost is for `kubectl port-forward`. */}}
+{{/* The IP addresses in `hosts`, as a JSON list. The schema has checked their form. */}}
+{{- define "quorate.hostAddresses" -}}
+{{- $addresses := list -}}
+{{- range .Values.hosts -}}
+  {{- if regexMatch "^[0-9.]+$|:" . -}}
+    {{- $addresses = append $addresses . -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $addresses -}}
+{{- end }}
+
+{{/* The DNS names in `hosts`, as a JSON list. */}}
+{{- define "quorate.hostNames" -}}
+{{- $addresses := include "quorate.hostAddresses" . | fromJsonArray -}}
+{{- $names := list -}}
+{{- range .Values.hosts -}}
+  {{- if not (has . $addresses) -}}
+    {{- $names = append $names . -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $names -}}
+{{- end }}
+
+{{/* Not empty if an authority of this release signs the certificate for HTTPS. */}}
+{{- define "quorate.hasOwnAuthority" -}}
+{{- if not (or .Values.tls.existingSecret .Values.certManager.issuerRef) }}true{{ end -}}
+{{- end }}
+
+{{/* The DNS names in a certificate from the release's own authority, as a JSON list. localhost is for `kubectl port-forward`. */}}
 {{- define "quorate.certificateNames" -}}
 {{- $name := include "quorate.name" . -}}
 {{- $host := include "quorate.serviceHost" . -}}
-{{- concat .Values.hosts (list $name (printf "%s.%s" $name .Release.Namespace) $host (printf "%s.cluster.local" $host) "localhost") | uniq | toJson -}}
+{{- $public := include "quorate.hostNames" . | fromJsonArray -}}
+{{- concat $public (list $name (printf "%s.%s" $name .Release.Namespace) $host (printf "%s.cluster.local" $host) "localhost") | uniq | toJson -}}
 {{- end }}
 
 {{/* Secrets of cert-manager have their own names, so that it never overwrites a generated one. */}}

@@ -61,11 +61,17 @@ metadata:
   {{- include "quorate.metadata" (list . "-tls") | nindent 2 }}
 spec:
   secretName: {{ include "quorate.tlsSecret" . }}
+  {{- /* The default duration of 90 days is within the 825 that Apple's systems accept. */}}
   usages: [digital signature, server auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
+  {{- with include "quorate.hostAddresses" . | fromJsonArray }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
   {{- if .Values.certManager.issuerRef }}
   {{- /* A public issuer refuses the names of Services. */}}
-  dnsNames: {{ toJson .Values.hosts }}
+  {{- with include "quorate.hostNames" . | fromJsonArray }}
+  dnsNames: {{ toJson . }}
+  {{- end }}
   issuerRef: {{ toJson .Values.certManager.issuerRef }}
   {{- else }}
   commonName: {{ $name }}

@@ -1,8 +1,10 @@
 {{- /* Refuses combinations of values that the schema cannot express. It renders nothing. */ -}}
 {{- $name := include "quorate.name" . }}
 
-{{- if and .Values.ingress.enabled (not .Values.hosts) }}
-  {{- fail "ingress.enabled needs hosts" }}
+{{- range $route := list "ingress" }}
+  {{- if and (get $.Values $route).enabled (not (include "quorate.hostNames" $ | fromJsonArray)) }}
+    {{- fail (printf "%s.enabled needs hosts with a DNS name" $route) }}
+  {{- end }}
 {{- end }}
 {{- $account := .Values.podSecurityContext | default dict }}
 {{- if and .Values.ssh.enabled (or (ne (int $account.runAsUser) 708) (ne (int $account.runAsGroup) 708)) }}

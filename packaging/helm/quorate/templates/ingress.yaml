@@ -11,12 +11,12 @@ spec:
   ingressClassName: {{ quote . }}
   {{- end }}
   tls:
-    - hosts: {{ toJson .Values.hosts }}
+    - hosts: {{ include "quorate.hostNames" . }}
       {{- with .Values.ingress.tlsSecret }}
       secretName: {{ quote . }}
       {{- end }}
   rules:
-    {{- range .Values.hosts }}
+    {{- range include "quorate.hostNames" . | fromJsonArray }}
     - host: {{ quote . }}
       http:
         paths:

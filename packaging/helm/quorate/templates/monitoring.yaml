@@ -22,7 +22,7 @@ spec:
         credentials: {name: {{ quote $monitor.tokenSecret }}, key: token}
       {{- if .Values.tls.enabled }}
       {{- $tls := dict "serverName" (first .Values.hosts | default (include "quorate.serviceHost" .)) }}
-      {{- if not (or .Values.tls.existingSecret .Values.certManager.issuerRef) }}
+      {{- if include "quorate.hasOwnAuthority" . }}
         {{- $_ := set $tls "ca" (dict "secret" (dict "name" (include "quorate.tlsSecret" .) "key" "ca.crt")) }}
       {{- end }}
       # Prometheus calls the pods by their addresses, which the certificate does not name.

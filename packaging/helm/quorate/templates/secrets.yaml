@@ -1,4 +1,4 @@
-{{- /* Each Secret is generated once, and then copied from the cluster. Like the claims, it outlives the release. */ -}}
+{{- /* Each Secret is generated once, and then copied from the cluster. Only the certificate for HTTPS is renewed. Like the claims, all outlive the release. */ -}}
 {{- $name := include "quorate.name" . }}
 
 {{- /* Takes the root and the suffix of the name. */}}
@@ -10,6 +10,11 @@ metadata:
   {{- include "quorate.metadata" . | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep
+{{- end }}
+
+{{- /* Takes a number of days. The dates sort as text. */}}
+{{- define "quorate.dateAfterDays" }}
+{{- dateInZone "2006-01-02" (now | mustDateModify (printf "%dh" (mul . 24))) "UTC" }}
 {{- end }}
 
 {{- if not .Values.admin.existingSecret }}
@@ -34,7 +39,7 @@ data:
 {{- end }}
 
 {{- if and .Values.tls.enabled (not (or .Values.tls.existingSecret .Values.certManager.enabled)) }}
-{{- /* This authority is kept, so that clients go on trusting the server when `hosts` changes. No pod mounts its key. */}}
+{{- /* This authority is kept, so that clients go on trusting the server when its certificate changes. No pod mounts its key. */}}
 {{- $authority := (lookup "v1" "Secret" .Release.Namespace (printf "%s-tls-ca" $name)).data }}
 {{- if not $authority }}
   {{- $new := genCAWithKey (printf "%s HTTPS" $name) 7300 (genPrivateKey "ecdsa") }}
@@ -45,16 +50,24 @@ type: kubernetes.io/tls
 data:
   {{- toYaml $authority | nindent 2 }}
 
+{{- /* Apple's systems accept at most 825 days. Helm cannot read a certificate, so annotations record its hosts and its end. */}}
+{{- $days := 730 }}
 {{- $names := include "quorate.certificateNames" . | fromJsonArray }}
+{{- $addresses := include "quorate.hostAddresses" . | fromJsonArray }}
+{{- $hosts := concat $names $addresses | join "," }}
 {{- $kept := lookup "v1" "Secret" .Release.Namespace (printf "%s-tls" $name) }}
 {{- $data := $kept.data }}
-{{- if or (ne (dig "metadata" "annotations" "quorate/names" "" $kept) (join "," $names)) (ne (dig "data" "ca.crt" "" $kept) (get $authority "tls.crt")) }}
+{{- $expires := dig "metadata" "annotations" "quorate/expires" "" $kept }}
+{{- $due := lt $expires (include "quorate.dateAfterDays" (div $days 2)) }}
+{{- if or $due (ne (dig "metadata" "annotations" "quorate/names" "" $kept) $hosts) (ne (dig "data" "ca.crt" "" $kept) (get $authority "tls.crt")) }}
   {{- $signer := buildCustomCert (get $authority "tls.crt") (get $authority "tls.key") }}
-  {{- $server := genSignedCertWithKey $name nil $names 3650 $signer (genPrivateKey "ecdsa") }}
+  {{- $server := genSignedCertWithKey $name $addresses $names $days $signer (genPrivateKey "ecdsa") }}
   {{- $data = dict "ca.crt" (get $authority "tls.crt") "tls.crt" (b64enc $server.Cert) "tls.key" (b64enc $server.Key) }}
+  {{- $expires = include "quorate.dateAfterDays" $days }}
 {{- end }}
 {{- include "quorate.keptSecret" (list . "-tls") }}
-    quorate/names: {{ join "," $names | quote }}
+    quorate/names: {{ quote $hosts }}
+    quorate/expires: {{ quote $expires }}
 type: kubernetes.io/tls
 data:
   {{- toYaml $data | nindent 2 }}

@@ -76,6 +76,16 @@ ingress:
     nginx.ingress.kubernetes.io/proxy-read-timeout: "3600"
     nginx.ingress.kubernetes.io/proxy-send-timeout: "3600"
 
+# A route of the Gateway API, release 1.4 or later. With `tls.enabled` it comes with a BackendTLSPolicy.
+httpRoute:
+  enabled: false
+  # The HTTPS listeners of Gateways, such as [{name: public, namespace: gateways, sectionName: https}].
+  parentRefs: []
+  annotations: {}
+  # The authority of the pods' certificate, such as [{group: "", kind: ConfigMap, name: company-ca}].
+  # Empty: the authority of this release, or the Gateway's system authorities if `tls.existingSecret` or `certManager.issuerRef` is set.
+  caCertificateRefs: []
+
 ssh:
   # Serves Git over SSH through an OpenSSH sidecar.
   enabled: false

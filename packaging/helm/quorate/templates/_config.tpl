@@ -1,7 +1,7 @@
 {{/* The server's configuration file: the keys that follow from values, overridden by `config`. */}}
 {{- define "quorate.config" -}}
 {{- $server := dict -}}
-{{- if .Values.ingress.enabled -}}
+{{- if or .Values.ingress.enabled .Values.httpRoute.enabled -}}
   {{- $_ := set $server "url" (printf "https://%s" (include "quorate.hostNames" . | fromJsonArray | first)) -}}
 {{- end -}}
 {{- if .Values.zones.enabled -}}

@@ -1,10 +1,13 @@
 {{- /* Refuses combinations of values that the schema cannot express. It renders nothing. */ -}}
 {{- $name := include "quorate.name" . }}
 
-{{- range $route := list "ingress" }}
+{{- range $route := list "ingress" "httpRoute" }}
   {{- if and (get $.Values $route).enabled (not (include "quorate.hostNames" $ | fromJsonArray)) }}
     {{- fail (printf "%s.enabled needs hosts with a DNS name" $route) }}
   {{- end }}
+{{- end }}
+{{- if and .Values.httpRoute.enabled (not .Values.httpRoute.parentRefs) }}
+  {{- fail "httpRoute.enabled needs httpRoute.parentRefs" }}
 {{- end }}
 {{- $account := .Values.podSecurityContext | default dict }}
 {{- if and .Values.ssh.enabled (or (ne (int $account.runAsUser) 708) (ne (int $account.runAsGroup) 708)) }}

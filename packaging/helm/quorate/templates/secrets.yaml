@@ -50,6 +50,17 @@ type: kubernetes.io/tls
 data:
   {{- toYaml $authority | nindent 2 }}
 
+{{- if .Values.httpRoute.enabled }}
+---
+# The authority for the BackendTLSPolicy. A ConfigMap is the only source that every Gateway must support.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "quorate.metadata" (list . "-tls-ca") | nindent 2 }}
+data:
+  ca.crt: {{ get $authority "tls.crt" | b64dec | quote }}
+{{- end }}
+
 {{- /* Apple's systems accept at most 825 days. Helm cannot read a certificate, so annotations record its hosts and its end. */}}
 {{- $days := 730 }}
 {{- $names := include "quorate.certificateNames" . | fromJsonArray }}

@@ -173,7 +173,7 @@ foreach(seed 2 3 4)
   set_tests_properties(runbooks.large_${seed} PROPERTIES LABELS slow TIMEOUT 3600 SKIP_RETURN_CODE 77)
 endforeach()
 # Each starts a control plane of Kubernetes, whose probes would time out beside other tests.
-foreach(name validate lifecycle ipv6 restore replace)
+foreach(name validate lifecycle repair renewal traefik ipv6 restore replace)
   add_test(NAME kubernetes.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/kubernetes/run.py ${name} $<TARGET_FILE:quorate>)
   set_tests_properties(kubernetes.${name} PROPERTIES LABELS slow TIMEOUT 1500 SKIP_RETURN_CODE 77 RUN_SERIAL ON)
 endforeach()

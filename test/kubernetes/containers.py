@@ -17,6 +17,11 @@ from control_plane import Object
 from machine import SOURCE, check, run, spawn
 
 
+def account_of(pod: Object) -> Object:
+    """Missing ids are those that OpenShift would assign: a user without an account, in the group 0."""
+    return {"runAsUser": 1000680000, "runAsGroup": 0, "fsGroup": 1000680000} | dict(pod["spec"]["securityContext"])
+
+
 class Image:
     """This machine's /usr below the programs under test, with the accounts, variables and entry point of the Containerfile."""
 
@@ -109,7 +114,7 @@ class Container:
 
     def _script(self) -> str:
         check(self.spec["securityContext"]["readOnlyRootFilesystem"], f"{self.name} wants a writable root")
-        root, account = "/run/root", self._pod["spec"]["securityContext"]
+        root, account = "/run/root", account_of(self._pod)
         steps = [
             ["mount", "-t", "tmpfs", "-o", "mode=755", "none", root],
             ["cd", root],

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import NoReturn
 
 SOURCE = Path(__file__).resolve().parents[2]
-PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm")
-PACKAGES = ("kubernetes-server=1.34", "kubernetes-client=1.34", "etcd", "kubernetes-helm=4")
+PROGRAMS = {"kubernetes": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"), "traefik": ("traefik",)}
+PACKAGES = {"kubernetes": ("kubernetes-server=1.34", "kubernetes-client=1.34", "etcd", "kubernetes-helm=4"), "traefik": ("traefik=3.7",)}
 
 
 class Failure(Exception):
@@ -53,22 +53,22 @@ def wait_for(what: str, condition: Callable[[], object], seconds: float = 180) -
         time.sleep(0.1)
 
 
-def find_kubernetes() -> None:
-    """Puts the programs on the PATH, and installs them if that is necessary and possible."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "quorate/kubernetes"
+def find_programs(group: str) -> None:
+    """Puts the programs of the group on the PATH, and installs them if that is necessary and possible."""
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "quorate" / group
     folders = [os.environ.get("QUORATE_KUBERNETES"), os.environ["PATH"], "/usr/sbin", "/sbin", str(cache / "bin")]
     os.environ["PATH"] = ":".join(filter(None, folders))
-    if all(map(shutil.which, PROGRAMS)):
+    if all(map(shutil.which, PROGRAMS[group])):
         return
     if not shutil.which("micromamba"):
-        skip(f"this test needs micromamba, or {', '.join(PROGRAMS)} on the PATH or in the folder $QUORATE_KUBERNETES")
+        skip(f"this test needs micromamba, or {', '.join(PROGRAMS[group])} on the PATH or in the folder $QUORATE_KUBERNETES")
     cache.parent.mkdir(parents=True, exist_ok=True)
     with cache.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not all(map(shutil.which, PROGRAMS)):
-            done = attempt("micromamba", "create", "--yes", "--prefix", cache, "--channel", "conda-forge", *PACKAGES, seconds=900)
+        if not all(map(shutil.which, PROGRAMS[group])):
+            done = attempt("micromamba", "create", "--yes", "--prefix", cache, "--channel", "conda-forge", *PACKAGES[group], seconds=900)
             if done.returncode != 0:
-                skip(f"micromamba cannot install Kubernetes: {done.stderr}")
+                skip(f"micromamba cannot install {group}: {done.stderr}")
 
 
 def unpacked(binary: Path, program: str) -> Path:

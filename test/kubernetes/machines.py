@@ -38,6 +38,11 @@ class Machines:
         """The containers that have crashed or had to be killed, and the errors of this imitation."""
         return self._errors + [fault for pod in list(self._pods.values()) for fault in pod.faults]
 
+    def forget_crashes(self) -> None:
+        """For a test that has broken pods on purpose."""
+        for pod in list(self._pods.values()):
+            pod.faults.clear()
+
     def _in_background(self, task: Callable[[], None]) -> None:
         def guarded() -> None:
             try:

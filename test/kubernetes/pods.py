@@ -7,20 +7,37 @@ import threading
 import time
 from pathlib import Path
 
-from containers import Container, Image
+from containers import Container, Image, account_of
 from control_plane import CORE, ControlPlane, Object
 from machine import check
 from network import Network
 
 TICK_SECONDS = 0.1
+SECRETS_SECONDS = 5
+MISSING_TAG = "missing"
 
 
 def now() -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 
 
+def project(folder: Path, files: dict[str, bytes], mode: int) -> None:
+    """As a kubelet does, it changes all files at once through the link ..data."""
+    if all((folder / name).exists() and (folder / name).read_bytes() == content for name, content in files.items()):
+        return
+    version = folder / f"..{time.time_ns()}"
+    version.mkdir()
+    for name, content in files.items():
+        (version / name).write_bytes(content)
+        (version / name).chmod(mode | 0o040)
+        if not (folder / name).is_symlink():
+            (folder / name).symlink_to(f"..data/{name}")
+    (folder / "..next").symlink_to(version.name)
+    (folder / "..next").replace(folder / "..data")
+
+
 class Pod:
-    """run() has a thread of its own. Other threads only set `deleted`, and read `faults`."""
+    """run() has a thread of its own. Other threads only set `deleted`, and read or clear `faults`."""
 
     def __init__(self, api: ControlPlane, network: Network, image: Image, pod: Object, work: Path) -> None:
         self.deleted = threading.Event()
@@ -35,6 +52,7 @@ class Pod:
             for kind in ("initContainers", "containers")
         )
         self._sidecars = [container for container in self._init if container.spec.get("restartPolicy") == "Always"]
+        self._secrets_due = 0.0
         self._reported: tuple[str, bool] | None = None
 
     def run(self) -> None:
@@ -42,7 +60,9 @@ class Pod:
         for volume in self._pod["spec"]["volumes"]:
             self._volumes[volume["name"]] = self._make_volume(volume)
         self._report("Pending")
-        if all(self._initialize(container) for container in self._init):
+        if any(container.spec["image"].endswith(f":{MISSING_TAG}") for container in self._init + self._main):
+            self.deleted.wait()
+        elif all(self._initialize(container) for container in self._init):
             self._serve()
         self._stop()
         self._network.disconnect(self._namespace)
@@ -69,6 +89,15 @@ class Pod:
             for container in self._sidecars + self._main:
                 self._keep_running(container)
             self._report("Running")
+            self._update_secrets()
+
+    def _update_secrets(self) -> None:
+        if time.monotonic() < self._secrets_due:
+            return
+        self._secrets_due = time.monotonic() + SECRETS_SECONDS
+        for volume in self._pod["spec"]["volumes"]:
+            if (source := volume.get("secret")) and (files := self._files_of("secret", source | {"optional": True})):
+                project(self._volumes[volume["name"]], files, source["defaultMode"])
 
     def _keep_running(self, container: Container) -> None:
         if container.is_running():
@@ -110,7 +139,7 @@ class Pod:
 
     def _make_volume(self, volume: Object) -> Path:
         """As with fsGroup, all files belong to root and to that group."""
-        group = self._pod["spec"]["securityContext"]["fsGroup"]
+        group = account_of(self._pod)["fsGroup"]
         name: str = volume["name"]
         ((kind, source),) = (item for item in volume.items() if item[0] != "name")
         folder: Path = self._folder / name
@@ -122,9 +151,8 @@ class Pod:
             folder.chmod(0o2777 if kind == "emptyDir" else 0o2775)
             if kind == "persistentVolumeClaim":
                 (folder / "lost+found").mkdir(0o770)
-        for file, content in self._files_of(kind, source).items():
-            (folder / file).write_bytes(content)
-            (folder / file).chmod(source["defaultMode"] | 0o040)
+        if files := self._files_of(kind, source):
+            project(folder, files, source["defaultMode"])
         return folder
 
     def _files_of(self, kind: str, source: Object) -> dict[str, bytes]:

@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -14,6 +15,13 @@ CHART = SOURCE / "packaging/helm/quorate"
 NAME = "quorate"
 JOBS = f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs"
 HOST = "git.example.org"
+
+
+def example(title: str) -> str:
+    """The block of the manual whose first line is a comment that begins with the title."""
+    blocks = re.findall(rf"^```\w*\n(# {re.escape(title)}.*?)^```", (SOURCE / "docs/operating/kubernetes.md").read_text(), re.MULTILINE | re.DOTALL)
+    check(len(blocks) == 1, f"the manual has {len(blocks)} examples with the title '{title}'")
+    return str(blocks[0])
 
 
 def is_ready(pod: Object) -> bool:
@@ -36,9 +44,9 @@ class Release:
         done = self.try_helm(verb, *options)
         check(done.returncode == 0, f"helm {verb}: {done.stderr}")
 
-    def install(self, values: Object) -> None:
+    def install(self, values: Object, *options: str) -> None:
         self.values = values
-        self.helm("install", "--wait", "--wait-for-jobs", "--timeout=3m")
+        self.helm("install", "--wait", "--wait-for-jobs", "--timeout=3m", *options)
         self.token = self.secret("admin", "token")
         self.trust()
 

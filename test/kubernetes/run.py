@@ -15,19 +15,22 @@ from pathlib import Path
 import stories
 from containers import Image
 from control_plane import ControlPlane
-from machine import SOURCE, Failure, check, find_kubernetes, isolate, run, unpacked
+from machine import SOURCE, Failure, check, find_programs, isolate, run, unpacked
 from machines import Machines
 from network import Network
 from release import Release
+from renewal import renewal
+from repair import repair
 from replacement import replace
+from traefik import traefik
 from validation import validate
 
-STORIES = {story.__name__: story for story in (stories.lifecycle, stories.ipv6, stories.restore)}
+STORIES = {story.__name__: story for story in (stories.lifecycle, repair, renewal, stories.ipv6, stories.restore)}
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("test", choices=["validate", *STORIES, "replace"])
+    parser.add_argument("test", choices=["validate", *STORIES, "traefik", "replace"])
     parser.add_argument("binary", nargs="?", type=lambda path: Path(path).absolute(), default=SOURCE / "build/dev/src/server/quorate")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000), help="for replace; default: a fresh one")
     parser.add_argument("--minutes", type=float, default=10, help="for replace; default: 10")
@@ -58,6 +61,8 @@ def run_test(arguments: argparse.Namespace, work: Path) -> None:
         if arguments.test == "replace":
             print(f"seed {arguments.seed}")
             replace(release, unpacked(arguments.binary, "haproxy"), network, arguments.seed, arguments.minutes)
+        elif arguments.test == "traefik":
+            traefik(release, network)
         else:
             STORIES[arguments.test](release)
     finally:
@@ -70,7 +75,9 @@ def main() -> int:
     arguments = parse_arguments()
     runs_pods = arguments.test != "validate"
     if os.getpid() != 1 or not os.environ.get("OWN_NAMESPACES"):
-        find_kubernetes()
+        find_programs("kubernetes")
+        if arguments.test == "traefik":
+            find_programs("traefik")
         for server in ("sshd", "haproxy") if runs_pods else ():  # The namespaces have no network for a download.
             unpacked(arguments.binary, server)
         os.environ.update(OWN_NAMESPACES="1", PYTHONUNBUFFERED="1")

@@ -1,30 +1,35 @@
 """Sends the rendered chart and the plain manifest to the API server, with strict validation and restricted pod security."""
 
+import base64
 import json
-import os
 import re
 import subprocess
+import tempfile
 import tomllib
 
 from control_plane import CORE, ControlPlane, Object
+from custom_kinds import define_custom_kinds
 from machine import SOURCE, attempt, check, run
 from release import CHART, HOST, NAME
 
-CUSTOM_KINDS = {"cert-manager.io": ("Certificate", "Issuer"), "monitoring.coreos.com": ("ServiceMonitor", "PrometheusRule")}
 MONITORING = {"serviceMonitor": {"enabled": True, "tokenSecret": "scrape", "labels": {"a": "b"}}, "prometheusRule": {"enabled": True}}
 BUCKET = {"target": "s3://backups/new", "keep": "30d", "keySecret": "key", "s3": {"endpoint": "https://s3.example.org", "existingSecret": "s3"}}
 ON = {"enabled": True}
+ROUTE = ON | {"parentRefs": [{"name": "public", "namespace": "gateways", "sectionName": "https"}]}
+ADDRESSES = ["192.0.2.7", "2001:db8::7"]
+AUTHORITY = [{"group": "", "kind": "ConfigMap", "name": "company-ca"}]
 
 ACCEPTED: dict[str, Object] = {
     "defaults": {},
     "everything": {
         "image": {"tag": "1", "pullSecrets": ["registry"]},
         "replicas": 5,
-        "hosts": [HOST, "code.example.org"],
+        "hosts": [*ADDRESSES, HOST, "code.example.org"],
         "config": '[limits]\nmemory_bytes = 4294967296\n[timeouts]\ndrain_ms = 120000\n[[oidc]]\nissuer = "https://ci.example.org"\n',
         "certManager": ON,
         "service": {"type": "LoadBalancer", "port": 8443, "annotations": {"a": "b"}},
         "ingress": ON | {"className": "nginx", "tlsSecret": "public"},
+        "httpRoute": ROUTE | {"annotations": {"a": "b"}},
         "ssh": ON | {"service": {"type": "NodePort", "annotations": {"a": "b"}}},
         "zones": ON,
         "archive": BUCKET,
@@ -40,8 +45,17 @@ ACCEPTED: dict[str, Object] = {
         "extraVolumes": [{"name": "trust", "configMap": {"name": "trust"}}],
         "extraVolumeMounts": [{"name": "trust", "mountPath": "/trust"}],
     },
-    "plain HTTP": {"hosts": [HOST], "tls": {"enabled": False}, "ingress": ON, "metrics": MONITORING, "networkPolicy": ON},
-    "a public issuer": {"hosts": [HOST], "certManager": ON | {"issuerRef": {"kind": "ClusterIssuer", "name": "acme"}}, "metrics": MONITORING},
+    "plain HTTP": {"hosts": [HOST], "tls": {"enabled": False}, "ingress": ON, "httpRoute": ROUTE, "metrics": MONITORING, "networkPolicy": ON},
+    "a Gateway and addresses": {"hosts": [*ADDRESSES, HOST], "httpRoute": ROUTE},
+    "a Gateway and a private authority": {"hosts": [HOST], "tls": {"existingSecret": "tls"}, "httpRoute": ROUTE | {"caCertificateRefs": AUTHORITY}},
+    "assigned ids": {"podSecurityContext": {"runAsUser": None, "runAsGroup": None, "fsGroup": None}},
+    "other ids": {"podSecurityContext": {"runAsUser": 1000680000, "fsGroup": 1000680000}},
+    "a public issuer": {
+        "hosts": [*ADDRESSES, HOST],
+        "certManager": ON | {"issuerRef": {"kind": "ClusterIssuer", "name": "acme"}},
+        "metrics": MONITORING,
+        "httpRoute": ROUTE,
+    },
     "existing Secrets": {name: {"existingSecret": name} for name in ("admin", "tls", "peer")}
     | {"ssh": ON | {"existingSecret": "ssh"}, "bootstrap": {"enabled": False}},
     "one machine and the longest name": {"antiAffinity": "preferred", "fullnameOverride": "n" * 40, "ssh": ON, "certManager": ON},
@@ -64,7 +78,14 @@ REFUSED: list[tuple[Object, str]] = [
     ({"archive": BUCKET, "restore": {"from": "s3://backups/new/"}}, "must differ"),
     ({"fullnameOverride": "on"}, "cannot name"),
     ({"config": "[server"}, "TOML"),
+    ({"hosts": ["192.0.2.700"]}, "hosts"),
+    ({"hosts": ["git.example.org:443"]}, "hosts"),
     ({"ingress": ON}, "needs hosts"),
+    ({"ingress": ON, "hosts": ADDRESSES}, "DNS name"),
+    ({"httpRoute": ROUTE}, "needs hosts"),
+    ({"httpRoute": ON, "hosts": [HOST]}, "parentRefs"),
+    ({"ssh": ON, "podSecurityContext": {"runAsUser": None}}, "708"),
+    ({"ssh": ON, "podSecurityContext": {"runAsGroup": 1000}}, "708"),
     ({"certManager": {"issuerRef": {"name": "acme"}}}, "certManager.enabled"),
     ({"metrics": {"serviceMonitor": ON}}, "tokenSecret"),
 ]
@@ -72,23 +93,6 @@ REFUSED: list[tuple[Object, str]] = [
 
 def render(values: Object, *options: str) -> subprocess.CompletedProcess[str]:
     return attempt("helm", "template", NAME, CHART, "--values=-", *options, given=json.dumps(values))
-
-
-def define_custom_kinds(api: ControlPlane) -> None:
-    if folder := os.environ.get("QUORATE_CRDS"):
-        run("kubectl", "apply", "--server-side", "--filename", folder)
-    else:
-        print("QUORATE_CRDS is not set, so the fields of Certificate, Issuer, ServiceMonitor and PrometheusRule are not checked")
-        schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
-        for group, kinds in CUSTOM_KINDS.items():
-            for kind in kinds:
-                names = {"kind": kind, "plural": f"{kind.lower()}s"}
-                versions = [{"name": "v1", "served": True, "storage": True, "schema": schema}]
-                spec = {"group": group, "scope": "Namespaced", "names": names, "versions": versions}
-                api.create(
-                    "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": f"{names['plural']}.{group}"}, "spec": spec}
-                )
-    run("kubectl", "wait", "--for=condition=Established", "customresourcedefinitions", "--all")
 
 
 def admit(api: ControlPlane, manifest: str) -> list[Object]:
@@ -132,9 +136,53 @@ def check_everything(objects: list[Object]) -> None:
     check("{{ $labels.instance }}" in rules[0]["annotations"]["summary"], "Helm has expanded a template of Prometheus")
 
 
+def check_generated_certificate(objects: list[Object]) -> None:
+    (secret,) = (one for one in of_kind(objects, "Secret") if one["metadata"]["name"] == f"{NAME}-tls")
+    certificate = base64.b64decode(secret["data"]["tls.crt"]).decode()
+    for option, host in [("-checkhost", HOST), *(("-checkip", address) for address in ADDRESSES)]:
+        check("does match" in attempt("openssl", "x509", "-noout", option, host, given=certificate).stdout, f"the certificate lacks {host}")
+    lasts = [attempt("openssl", "x509", "-checkend", str(days * 86400), given=certificate).returncode == 0 for days in (729, 824)]
+    check(lasts == [True, False], "the certificate must last for two years, and for less than the 825 days that Apple's systems accept")
+
+
+def check_issued_certificate(objects: list[Object]) -> None:
+    (spec,) = (one["spec"] for one in of_kind(objects, "Certificate") if one["metadata"]["name"] == f"{NAME}-tls")
+    check(spec["ipAddresses"] == ADDRESSES and spec["dnsNames"][0] == HOST, f"the Certificate confuses names and addresses: {spec}")
+    check("duration" not in spec, "the Certificate does not have cert-manager's default of 90 days")
+
+
+def check_routes(admitted: dict[str, list[Object]]) -> None:
+    service = f"{NAME}.git.svc"
+    expected = {
+        "a Gateway and addresses": {"hostname": service, "caCertificateRefs": [{"group": "", "kind": "ConfigMap", "name": f"{NAME}-tls-ca"}]},
+        "everything": {"hostname": service, "caCertificateRefs": [{"group": "", "kind": "Secret", "name": f"{NAME}-tls-issued"}]},
+        "a public issuer": {"hostname": HOST, "wellKnownCACertificates": "System"},
+        "a Gateway and a private authority": {"hostname": HOST, "caCertificateRefs": AUTHORITY},
+        "plain HTTP": {},
+    }
+    for name, validation in expected.items():
+        found = [one["spec"]["validation"] for one in of_kind(admitted[name], "BackendTLSPolicy")] or [{}]
+        check(found == [validation], f"{name}: the Gateway verifies the pods with {found}")
+        check(of_kind(admitted[name], "HTTPRoute")[0]["spec"]["hostnames"][0] == HOST, f"{name}: the HTTPRoute has an address")
+
+
+def check_accounts(admitted: dict[str, list[Object]]) -> None:
+    for name, ids in (("defaults", [708] * 3), ("assigned ids", [None] * 3), ("other ids", [1000680000, 708, 1000680000])):
+        for owner in of_kind(admitted[name], "StatefulSet") + of_kind(admitted[name], "Job"):
+            context = owner["spec"]["template"]["spec"]["securityContext"]
+            check([context.get(key) for key in ("runAsUser", "runAsGroup", "fsGroup")] == ids, f"{name}: a {owner['kind']} has {context}")
+
+
+def check_copy() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        run("cp", "-r", CHART, folder)
+        run("helm", "template", NAME, f"{folder}/{CHART.name}", "--set=metrics.prometheusRule.enabled=true")
+
+
 def validate(api: ControlPlane) -> None:
     define_custom_kinds(api)
     run("helm", "lint", "--strict", CHART)
+    check_copy()
     version = re.findall(r"project\(quorate VERSION (\S+)", (SOURCE / "CMakeLists.txt").read_text())[0]
     check(f"appVersion: {version}\n" in (CHART / "Chart.yaml").read_text(), f"Chart.yaml needs the appVersion {version}")
     check_selectors(admit(api, (SOURCE / "packaging/container/statefulset.yaml").read_text()))
@@ -146,6 +194,11 @@ def validate(api: ControlPlane) -> None:
         check_selectors(admitted[name])
         print(f"accepted: {name}, with {len(admitted[name])} objects")
     check_everything(admitted["everything"])
+    check_generated_certificate(admitted["a Gateway and addresses"])
+    check_issued_certificate(admitted["everything"])
+    check_issued_certificate(admitted["a public issuer"])
+    check_routes(admitted)
+    check_accounts(admitted)
     existing = admitted["existing Secrets"]
     check(not of_kind(existing, "Secret") + of_kind(existing, "Job"), "existing Secrets still give a Secret or a Job")
     check("kind: Job" not in render({}, "--is-upgrade").stdout, "an upgrade has a Job")

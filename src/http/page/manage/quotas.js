@@ -39,7 +39,8 @@ function quotaEditor() {
     const body = {total_bytes: bytes(total, 'total'), each_bytes: bytes(each, 'each'), repositories};
     const put = async () => {
       const answer = await ask(quotaPath(scope), {method: 'PUT', body});
-      return confirmation(`The quota for ${scopeName(answer.scope)} is set.`, answer);
+      const other = edited && edited.scope !== answer.scope ? ` The one for ${scopeName(edited.scope)} stays.` : '';
+      return confirmation(`The quota for ${scopeName(answer.scope)} is set.${other}`, answer);
     };
     return reportedIf(mayReplaceQuota(scope, edited), put);
   });

@@ -33,6 +33,7 @@ endif()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy.layers
          COMMAND ${Python3_EXECUTABLE} tools/check_layers.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.flags COMMAND ${Python3_EXECUTABLE} tools/check_flags.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.scenarios
          COMMAND ${Python3_EXECUTABLE} tools/check_scenarios --build ${CMAKE_BINARY_DIR}
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -51,4 +52,4 @@ add_test(NAME tidy.release_check COMMAND ${Python3_EXECUTABLE} tools/release_che
 add_test(NAME tidy.without_tests
   COMMAND ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR} -B ${PROJECT_BINARY_DIR}/without_tests -G Ninja
           -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} -DBUILD_TESTING=OFF)
-set_tests_properties(tidy.layers tidy.scenarios tidy.check_scenarios tidy.run_tests tidy.check_chains tidy.release_check tidy.without_tests PROPERTIES LABELS tidy)
+set_tests_properties(tidy.layers tidy.flags tidy.scenarios tidy.check_scenarios tidy.run_tests tidy.check_chains tidy.release_check tidy.without_tests PROPERTIES LABELS tidy)

@@ -786,7 +786,7 @@ paths:
       operationId: fork
       tags: [repositories]
       summary: Make a fork
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean}}}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1122,6 +1122,9 @@ paths:
                   nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
                   webhooks: {type: array, items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
                   mirrors: {type: array, items: {type: object, properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
+                  rules: {type: array, description: The rules of branches that name the user, items: {type: object, properties: {scope: {type: string}, pattern: {type: string}}}}
+                  locks: {type: array, description: The LFS locks of the user, items: {type: object, properties: {repository: {type: string}, path: {type: string}}}}
+                  complete: {type: boolean, description: False if there may be further rules or locks}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/tokens:
     parameters: [{$ref: '#/components/parameters/user'}]
@@ -1154,7 +1157,7 @@ paths:
         '201':
           description: Created
           content:
-            application/json: {schema: {type: object, properties: {name: {type: string}, token: {type: string}, expires_unix: {type: integer, nullable: true}}}}
+            application/json: {schema: {type: object, properties: {name: {type: string}, token: {type: string}, expires_unix: {type: integer, nullable: true}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/tokens/{token}:
     parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/token'}]
@@ -1885,7 +1888,8 @@ components:
       type: object
       properties:
         code: {type: string}
-        message: {type: string}
+        message: {type: string, description: 'For people. It names the fields of the request in double quotes'}
+        field: {type: string, description: 'The member of the body, or the parameter of the query, to correct or add. Absent if the error is about no single one'}
         lost_first: {type: integer, description: With status 410}
         lost_last: {type: integer, description: With status 410}
         path: {type: string, description: The file of a refused commit}

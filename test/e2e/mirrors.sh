@@ -34,6 +34,13 @@ test_expect_success 'a pull follows rewrites and deletions, and has no entry wit
   applied() { q cluster status --json | lfs_member partitions.1.applied; } &&
   before=$(applied) && q mirror sync tool old && same "$(applied)" "$before"'
 
+test_expect_success 'a default branch that a user has set stays for as long as that branch does' '
+  sets_head() { curl --silent --fail --request PATCH --header "Content-Type: application/json" --data "{\"default_branch\": \"$1\"}" "$url/api/v1/repositories/tool"; } &&
+  has_head() { q mirror sync tool old && git ls-remote --symref "$url/tool.git" HEAD | grep "^ref: refs/heads/$1"; } &&
+  to_source trunk:chosen && has_head trunk && sets_head chosen && has_head chosen && to_source trunk:other && has_head chosen &&
+  to_source :chosen && has_head trunk && sets_head other && has_head other &&
+  q repo config unset tool quorate.keptHead && has_head trunk && to_source :other && has_head trunk && equal tool "$source_git"'
+
 test_expect_success 'only other references take pushes' '
   test_commit w two && fails_with "$old/private/tool.git" to_server trunk && fails_with "mirrored from" to_server :a &&
   to_server trunk:refs/notes/own && q mirror sync tool old && test -n "$(remote_ref tool refs/notes/own)" && to_server :refs/notes/own'

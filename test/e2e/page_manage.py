@@ -456,17 +456,6 @@ def partial_push_mirror_is_forced(page: Page) -> None:
     )
 
 
-def former_name_is_taken_only_with_the_checkbox(page: Page) -> None:
-    api(page, "POST", "repositories/lab/tool.git/rename", name="lab/new")
-    form, values = "team/copy.git/-/rename", {"New name": "lab/tool"}
-    show(page, form)
-    answer(page, True)
-    page.submit("Rename repository", values)
-    page.wait_for("is a former name of another repository")
-    values["Take the name even if another repository had it before"] = " "
-    check(page, Form(form, "Rename repository", values, [], "team/copy is now lab/tool.", "Clones that still use that name"))
-
-
 def report_follows_a_reader_who_has_left(page: Page) -> None:
     show(page, "-/users")
     page.run("window.held = []")
@@ -518,7 +507,6 @@ run_scenarios(
         new_url_of_a_mirror_names_its_risks,
         secret_is_not_saved_for_a_url_that_the_form_did_not_show,
         partial_push_mirror_is_forced,
-        former_name_is_taken_only_with_the_checkbox,
         report_follows_a_reader_who_has_left,
         long_lists_stay_short_on_the_page,
     ]

@@ -40,7 +40,9 @@ test_expect_success 'a restore and --reuse-name take the settings over' '
 test_expect_success 'an import and a fork take them over as the refusal says' '
   quorate repo delete team/demo && quorate repo create team/demo --reuse-name && quorate repo import w --as team/demo &&
   git ls-remote --exit-code "$url/team/demo.git" && quorate repo delete team/demo &&
-  refused "rename it to this name" quorate repo fork team/other team/demo && quorate repo fork team/other team/fork &&
+  refused "with --reuse-name" quorate repo fork team/other team/demo && refused "may not reuse" as_bob repo fork team/other team/demo --reuse-name &&
+  quorate repo fork team/other team/demo --reuse-name && git ls-remote --exit-code "$url/team/demo.git" && quorate repo delete team/demo &&
+  refused "quorate repo create team/demo --reuse-name" push team/demo && quorate repo fork team/other team/fork &&
   quorate repo rename team/fork team/demo && git ls-remote --exit-code "$url/team/demo.git"'
 
 test_expect_success 'a rename takes them over only with admin on the name' '

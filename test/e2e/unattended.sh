@@ -58,7 +58,7 @@ test_expect_success 'a second call changes nothing' '
   bootstrap "${proof[@]}" >said && grep "^the cluster exists already; nodes: 3" said'
 
 test_expect_success 'neither the old file nor a new one revives a revoked token' '
-  as_ann a token revoke first && end a && end b && end c && launch a && launch b && launch c && eventually all_caught_up &&
+  as_ann a token create second && as_ann a token revoke first && end a && end b && end c && launch a && launch b && launch c && eventually all_caught_up &&
   status_of a api/v1/users 401 --user "ann:$token" && end c && echo "${token}89" >"$work/token" && launch c &&
   eventually all_caught_up && status_of c api/v1/users 401 --user "ann:${token}89"'
 

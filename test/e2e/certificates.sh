@@ -19,6 +19,26 @@ sees() { same "$(git ls-remote "${url_of[$1]}/group/project.git" refs/heads/main
 logged() { grep --quiet --fixed-strings "$2" "$work/$1.log"; }
 commits=0
 
+days_of() {
+  local dates
+  mapfile -t dates < <(openssl x509 -in "$1" -noout -dates | cut -d = -f 2 | date --file - +%s)
+  echo $(((dates[1] - dates[0]) / 86400 + 1))
+}
+# suits_apple FILE: it follows https://support.apple.com/103769, and has the three names of the next test.
+suits_apple() {
+  (($(days_of "$1") <= 825)) && openssl x509 -in "$1" -noout -text >text && grep "TLS Web Server Authentication" text &&
+    grep "ecdsa-with-SHA256" text && grep "DNS:git.example.org, DNS:git1.example.org, IP Address:127.0.0.1$" text &&
+    openssl verify -x509_strict -purpose sslserver -CAfile made/ca.crt "$1" &&
+    same "$(openssl x509 -in "$1" -noout -pubkey)" "$(openssl pkey -in made/git.example.org.key -pubout)"
+}
+
+test_expect_success 'the certificate for HTTPS suits Safari, and that for nodes lasts ten years, also after a renewal' '
+  for option in --alias=git1.example.org,127.0.0.1 --renew; do
+    "$QUORATE" cluster certificates made --node git.example.org $option && suits_apple made/git.example.org.https.crt &&
+    (($(days_of made/git.example.org.crt) >= 3650)) &&
+    openssl verify -x509_strict -purpose sslclient -verify_hostname git1.example.org -CAfile made/ca.crt made/git.example.org.crt || return 1
+  done'
+
 test_expect_success 'three nodes with certificates are a cluster, and each takes pushes' '
   for node in a b c; do certify authority $node && start $node || return 1; done && eventually has_voters 3 &&
   git init --quiet w && for node in a b c; do push_through $node || return 1; done &&

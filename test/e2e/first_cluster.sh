@@ -23,8 +23,9 @@ source "$(dirname "$0")/lib.sh"
 page=$source_dir/docs/operating/first_cluster.md
 declare -A address=([git]=10.7.0.10 [git1]=10.7.0.11 [git2]=10.7.0.12 [git3]=10.7.0.13)
 
-# step NUMBER: the code in that section of the page.
-step() { sed -n "/^## $1\./,/^## /p" "$page" | sed -n '/^```sh/,/^```$/{/^```/!p}'; }
+# code_of TITLE: the code in the section of the page whose title begins so.
+code_of() { sed -n "/^##* $1/,/^## /p" "$page" | sed -n '/^```sh/,/^```$/{/^```/!p}'; }
+step() { code_of "$1\."; }
 # inline PREFIX: the code in the page's text that begins with the prefix.
 inline() { grep --only-matching "\`$1[^\`]*\`" "$page" | tr --delete '`'; }
 # commands: each command of the page on one line, without the text of a file. Those for each node are indented.
@@ -158,7 +159,11 @@ become_machine() {
     mount -t proc proc proc && mount -t tmpfs -o mode=755 none run && mkdir -p run/systemd/system &&
     mount --bind "$work/shared" mnt/backup && touch var/log/journal "$work/$1.log" && mount --bind "$work/$1.log" var/log/journal || return
   [[ -n ${PACKAGES:-} ]] || { touch opt/quorate && mount --bind --read-only "$QUORATE" opt/quorate; } || return
-  mount --bind --read-only "$unpacked" opt/haproxy && echo 'nameserver 127.0.0.1' >etc/resolv.conf || return
+  if [[ -n ${NEW_HAPROXY:-} ]]; then
+    install -D "$unpacked/usr/sbin/haproxy" opt/haproxy/usr/sbin/haproxy
+  else
+    mount --bind --read-only "$unpacked" opt/haproxy
+  fi && echo 'nameserver 127.0.0.1' >etc/resolv.conf || return
   # Images for containers have a policy-rc.d that starts no service. A real machine has none.
   rm -f usr/sbin/{policy-rc.d,sshd} && cp --remove-destination "$work"/machine/* usr/bin || return
   echo root:x:0:0::/root:/bin/bash >etc/passwd && echo root:x:0: >etc/group && echo 'hosts: files' >etc/nsswitch.conf &&
@@ -236,6 +241,9 @@ test_expect_success 'the third step founds a cluster of three nodes with an admi
   same "$(on git1 "$(inline "quorate cluster status")" | grep --count "git[123].example.org:7081 ")" 3 &&
   on git2 "$(inline "quorate cluster health")" && on git3 "$(inline "quorate cluster health")"'
 
+test_expect_success 'the sections of haproxy.cfg have different names, as HAProxy 3.3 demands' '
+  prints_nothing awk "/^(frontend|backend|listen) / && seen[\$2]++" "$source_dir/packaging/haproxy.cfg"'
+
 test_expect_success 'the balancer serves, and the nodes log the address of its client' '
   follow "$(step 4)" && eventually through_balancer /livez?first &&
   eventually grep --extended-regexp "10\.7\.0\.1:.*livez\?first" "$work"/git[123].log'
@@ -246,6 +254,17 @@ test_expect_success 'a push over HTTPS through the balancer needs the token, and
   git config --global credential.helper "!printf \"username=ann\npassword=$token\n\" #" && follow "$(inline "git push")" &&
   GIT_SSL_CAINFO=~/cluster/ca.crt git clone --quiet https://git3.example.org/team/tool.git copy &&
   same "$(git -C copy rev-parse HEAD)" "$(git -C "$work/clone" rev-parse main)"'
+
+# serves MACHINE FILE: its HTTPS port has this certificate.
+serves() { same "$(openssl s_client -connect "$1.example.org:443" </dev/null 2>/dev/null | openssl x509)" "$(<"$2")"; }
+has_reloaded() { grep "certificates read again" "$work/$1.log"; }
+
+test_expect_success 'the commands of the page on TLS renew the certificates without a restart' '
+  cp ~/cluster/git.example.org.https.crt former.crt && serves git1 former.crt &&
+  PATH=$work/clone/build/release/src/server:$PATH follow "$(page=${page%/*}/tls.md code_of Renewal)" &&
+  test_must_fail cmp former.crt ~/cluster/git.example.org.https.crt &&
+  for machine in git1 git2 git3; do eventually serves $machine ~/cluster/git.example.org.https.crt && eventually has_reloaded $machine || return 1; done &&
+  test_commit "$work/clone" two && follow "$(inline "git push")" && on git2 "$(inline "quorate cluster health")"'
 
 test_expect_success 'the URL for SSH names an account that the nodes have' '
   curl --silent --cacert ~/cluster/ca.crt https://git1.example.org/api/v1/server | grep "\"ssh_base\":\"ssh://git@git.example.org:2222/\"" &&

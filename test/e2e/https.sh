@@ -110,6 +110,6 @@ test_expect_success 'a large push and a clone pass through nginx with the shippe
   cmp w/large proxied/large && test_must_fail git ls-remote "$proxy/a.git"'
 
 test_expect_success 'a failure to unpack nginx leaves the current folder alone' '
-  mkdir precious && (cd precious && QUORATE=$work/no/such/quorate test_must_fail unpack nginx) && test -d precious'
+  mkdir precious && (cd precious && NEW_NGINX="" QUORATE=$work/no/such/quorate test_must_fail unpack nginx) && test -d precious'
 
 test_done

@@ -29,6 +29,10 @@ cat >"$work/small" <<'EOF'
 group=$(findmnt --noheadings --types cgroup2 --output TARGET | head -n 1)
 mount -t tmpfs none "$group" && echo $((384 << 20)) >"$group/memory.max" && exec "$@"
 EOF
+# commit_table VERSION: a file of 16 MiB, which is large for that container.
+commit_table() { head --bytes 16M <(seq "$((100000000 + $1))" 999999999) >tables/table && git -C tables add table && git -C tables commit --quiet --message "$1"; }
+# count_deltas FOLDER: of the files in the packs below it.
+count_deltas() { find "$1" -name 'pack-*.idx' -exec git verify-pack --verbose {} + | awk '$2 == "blob" && NF == 7' | wc --lines; }
 small=(unshare --map-root-user --mount sh "$work/small")
 if "${small[@]}" true 2>/dev/null; then
   test_expect_success 'Git follows the memory of the container, also in a script' '
@@ -40,6 +44,19 @@ if "${small[@]}" true 2>/dev/null; then
     grep "threads: 1 1" said && grep --line-regexp pack.threads=1 "$work/settings" &&
     grep --line-regexp "core.deltabasecachelimit=$((18 << 20))" "$work/settings"'
   QUORATE=$real
+
+  test_expect_success 'a clone by Git and a repack search for no deltas of files that are large for the container' '
+    under "${small[@]}" && start_node tables "$work/data-tables" && pid[tables]=$node_pid && QUORATE=$real &&
+    git init --quiet tables && git -C tables config core.compression 1 &&
+    for version in 1 2; do commit_table $version && git -C tables -c pack.window=0 push --quiet "$node_url/tables.git" main || return 1; done &&
+    git clone --quiet --bare --shallow-since=2001-01-01 "$node_url/tables.git" copy && same "$(count_deltas copy)" 0 &&
+    "$QUORATE" repo gc tables --server "$node_url" && same "$(count_deltas "$work/data-tables")" 0'
+  QUORATE=$real
+
+  test_expect_success 'a repack keeps the deltas that a client has made of them' '
+    for version in 3 4; do commit_table $version && git -C tables push --quiet "$node_url/tables.git" main || return 1; done &&
+    "$QUORATE" repo gc tables --server "$node_url" && same "$(count_deltas "$work/data-tables")" 2 &&
+    kill -TERM "${pid[tables]}" && wait "${pid[tables]}" && unset "pid[tables]"'
 fi
 
 readyz() { same "$(curl --silent --output /dev/null --write-out '%{http_code}' "$url/readyz")" "$1"; }

@@ -54,11 +54,13 @@ fi
 # Under root, sshd needs an account and a folder of its own.
 if ((EUID == 0)) && ! unshare --mount true 2>/dev/null; then  # A container without privileges gets what sshd's package creates.
   flock /etc sh -c 'getent passwd sshd >/dev/null || useradd --system --home-dir /run/sshd --shell /usr/sbin/nologin sshd' &&
-    install --directory --mode 755 /run/sshd || exit 1
+    install --directory --mode 755 /run/sshd ${NEW_SSHD:+/var/empty} || exit 1
 elif ((EUID == 0)); then  # Only sshd sees them.
   # It starts each command with the shell of the account, and bash would read ~/.bashrc, which can take seconds.
   { sed '/^root:/s#[^:]*$#/bin/sh#' /etc/passwd; echo "sshd:x:65533:65534::/run/sshd:/usr/sbin/nologin"; } >"$work/passwd"
-  sshd=(unshare --mount sh -c "mount --bind '$work/passwd' /etc/passwd && mount -t tmpfs none /run && mkdir -m 755 /run/sshd && exec \"\$@\"" sh "${sshd[@]}")
+  empty_folder=/run/sshd
+  [[ -z ${NEW_SSHD:-} ]] || empty_folder=/var/empty  # OpenSSH's own default.
+  sshd=(unshare --mount sh -c "mount --bind '$work/passwd' /etc/passwd && mount -t tmpfs none ${empty_folder%/*} && mkdir -m 755 $empty_folder && exec \"\$@\"" sh "${sshd[@]}")
 fi
 "${sshd[@]}" 2>"$work/sshd.log" &
 sshd_pid=$!

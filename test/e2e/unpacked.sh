@@ -8,9 +8,15 @@ is_offered() { [[ -n $(apt-cache madison "$1") ]]; }
 # unpack PROGRAM: unpacks the packages of sshd, nginx, haproxy or promtool into the build folder, once.
 # The program is $unpacked/usr/sbin/PROGRAM, or $unpacked/usr/bin/promtool.
 # sshd and haproxy need LD_LIBRARY_PATH=$unpacked/usr/lib/$(uname -m)-linux-gnu.
+# $NEW_SSHD, $NEW_NGINX, $NEW_HAPROXY and $NEW_PROMTOOL may name a program to use instead.
 unpack() {
-  local package packages=("$1") program=usr/sbin/$1
+  local package packages=("$1") program=usr/sbin/$1 other=NEW_${1^^}
   [[ $1 != promtool ]] || program=usr/bin/promtool
+  if [[ -n ${!other:-} ]]; then
+    unpacked=${QUORATE%/src/server/quorate}/new-$1
+    mkdir -p "$unpacked/${program%/*}" && ln --symbolic --force "$(realpath --canonicalize-existing "${!other}")" "$unpacked/$program"
+    return
+  fi
   unpacked=${QUORATE%/src/server/quorate}/$1
   [[ -x $unpacked/$program ]] && return
   case $1 in
@@ -36,6 +42,7 @@ start_nginx() {
   local port
   port=$(free_port) && proxy=https://127.0.0.1:$port${1:-} && unpack nginx || return
   {
+    ((EUID != 0)) || echo "user root root;"  # Debian lacks the default group of other builds.
     echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
     printf "%s_temp_path $work/nginx;\n" client_body proxy fastcgi uwsgi scgi
     sed "s#listen 443#listen 127.0.0.1:$port#; s#http://127.0.0.1:7080#$node_url${1:+/}#; s#location / #location ${1:-}/ #

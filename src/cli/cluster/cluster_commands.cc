@@ -159,6 +159,20 @@ void ReportRemoval(ApiClient& client, const Json& status, std::uint64_t node,
   }
 }
 
+// Waits until `expected` nodes have joined and all of them vote, or for 30 seconds. Returns the number of nodes.
+std::size_t AwaitFormedCluster(ApiClient& client, std::size_t expected) {
+  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(30)});
+  std::size_t nodes = 0;
+  for (bool formed = false; !formed && retry.Pause();) {
+    const Result<Json> status = FetchCluster(client);
+    if (status) {
+      nodes = status->value("nodes", Json::array()).size();
+      formed = nodes >= expected && health::FindTroubles(*status).empty();
+    }
+  }
+  return nodes;
+}
+
 }  // namespace
 
 Status ClusterInit(ApiClient& client) {
@@ -168,18 +182,16 @@ Status ClusterInit(ApiClient& client) {
   }
   const std::size_t expected = QUORATE_TRY(answer).value("nodes", std::size_t{0});
   if (expected == 0) {
+    // A node that is still joining that cluster would refuse the next command.
+    if (const Result<Json> status = FetchCluster(client);
+        !status && status.error().code() == Code::kUnavailable) {
+      AwaitFormedCluster(client, 1);
+    }
     Print("the cluster exists already\n");
     return Ok();
   }
   // Otherwise the next command would meet a cluster of one, or nodes that do not vote yet.
-  env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(30)});
-  std::size_t nodes = 0;
-  for (bool formed = false; !formed && retry.Pause();) {
-    if (const Result<Json> status = FetchCluster(client); status) {
-      nodes = status->value("nodes", Json::array()).size();
-      formed = nodes >= expected && health::FindTroubles(*status).empty();
-    }
-  }
+  const std::size_t nodes = AwaitFormedCluster(client, expected);
   if (nodes < expected) {
     return Error(Code::kUnavailable,
                  fmt::format("founded the cluster, but only {} of {} nodes are in it so far: see "

@@ -47,6 +47,9 @@ test_expect_success 'webhooks' '
 test_expect_success 'renaming' '
   run_page renaming'
 
+test_expect_success 'quotas, the configuration of a repository, and the user for Prometheus' '
+  run_page quotas && run_page repository_configuration && run_page monitoring "quorate (user|token)"'
+
 test_expect_success 'SSH' '
   mkdir ~/.ssh && ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519 && run_page ssh quorate'
 

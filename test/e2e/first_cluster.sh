@@ -29,9 +29,9 @@ step() { code_of "$1\."; }
 # inline PREFIX: the code in the page's text that begins with the prefix.
 inline() { grep --only-matching "\`$1[^\`]*\`" "$page" | tr --delete '`'; }
 # commands: each command of the page on one line, without the text of a file. Those for each node are indented.
-commands() { sed -n '/^```/,/^```$/{/^```/!p}' "$page" | sed "/<<'END'/,/^END/{/<<'END'/!d}; /^for .*; do$/d; /^done$/d"; }
-# follow COMMANDS: runs them in the reader's clone, up to the first one that fails.
-follow() { (cd "$work/clone" && PATH=$work/reader:$PATH bash -e -x -c "$1"); }
+commands() { sed -n '/^```/,/^```$/{/^```/!p}' "$page" | sed "/<<'END'/,/^END/{/<<'END'/!d}; /^for .*; do$/d; /^done$/d; s/ &&$//; s/ || break$//"; }
+# follow COMMANDS: runs them in the reader's clone, and fails if one of them does.
+follow() { (cd "$work/clone" && PATH=$work/reader:$PATH bash -x -c "${1//|| break/|| exit}"); }
 
 # Stand-ins. Each function becomes a program of its own.
 
@@ -234,7 +234,7 @@ test_expect_success 'the service cannot change its files, other accounts cannot 
 test_expect_success 'a node that has the package already follows the variant of the page' '
   on git3 "kill \$(cat /run/main.pid) && flock /run/main.pid rm -r /run/main.pid /var/lib/quorate /etc/quorate" &&
   on git3 dpkg --force-depends --force-confmiss --install "quorate_*.deb" && on git3 test -e /var/lib/quorate/VERSION &&
-  follow "$(step 2 | sed "s/ in .*;/ in git3.example.org;/; s/install -D/& $(inline --group)/; s/apt install.*/$(inline "systemctl restart")/")"'
+  follow "$(step 2 | sed "s/ in .*;/ in git3.example.org;/; s/install -D/& $(inline --group)/; s/apt install[^|]*/$(inline "systemctl restart") /")"'
 
 test_expect_success 'the third step founds a cluster of three nodes with an administrator' '
   follow "$(step 3)" >founded && cat founded && token=$(sed -n "s/^token: //p" founded) && test -n "$token" &&

@@ -303,8 +303,9 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
       partition->FindLeader(want == Want::kRepository ? Partition::Hurry::kNow
                                                       : Partition::Hurry::kSoon);
     }
-    // Another member may know of entries that are not here yet.
-    const Result<bool> inside = partition->has_others() ? true : IsInside(*partition);
+    // Another member may know of entries that are not here yet. MarkRemoved() needs a deleted one open, to free its name.
+    const Result<bool> inside =
+        partition->has_others() || partition->is_deleted() ? true : IsInside(*partition);
     if (inside && *inside) {
       Settle(record.partition, std::make_shared<OpenRepository>(name, partition));
       return;

@@ -45,6 +45,8 @@ async function newRepositoryView({options}) {
   const fields = [
     textField('Name', 'name', {required: true, value, placeholder: 'team/tool', 'data-focus': true}),
     textField('Default branch (optional)', 'default_branch', {placeholder: 'main'}),
+    choiceField(
+        'Object format', 'object_format', [['', 'As in the first push'], ['sha1', 'SHA-1'], ['sha256', 'SHA-256']]),
   ];
   const {title, content} = titled(
       'New repository',

@@ -72,7 +72,7 @@ test_expect_success 'the status and a purge name what is set aside, and Git read
   eventually on 2 repo purge shared "$(git -C left rev-parse main:left)" >said && grep "node 2 has set aside .* in $(folder_of shared)," said &&
   on 2 repo purged lift shared "$(git -C left rev-parse main:left)"'
 
-saves() { rm -rf saved && git clone --quiet --mirror "$1" saved && git -C saved lfs fetch --all; }
+saves() { rm -rf saved && git clone --quiet --mirror "$1" saved && git --git-dir=saved lfs fetch --all; }
 has_file() { cmp left/left.bin "$(find "$1" -name "$(lfs_id left/left.bin)")"; }
 
 test_expect_success 'an export has it with its LFS files' '
@@ -84,7 +84,7 @@ test_expect_success 'git-lfs gets them too, also from a folder as release 0.3.0 
   saves "$kept" && has_file saved && rm -r "$kept/lfs/objects" && test_must_fail saves "$kept" &&
   launch 2 && eventually saves "$kept" && eventually serves 2 shared right &&
   at=$(sed -n "s/^quorate: serving \(http:[^ ]*\).*/\1/p" "$work/3.out" | tail -n 1)/shared.git &&
-  git -C saved lfs push --all "$at" main && git -C saved push --quiet "$at" main:refs/heads/rescued'
+  git --git-dir=saved lfs push --all "$at" main && git --git-dir=saved push --quiet "$at" main:refs/heads/rescued'
 
 test_expect_success 'only the command deletes it' '
   on 3 cluster discard 2 >said && grep "their LFS files go with them" said && eventually test ! -e "$kept" && serves 3 left left &&

@@ -167,14 +167,14 @@ def purge_from(cluster, repository, says=""):
     with tempfile.TemporaryDirectory(dir=cluster.folder) as parent:
         cluster.follow("purging", "git clone --mirror https://git.example.org/team/tool.git", url, cwd=parent)
         [clone], ids = Path(parent).iterdir(), Path(parent, "ids")
-        search = "git log --all --full-history -m --format= --raw --no-abbrev --no-renames --diff-filter=AM -- config/secret.env"
+        search = "git --git-dir=. log --all --full-history -m --format= --raw --no-abbrev --no-renames --diff-filter=AM -- config/secret.env"
         cluster.follow("purging", f"{search} | cut -d' ' -f4 | sort -u >../ids", cwd=clone)
         [blob], [lfs_id] = ids.read_text().split(), repository.lfs_files
         cluster.follow("purging", "quorate lfs list team/tool", name, says=lfs_id)
         ids.write_text(f"{blob}\n{lfs_id}\n")
-        rewrite = "git filter-repo --invert-paths --path config/secret.env --replace-refs delete-no-add"
+        rewrite = "git --git-dir=. filter-repo --invert-paths --path config/secret.env --replace-refs delete-no-add"
         cluster.follow("purging", rewrite, {"config/secret.env": "config/secret.env --path cover.psd"}, cwd=clone)
-        cluster.follow("purging", "git push --mirror https://git.example.org/team/tool.git", url, cwd=clone)
+        cluster.follow("purging", "git --git-dir=. push --mirror https://git.example.org/team/tool.git", url, cwd=clone)
         for expected in (says, f"{repository.name} has no such object"):
             cluster.follow("purging", "quorate repo purge team/tool $(cat ../ids)", name, says=expected, cwd=clone)
         repository.forbidden |= {blob, *repository.refs.values()}

@@ -114,7 +114,8 @@ member() { get "$1" | each "[','.join(str(j.get(key)).strip() for key in '${*:2}
 publish() { git -C "$w" add --ignore-removal . && git -C "$w" commit --quiet --message "$1" && git -C "$w" push --quiet "$url/$name.git" HEAD; }
 # Half of the letter 上 is a newline to Git.
 write_texts() {
-  mkdir -p "$w/texts" && printf 'a\r\n%s\r\nz' "$1" | iconv --from-code UTF-8 --to-code WINDOWS-1252 >"$w/texts/windows-1252" &&
+  mkdir -p "$w/texts" && echo 'windows-1252 encoding=windows-1252' >"$w/.gitattributes" &&
+    printf 'a\r\n%s\r\nz' "$1" | iconv --from-code UTF-8 --to-code WINDOWS-1252 >"$w/texts/windows-1252" &&
     for code in utf-16le utf-16be utf-8-bom; do
       printf '\357\273\277a\r\n上%s\r\nz' "$1" | iconv --from-code UTF-8 --to-code "${code%-bom}" >"$w/texts/$code" || return
     done

@@ -44,6 +44,7 @@ test_expect_success 'the parameter lfs chooses between file and pointer' '
   get team/tool/raw/v1/art/large.bin | cmp - w/art/large.bin && get "team/tool/raw/v1/art/large.bin?lfs=false" | cmp - w/pointer &&
   get "$api/file?path=art/large.bin&lfs=true" | cmp - w/art/large.bin && get "$api/file?path=art/large.bin" | cmp - w/pointer &&
   get "$api/archive?path=art/large.bin&lfs=true" | tar -xzO | cmp - w/art/large.bin && get "$api/archive?path=art/large.bin" | tar -xzO | cmp - w/pointer &&
+  get "$api/text?path=art/large.bin" | grep "text.:.version https" && get "$api/text?path=art/large.bin&lfs=true" | grep "text.:null" &&
   get team/tool/raw/v1/pointer | cmp - w/pointer && same "$(status_of "team/tool/raw/v1/pointer?lfs=1")" 400 &&
   [[ $(tag_of team/tool/archive/v1.zip) != "$(tag_of "team/tool/archive/v1.zip?lfs=false")" ]]'
 
@@ -77,6 +78,19 @@ test_expect_success 'a missing LFS file fails the downloads that need it, before
   "$QUORATE" repo config set lost pushRule.lfs false --server "$url" && lfs_push lost "$url/lost.git" --no-verify &&
   for path in raw/main~/gone.bin archive/main~.zip; do same "$(status_of lost/$path)" 404 && grep "gone.bin.*lfs=false" body || return 1; done &&
   get lost/archive/main.tar >/dev/null && get "lost/archive/main~.tar?path=.gitattributes" >/dev/null'
+
+test_expect_success 'folders and files are saved under distinct names, and no archive is empty' '
+  git init --quiet parts && mkdir -p parts/{src/lib,examples,tests} saved && touch parts/{src/lib/a,examples/b,tests/c.t,한글,문서} &&
+  git -C parts add . && test_commit parts .gitattributes "$(printf "%s export-ignore\n" /examples "*.t")" &&
+  git -C parts push --quiet "$url/parts.git" main &&
+  for path in archive/main.zip{,?path=src,?path=src/lib} raw/main/{한글,문서}; do
+    get "parts/$path" --remote-name --remote-header-name --output-dir saved || return 1
+  done &&
+  same "$(cd saved && echo parts*.zip | xargs -n 1 | LC_ALL=C sort | xargs)" "parts-main-src-lib.zip parts-main-src.zip parts-main.zip" &&
+  test -e saved/%ED%95%9C%EA%B8%80 &&
+  for path in examples examples/b tests; do
+    same "$(status_of "parts/archive/main.zip?path=$path")" 400 && grep "would be empty.*export-ignore" body || return 1
+  done'
 
 test_expect_success 'a fork has the same archive' '
   quorate repo fork team/tool ann/tool && get ann/tool/archive/v1.zip | cmp - v1.zip'

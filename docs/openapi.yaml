@@ -526,6 +526,7 @@ paths:
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: merge_base, in: query, description: Compare with the merge base of base and rev, schema: {type: boolean, default: false}}
         - {name: patches, in: query, description: 'If false, a file has only change, old and new', schema: {type: boolean, default: true}}
+        - {name: ignore_whitespace, in: query, description: Compare like git diff -w, schema: {type: boolean, default: false}}
         - {name: utf16, in: query, description: Compare files in UTF-16 as text, schema: {type: boolean, default: false}}
       responses:
         '200':
@@ -554,6 +555,7 @@ paths:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {name: bytes, in: query, description: Decode at most this many bytes, schema: {type: integer, minimum: 1, maximum: 4194304, default: 1048576}}
+        - {name: lfs, in: query, description: Decode an LFS file in place of its pointer, schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -604,6 +606,7 @@ paths:
         - {$ref: '#/components/parameters/filePath'}
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 2000}}
+        - {name: ignore_revs, in: query, description: Pass over the commits in .git-blame-ignore-revs, schema: {type: boolean, default: true}}
       responses:
         '200':
           description: OK
@@ -612,7 +615,7 @@ paths:
               schema:
                 allOf:
                   - {$ref: '#/components/schemas/Page'}
-                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, runs: {type: array, items: {type: object, properties: {commit: {type: string}, first_line: {type: integer}, lines: {type: array, items: {type: string}}}}}}}
+                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, ignored_revs: {$ref: '#/components/schemas/IgnoredRevisions'}, runs: {type: array, items: {$ref: '#/components/schemas/BlameRun'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/archive:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -2123,7 +2126,8 @@ components:
         is_mirror: {$ref: '#/components/schemas/IsMirror'}
         commit: {type: string}
         text: {type: string, nullable: true, description: Plain text. Escape it before you show it as HTML}
-        encoding: {type: string, nullable: true, description: 'utf-8, utf-8-bom, utf-16le, utf-16be or windows-1252'}
+        encoding: {type: string, nullable: true, description: 'In lower case, such as utf-8, utf-8-bom, utf-16le or shift_jis'}
+        encoding_guessed: {type: boolean}
         cut: {type: boolean}
     Document:
       type: object
@@ -2168,7 +2172,7 @@ components:
         refs: {type: array, description: With refs. The first 10, items: {type: object, properties: {ref: {type: string}, ref_escaped: {type: string}}}}
         ref_count: {type: integer}
     CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
-    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, enum: [utf-16le, utf-16be]}}}
+    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, description: If the patch needed another one than UTF-8}, encoding_guessed: {type: boolean}}}
     FileChange:
       type: object
       properties:
@@ -2176,10 +2180,29 @@ components:
         old: {$ref: '#/components/schemas/FileVersion'}
         new: {$ref: '#/components/schemas/FileVersion'}
         binary: {type: boolean}
+        too_large: {type: boolean}
         added: {type: integer}
         removed: {type: integer}
-        patch: {type: string, nullable: true, description: Null if the file is binary or the patch is too large}
-        windows_1252_lines: {type: array, description: 'The lines of the patch that were not UTF-8, counted from 0', items: {type: integer}}
+        patch: {type: string, nullable: true, description: Null with binary or too_large}
+        windows_1252_lines: {type: array, description: 'The lines of the patch that were converted from any encoding except UTF-16, counted from 0', items: {type: integer}}
+    IgnoredRevisions:
+      type: object
+      nullable: true
+      properties:
+        commit: {type: string, description: The commit that has the list}
+        path: {type: string}
+        count: {type: integer}
+        bad_lines: {type: array, description: The first 10 lines that are neither an id nor a comment, items: {type: integer}}
+    BlameRun:
+      type: object
+      properties:
+        commit: {type: string}
+        first_line: {type: integer}
+        lines: {type: array, items: {type: string}}
+        path: {type: string, description: The name of the file in this commit}
+        path_escaped: {type: string}
+        original_line: {type: integer, description: The number of the first line in this commit}
+        previous: {type: object, nullable: true, description: The file in the parent, properties: {commit: {type: string}, path: {type: string}, path_escaped: {type: string}}}
     IdOrNull: {type: string, nullable: true, description: An object id. Null stands for no reference or file}
     NewPerson:
       type: object

@@ -22,6 +22,7 @@
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/internal/node_impl.h"
 #include "env/wait.h"
+#include "git/config/import_marks.h"
 #include "txn/blocking.h"
 #include "txn/consumer.h"
 #include "txn/lfs_records.h"
@@ -38,7 +39,8 @@ constexpr std::chrono::seconds kNameHandOverTimeout(10);
 // What the successor takes over.
 struct EmptyRepository {
   std::string default_branch;
-  bool is_head_chosen = false;
+  std::optional<std::string> head_choice{};
+  std::map<std::string, std::vector<std::string>> config{};
   LfsFileSizes lfs_files{};
 
   friend bool operator==(const EmptyRepository&, const EmptyRepository&) = default;
@@ -52,33 +54,44 @@ Error ChangedDuringFormatChange() {
   return {Code::kUnavailable, "another client has just changed the repository; push again"};
 }
 
-// FormatIsFixed() if the partition has anything else that a user has put there.
+// Whether the repository has had a reference, or has anything else that a successor would lack.
+Result<bool> HasFixedFormat(const txn::Snapshot& snapshot) {
+  bool is_fixed = QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey)).has_value();
+  is_fixed |= QUORATE_TRY(snapshot.FindKey(txn::kPurgeListKey)).has_value();
+  is_fixed |= !QUORATE_TRY(ListConsumers(snapshot, kFirstRepository)).empty();
+  is_fixed |=
+      !QUORATE_TRY(snapshot.FindConfig(kFirstRepository, git::kImportStateVariable)).empty();
+  // A copy may have got its references without events.
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "refs/", [&is_fixed](const txn::Ref&) {
+    is_fixed = true;
+    return false;
+  }));
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&is_fixed](const txn::RefEvent& event) {
+    is_fixed |= event.name != "HEAD";
+    return !is_fixed;
+  }));
+  QUORATE_TRY(
+      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&is_fixed](std::string_view key, std::string_view) {
+        is_fixed |= !key.starts_with(txn::kLfsFilePrefix);
+        return !is_fixed;
+      }));
+  return is_fixed;
+}
+
 Result<EmptyRepository> ReadEmptyRepository(const txn::Snapshot& snapshot) {
   const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
   if (!info) {
     return Error(Code::kNotFound, "the repository was deleted");
   }
-  if (info->ref_version != info->created || QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey)) ||
-      QUORATE_TRY(snapshot.FindKey(txn::kPurgeListKey)) ||
-      !QUORATE_TRY(ListConsumers(snapshot, kFirstRepository)).empty()) {
+  if (QUORATE_TRY(HasFixedFormat(snapshot))) {
     return FormatIsFixed();
   }
-  bool has_more = false;  // A copy may have got its references with its creation.
-  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "refs/", [&has_more](const txn::Ref&) {
-    has_more = true;
-    return false;
+  EmptyRepository empty{.default_branch = info->head.symref,
+                        .head_choice = QUORATE_TRY(snapshot.FindKey(kHeadChoiceKey))};
+  QUORATE_TRY(snapshot.ForEachConfig(kFirstRepository, "", [&empty](const git::ConfigEntry& entry) {
+    empty.config.emplace(entry.name, entry.values);
+    return true;
   }));
-  QUORATE_TRY(
-      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&has_more](std::string_view key, std::string_view) {
-        has_more = has_more || !key.starts_with(txn::kLfsFilePrefix);
-        return !has_more;
-      }));
-  if (has_more) {
-    return FormatIsFixed();
-  }
-  EmptyRepository empty{
-      .default_branch = info->head.symref,
-      .is_head_chosen = QUORATE_TRY(snapshot.FindKey(kHeadChoiceKey)) == kHeadIsChosen};
   QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&empty](const txn::LfsFile& file) {
     empty.lfs_files.emplace(file.id, file.size);
     return Ok();
@@ -182,13 +195,13 @@ class FormatChange {
   }
 
   Status Fill(Repository& successor, const EmptyRepository& empty) {
-    if (empty.default_branch == CreateRepositoryOptions().default_branch) {
-      const std::string choice(empty.is_head_chosen ? kHeadIsChosen : kHeadIsOpen);
-      QUORATE_TRY(txn::RunTransaction(
-          successor.transactions(), {.actor = actor_}, [&choice](txn::Transaction& transaction) {
-            return transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, choice);
-          }));
-    }
+    const auto stage = [&empty](txn::Transaction& transaction) -> Status {
+      for (const auto& [name, values] : empty.config) {
+        QUORATE_TRY(transaction.StageConfig(kFirstRepository, name, std::nullopt, values));
+      }
+      return transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, empty.head_choice);
+    };
+    QUORATE_TRY(txn::RunTransaction(successor.transactions(), {.actor = actor_}, stage));
     return LinkLfsFiles(tasks_, former_, empty.lfs_files, successor, actor_, node_.wall_clock());
   }
 

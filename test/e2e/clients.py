@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What programs do that use a Git library instead of `git`: clone, push, delete a branch, and fetch.
+"""What programs do that use a Git library instead of `git`: clone, push, delete a branch, create a repository, and fetch.
 
 usage: clients.py dulwich|pygit2 URL TOKEN FOLDER
 """
@@ -21,6 +21,7 @@ def with_dulwich(url, token, folder):
     porcelain.push(repo, url, "refs/heads/main", **quiet, **access)
     porcelain.push(repo, url, "refs/heads/main:refs/heads/gone", **quiet, **access)
     porcelain.push(repo, url, ":refs/heads/gone", **quiet, **access)
+    porcelain.push(repo, url.replace(".git", "-dulwich.git"), "refs/heads/main", **quiet, **access)
     porcelain.fetch(repo, url, **quiet, **access)
     refs = porcelain.ls_remote(url, **access)
     return {name.decode(): value.decode() for name, value in refs.items()}
@@ -39,6 +40,7 @@ def with_pygit2(url, token, folder):
     origin.push(["refs/heads/main"], callbacks=access)
     origin.push(["refs/heads/main:refs/heads/gone"], callbacks=access)
     origin.push([":refs/heads/gone"], callbacks=access)
+    repo.remotes.create("new", url.replace(".git", "-pygit2.git")).push(["refs/heads/main"], callbacks=access)
     origin.fetch(callbacks=access)
     return {ref["name"]: str(ref["oid"]) for ref in origin.ls_remotes(callbacks=access)}
 

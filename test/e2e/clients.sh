@@ -11,11 +11,12 @@ test_expect_success 'a repository' '
   git init --quiet a && test_commit a one && git -C a push --quiet "$with_token/a.git" main'
 
 for library in dulwich pygit2; do
-  test_expect_success "$library clones, pushes, deletes a branch and fetches" '
+  test_expect_success "$library clones, pushes, deletes a branch, creates a repository and fetches" '
     /usr/bin/python3 "$source_dir/test/e2e/clients.py" "$library" "$url/a.git" "$token" "$library" >refs &&
     same "$(git ls-remote "$with_token/a.git" | tr "\t" " " | sort)" "$(sort refs)" &&
     git -C a pull --quiet "$with_token/a.git" main && same "$(git -C a log -1 --format=%s)" "pushed by a library" &&
-    prints_nothing git ls-remote "$with_token/a.git" "*gone*"'
+    prints_nothing git ls-remote "$with_token/a.git" "*gone*" &&
+    same "$(git ls-remote "$with_token/a-$library.git" main | cut -f1)" "$(git -C a rev-parse main)"'
 
   test_expect_success "$library is refused without a valid token" '
     test_must_fail /usr/bin/python3 "$source_dir/test/e2e/clients.py" "$library" "$url/a.git" qt_wrong "$library-refused" 2>err &&

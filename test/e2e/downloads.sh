@@ -157,4 +157,12 @@ test_expect_success 'a private download asks for a password, and looks like a mi
   done &&
   same "$(status_of a/raw/b/c --header "Accept: text/html" --user "bob:$bob")" 404'
 
+test_expect_success 'a script gives its token in any usual way, and a browser gets no password dialog' '
+  for path in team/tool/raw/v1/run "$api/file?rev=v1&path=run"; do
+    get "$path" --header "Authorization: Bearer $ann" | cmp - w/run && get "$path" --header "Authorization: token $ann" | cmp - w/run &&
+      wget --quiet --output-document - --user ann --password "$ann" "$url/$path" | cmp - w/run &&
+      same "$(status_of "$path" --user-agent Mozilla/5.0 --header "Sec-Fetch-Dest: empty")" 401 && test_must_fail grep Basic head || return 1
+  done &&
+  same "$(status_of $api --user-agent Mozilla/5.0 --header "Accept-Language: en")" 401 && test_must_fail grep Basic head'
+
 test_done

@@ -45,8 +45,9 @@ test_expect_success 'an archive is exported, also one repository or an earlier m
 
 test_expect_success 'a large forced push that was acknowledged and never applied is exported with both values' '
   start_server --config "$work/config" && git ls-remote "$url/art.git" && old=$(tip w main) &&
+  art=$(curl --silent "$url/api/v1/repositories/art" | lfs_member partition) &&
   head -c 300000 /dev/urandom >w/second && git -C w commit -qa --amend -m forced &&
-  exec 9>"$work/faults/txn.before_apply:2" && flock 9 && git -C w push -q --no-verify --force "$url/art.git" main && kill_server && exec 9>&- &&
+  exec 9>"$work/faults/txn.before_apply:$art" && flock 9 && git -C w push -q --no-verify --force "$url/art.git" main && kill_server && exec 9>&- &&
   exports "$data" stopped && has_all stopped && grep "may be unacknowledged: refs/heads/main $old -> $(tip w main)" said &&
   exports "$data" stopped --repository art --json && kept=$(lfs_member repositories.0.tail.0.kept_as <said) && same "$(tip stopped/art.git "$kept")" "$old"'
 
@@ -56,7 +57,7 @@ test_expect_success 'a log that is cut off causes a warning' '
   exports cut from-cut && grep "warning: the newest db/.* may be cut off" said'
 
 test_expect_success 'a damaged repository fails alone' '
-  damage "$data"/partitions/2/staged/*.pack && { "$QUORATE" export "$data" --to damaged 2>said; same $? 1; } && grep "1 of 4 .* art$" said &&
+  damage "$data/partitions/$art"/staged/*.pack && { "$QUORATE" export "$data" --to damaged 2>said; same $? 1; } && grep "1 of 4 .* art$" said &&
   test ! -e damaged/art.git && git -C damaged/art.git%incomplete cat-file -e "$old" && is_exact damaged/art/fork.git'
 
 test_expect_success 'mistakes are named' '

@@ -50,7 +50,7 @@ test_expect_success 'a first push whose branch is refused leaves no default bran
   git clone --quiet "$url/team/new.git" new && same "$(remote_main team/new dev)" "$(git -C w rev-parse main)"'
 
 test_expect_success 'the default branch stays if its deletion is refused' '
-  git -C w push --quiet "$url/team/kept.git" main && set_hook update team/kept <<<"test \$3 != 0000000000000000000000000000000000000000" &&
+  git -C w push --quiet "$url/team/kept.git" main && set_hook update team/kept <<<"echo \$3 | grep -q [1-9a-f]" &&
   test_must_fail git -C w push "$url/team/kept.git" :main main:new && same "$(git ls-remote --symref "$url/team/kept.git" HEAD | head -1 | cut -f1)" "ref: refs/heads/main"'
 
 test_expect_success 'a protected tag stays where it is' '
@@ -100,7 +100,7 @@ test_expect_success 'a refused commit does not come in beside a deletion' '
 # push_with_stray BRANCH REVISION...: creates the branch at main, with a pack of these revisions.
 push_with_stray() {
   local command
-  command="$(printf '%040d' 0) $(git -C w rev-parse main) refs/heads/$1"
+  command="$(git -C w rev-parse main | tr 1-9a-f 0) $(git -C w rev-parse main) refs/heads/$1"
   { printf '%04x%s\0report-status0000' $((${#command} + 18)) "$command" &&
     printf '%s\n' "${@:2}" | git -C w pack-objects --quiet --revs --stdout; } |
     curl --silent --data-binary @- --header "Content-Type: application/x-git-receive-pack-request" "$url/rules.git/git-receive-pack"

@@ -38,7 +38,7 @@ before_first_pack() {
 if [[ " \$* " == *" pack-objects "* ]] && mv "$PWD/shim/once" "$PWD/shim/done" 2>/dev/null; then
   bash "$PWD/shim/done" </dev/null >"$PWD/shim/said" 2>&1
 fi
-exec "$(command -v git)" "\$@"
+exec "$(type -P git)" "\$@"
 END
   PATH=$PWD/shim:$PATH quorate repo import "${@:2}"
 }
@@ -59,7 +59,7 @@ test_expect_success 'a second run sends nothing' '
   same "$(quorate repo log team/tool)" "$before"'
 
 test_expect_success 'what is left out is named' '
-  make_source odd.git && mkdir odd.git/hooks && touch odd.git/hooks/{update,pre-push.sample} && git -C odd.git config receive.denyDeletes true &&
+  GIT_DEFAULT_REF_FORMAT=files make_source odd.git && mkdir odd.git/hooks && touch odd.git/hooks/{update,pre-push.sample} && git -C odd.git config receive.denyDeletes true &&
   git -C odd.git update-ref refs/stash main && echo rubbish >odd.git/refs/heads/rubbish && printf "%040d\n" 1 >odd.git/refs/heads/dangling &&
   quorate repo import odd.git >said && cat said && grep "hooks update:" said && grep "settings receive.denydeletes:" said &&
   grep "refs/stash" said && grep "refs/heads/rubbish: it is broken" said && grep "refs/heads/dangling: it is broken" said &&
@@ -68,8 +68,21 @@ test_expect_success 'what is left out is named' '
   test_must_fail quorate repo import odd.git --update >said && grep "missing: reference refs/heads/main: its history is broken" said &&
   same "$(remote_ref odd trunk) $(remote_ref odd main)" "$(git -C odd.git rev-parse trunk main^ | xargs)"'
 
+test_expect_success 'the description arrives, but not the placeholder of Git, and replaces none' '
+  described() { quorate repo config get "$1" gitweb.description; } &&
+  for name in file variable placeholder latin link; do
+    git clone --quiet --bare srv/tool.git texts/$name.git && echo "Unnamed repository; edit this file to name it." >texts/$name.git/description || return 1
+  done &&
+  printf "Prints the\r\ninvoices\r\n" >texts/file.git/description && git -C texts/variable.git config gitweb.description "Größen" &&
+  printf "caf\xe9\n" >texts/latin.git/description && ln --symbolic --force "$PWD/making/one" texts/link.git/description &&
+  quorate repo import texts --as texts/ >said && test_must_fail grep "left out" said &&
+  same "$(described texts/file), $(described texts/variable), $(described texts/latin)" "Prints the invoices, Größen, café" &&
+  test_must_fail described texts/placeholder && test_must_fail described texts/link &&
+  quorate repo set texts/file --description Bills && quorate repo import texts --as texts/ --update >said &&
+  grep "left out: settings description: the repository has another one" said && same "$(described texts/file)" Bills'
+
 test_expect_success 'references whose objects are out of reach are missing, and so is a broken default branch' '
-  make_source lender.git && git clone --quiet --bare --shared lender.git debtor.git &&
+  GIT_DEFAULT_REF_FORMAT=files make_source lender.git && git clone --quiet --bare --shared lender.git debtor.git &&
   git -C debtor.git branch pages "$(git -C debtor.git commit-tree -m own "$(git -C debtor.git mktree </dev/null)")" &&
   git -C debtor.git symbolic-ref HEAD refs/heads/pages && mv lender.git away.git &&
   test_must_fail quorate repo import debtor.git >said && grep "missing: reference refs/heads/main: .* alternate .*lender.git" said &&
@@ -195,20 +208,20 @@ test_expect_success 'the API neither shows an unfinished import nor builds on it
   ask_half() { curl --silent --output said --write-out "%{http_code}" "$url/api/v1/repositories/half.git/$1" "${@:2}"; } &&
   write="{\"branch\":\"main\",\"message\":\"m\",\"files\":[{\"path\":\"new\",\"content\":\"x\"}]}" &&
   curl --silent --fail --json "{\"name\":\"half\"}" "$url/api/v1/imports" &&
-  git init --quiet half && test_commit half one && git -C half push --quiet -o quorate.import "$url/half.git" main &&
+  git init --quiet --object-format sha1 half && test_commit half one && git -C half push --quiet -o quorate.import "$url/half.git" main &&
   for route in archive tree commits; do same "$(ask_half "$route?rev=main")" 409 && grep "is not finished" said || return 1; done &&
   same "$(ask_half commits --json "$write")" 409 && grep "is not finished" said &&
   quorate repo config set half quorate.import finished && same "$(ask_half "archive?rev=main")" 200 && quorate repo delete half'
 
 test_expect_success 'a history goes in steps that the server takes' '
-  make_source long.git && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && quorate repo create long &&
+  make_source long.git --object-format sha1 && for _ in 1 2 3 4 5 6; do advance long.git trunk 40000 || return 1; done && quorate repo create long &&
   quorate repo config set long receive.maxInputSize 100000 && quorate repo import long.git && arrived long.git long &&
   (($(quorate repo log long --ref refs/heads/trunk | wc -l) >= 3))'
 
 test_expect_success 'a large merged history goes in steps, too, and a branch in use only moves forward' '
   merge_into_trunk() { git -C merged.git update-ref refs/heads/trunk "$(git -C merged.git commit-tree -p "$1" -p "$2" -m merge "$1^{tree}")"; } &&
   grow_side() { git -C merged.git branch side main && for _ in 1 2 3 4; do advance merged.git side 40000 || return 1; done; } &&
-  make_source merged.git && grow_side && merge_into_trunk trunk side && git -C merged.git branch --quiet -D side &&
+  make_source merged.git --object-format sha1 && grow_side && merge_into_trunk trunk side && git -C merged.git branch --quiet -D side &&
   quorate repo create merged && quorate repo config set merged receive.maxInputSize 100000 &&
   quorate repo import merged.git && arrived merged.git merged &&
   grow_side && merge_into_trunk side trunk && git -C merged.git branch --quiet -D side && before=$(remote_ref merged trunk) &&
@@ -238,6 +251,13 @@ test_expect_success 'LFS files come from the old server, and its failure is no l
   mv "$(stored_file old/private/art.git "$id")" aside && test_must_fail quorate repo import --list list --as remote >said && grep "LFS file b.bin" said &&
   arrived art.git remote/art && mv aside "$(stored_file old/private/art.git "$id")" && quorate repo import --list list --as remote &&
   lfs_clones "$url/remote/art.git" art'
+
+test_expect_success 'the locks of the source are named, and so is a list that it refuses' '
+  git -C art -c "lfs.url=$url/remote/art.git/info/lfs" lfs lock b.bin && quorate repo import "$url/remote/art.git" --as locked >said &&
+  grep "left out: LFS lock b.bin: anonymous must take it again" said &&
+  quorate repo import --list list --as remote >said && test_must_fail grep "LFS lock" said &&
+  touch old/private/art.git/locks-down && quorate repo import --list list --as remote >said && rm old/private/art.git/locks-down &&
+  grep "left out: LFS lock list of .* cannot be read" said'
 
 test_expect_success 'a file that the old server sends damaged stops nothing, and a later run adds it' '
   git config --global lfs.transfer.maxretries 1 && make_lfs_source old/spoilt.git && head -c 3000 /dev/zero >"$(stored_file old/spoilt.git "$id")" &&

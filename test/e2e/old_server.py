@@ -3,6 +3,7 @@
 usage: old_server.py ROOT      prints its URL. Paths below /private/ need the password "s3cret/!".
 While the file ROOT/down exists, the LFS API fails with the status in it, or 500. The file ROOT/links names another host for its links.
 The file ROOT/OID has a status for the link of that LFS file, or "cut" for an answer that ends early.
+It has no API for locks. While the file "locks-down" is in a repository, their list fails with 500.
 While the file "stall" is in a repository, a large answer of Git lacks its last bytes until the client leaves.
 Like GitLab, it redirects a repository's name without .git. Paths below /moved/ are redirected to the rest, after the origin in the
 file ROOT/moved if that exists. Pushes below /replica/ are redirected likewise. Requests below /hangs/ make the file ROOT/hanging, and get no answer.
@@ -92,6 +93,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif self.path.startswith("/hangs/"):
             (ROOT / "hanging").touch()
             self.rfile.read()
+        elif (ROOT / self.path.lstrip("/").partition("/info/lfs/locks")[0] / "locks-down").exists():
+            self.answer(500, b"", {})
         elif is_lfs:
             self.serve_lfs(repository, request, body)
         else:

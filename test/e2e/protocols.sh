@@ -49,8 +49,20 @@ test_expect_success 'SHA-256 repositories' '
   test_commit w three && git -C w tag --annotate --message t v1 && git -C w push --quiet "$url/wide.git" main v1 &&
   git -C w2 pull --quiet && same "$(git -C w2 rev-parse HEAD)" "$(git -C w rev-parse HEAD)"'
 
+# Debian's Git is too old to choose the format. object_formats.sh has the other cases.
+test_expect_success 'a first push may have SHA-256, also after an LFS upload' '
+  echo large >large && file=info/lfs/objects/$(sha256sum <large | cut -c-64) && curl --silent --fail --upload-file large "$url/uploaded.git/$file" &&
+  printf -v command "%064d %s refs/heads/main" 0 "$(git -C w rev-parse main)" &&
+  { printf "%04x%s\\0report-status object-format=sha2560000" $((${#command} + 39)) "$command" && echo main | git -C w pack-objects --quiet --revs --stdout; } >request &&
+  for name in free uploaded; do
+    curl --silent "$url/$name.git/info/refs?service=git-receive-pack" | grep --text "object-format=sha1 object-format=sha256" &&
+      curl --silent --header "Content-Type: application/x-git-receive-pack-request" --data-binary @request "$url/$name.git/git-receive-pack" >report &&
+      grep --text "ok refs/heads/main" report && same "$(remote_ref $name main)" "$(git -C w rev-parse main)" || return 1
+  done && curl --silent --fail "$url/uploaded.git/$file" | cmp - large'
+
 test_expect_success 'a client with the other object format is refused' '
-  test_must_fail git -C src push "$url/wide.git" main:refs/heads/x >out 2>&1'
+  git init --quiet --object-format=sha1 narrow && test_commit narrow one &&
+  test_must_fail git -C narrow push "$url/wide.git" main:refs/heads/x >out 2>&1'
 
 test_expect_success 'atomic: one refused reference refuses all' '
   old=$(remote_ref p refs/heads/side) && test_commit src atomic &&

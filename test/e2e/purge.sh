@@ -33,7 +33,7 @@ test_expect_success 'nor can a large push, a commit through the API, an import o
   content=$(git -C w show leak:secret.env) &&
   refused curl --silent --fail-with-body --header content-type:application/json "$url/api/v1/repositories/tool.git/commits" \
     --data "{\"branch\": \"main\", \"message\": \"m\", \"files\": [{\"path\": \"a\", \"content\": \"$content\\n\"}]}" &&
-  git clone --quiet --bare w old/tool.git && q repo create pulled && q repo purge pulled "$first" &&
+  git clone --quiet --bare w old/tool.git && q repo create pulled --object-format "$(git -C w rev-parse --show-object-format)" && q repo purge pulled "$first" &&
   { q mirror add pulled old --every 1d --from "$old/tool.git" || true; } && refused q mirror sync pulled old &&
   prints_nothing git ls-remote "$url/pulled.git" leak &&
   git clone --quiet --bare --single-branch w imported.git && q repo import imported.git && q repo purge imported "$first" &&

@@ -47,6 +47,12 @@ test_expect_success 'push, clone and fetch over SSH, in all versions of the prot
       same "$(git -C c$version rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return 1
   done'
 
+test_expect_success 'the first push has the default object format of the client' '
+  "$QUORATE" repo create team/empty --server "unix:$data/admin.sock" && git init --quiet wide && test_commit wide one &&
+  for name in wide empty; do
+    git -C wide push --quiet "$remote/team/$name.git" main && git clone --quiet "$remote/team/$name.git" "$name-copy" && cmp wide/one "$name-copy/one" || return 1
+  done'
+
 test_expect_success 'git archive --remote' '
   same "$(git archive --remote="$remote/team/tool.git" main one | tar --extract --to-stdout)" one &&
   test_must_fail git archive --remote="$remote/team/missing.git" main 2>err && grep "there is no repository" err'

@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
-"""Finds commands whose failure an end-to-end test would not notice.
+"""Finds commands whose failure an end-to-end test would not notice, or after which a pasted block of the manual would go on.
 
 The result of a test is the exit status of its body, so the body must be one chain of `&&`. The same holds for its groups,
 branches and functions. The body of a loop must end with `|| return`. Write `{ COMMAND || true; }` if a command may fail,
 and `{ COMMAND & }` to run it in the background. Command substitutions and code outside of the bodies are not checked.
+
+A block of code in a page must be such a chain too. A loop can only be its last command, with `|| break`. There are two exceptions:
+a block that names another language, such as `text`, and a list of commands that are each used alone, whose fence says `sh examples`.
 """
 
 import argparse
@@ -11,6 +14,7 @@ import dataclasses
 import itertools
 import re
 import sys
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -26,10 +30,22 @@ CLOSERS = {"(": ")", "${": "}", "$(": ")", '"': '"', "`": "`"}
 FAILING = ("return", "exit", "false")
 END = ""
 
+ROOT = Path(__file__).resolve().parent.parent
+BLOCK = re.compile(r"^( *)```(.*)\n((?:.*\n)*?)\1```$", re.MULTILINE)
+SHELLS = ("", "sh", "bash", "shell")
+LAST_BREAK = re.compile(r"(?<=\|\| )break(?=;?\s*done\s*\Z)")
+
 BROKEN = "the chain ends here, so its result is ignored: continue it with &&"
 BACKGROUND = "& sends the whole chain to the background: write { COMMAND & }"
 LOOP = "only the last round of this loop counts: end its body with || return"
 FORGIVEN = "|| also forgives the commands before the last &&: write { COMMAND || OTHER; }"
+PASTED = "a pasted block goes on if this fails: join its commands with &&, or see --help for lists and other text"
+# Each pattern applies to the blocks with these fences.
+TRAPS = [
+    (SHELLS, r"&& +#", "zsh runs a pasted # as a command, and then the next line: move the comment into the text"),
+    (SHELLS, r"\bexport \w+=\S*(\$\(|`)", "export hides the failure of this command: assign first, and export afterwards"),
+    (("sh examples",), r"(^|&& )(cd |export |\w+=|git (init|clone|remote add) ).*\n(?=.)", "later lines depend on this one: make the block a chain"),
+]
 
 
 class Unreadable(Exception):
@@ -244,11 +260,32 @@ def findings_in(script: str) -> Iterator[tuple[int, str]]:
         yield from ((script.count("\n", 0, at) + 1 + line, message) for line, message in sorted(findings))
 
 
+def findings_in_block(language: str, code: str) -> Iterator[tuple[int, str]]:
+    for languages, pattern, message in TRAPS:
+        if language in languages:
+            yield from ((code.count("\n", 0, trap.start()), message) for trap in re.finditer(pattern, code, re.MULTILINE))
+    if language in SHELLS and not code.startswith("$ "):  # A transcript is not pasted.
+        try:
+            yield from ((line, PASTED) for line, _ in Body(LAST_BREAK.sub("return", code)).findings)
+        except Unreadable as error:
+            yield 0, f"this is no shell code, so name its language: {error}"
+
+
+def findings_in_page(page: str) -> Iterator[tuple[int, str]]:
+    for block in BLOCK.finditer(page):
+        first_line = page.count("\n", 0, block.start()) + 2
+        yield from ((first_line + line, message) for line, message in sorted(findings_in_block(block[2], textwrap.dedent(block[3]))))
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scripts", nargs="*", type=Path, metavar="SCRIPT", help="default: every *.sh below test/")
-    scripts = parser.parse_args().scripts or sorted((Path(__file__).resolve().parent.parent / "test").rglob("*.sh"))
-    findings = [f"{script}:{line}: {message}\n" for script in scripts for line, message in findings_in(script.read_text())]
+    parser.add_argument("files", nargs="*", type=Path, metavar="FILE", help="default: every *.sh below test/, the README and the manual")
+    files = parser.parse_args().files or sorted([*ROOT.glob("test/**/*.sh"), ROOT / "README.md", *ROOT.glob("docs/operating/*.md")])
+    findings = [
+        f"{file}:{line}: {message}\n"
+        for file in files
+        for line, message in (findings_in_page if file.suffix == ".md" else findings_in)(file.read_text())
+    ]
     sys.stdout.writelines(findings)
     return 1 if findings else 0
 

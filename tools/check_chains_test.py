@@ -5,6 +5,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 from pathlib import Path
 
@@ -52,10 +53,28 @@ UNSOUND = [
 ]
 
 
-def lint(script: str) -> subprocess.CompletedProcess[str]:
+# Blocks of a page. After a failure of `check`, the second kind runs `harm`.
+SAFE_TO_PASTE = [
+    "check &&\nharm",
+    "check \\\n  a &&\nharm <<'END'\ntext\nEND",
+    "folder=$(check) &&\nexport folder &&\nharm",
+    "check &&\nfor i in 1 2; do\n  check &&\n  harm || break\ndone",
+]
+
+UNSAFE_TO_PASTE = [
+    "check\nharm",
+    "true && check\nharm",
+    "folder=$(check)\nharm",
+    "export folder=$(check) &&\nharm",
+    "for i in 1 2; do\n  check && harm\ndone",
+    "for i in 1 2; do check || break; done &&\nharm",
+]
+
+
+def lint(script: str, name: str = "t.sh") -> subprocess.CompletedProcess[str]:
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "t.sh").write_text(script)
-        return subprocess.run([sys.executable, TOOL, "t.sh"], cwd=folder, capture_output=True, text=True, check=False)
+        Path(folder, name).write_text(script)
+        return subprocess.run([sys.executable, TOOL, name], cwd=folder, capture_output=True, text=True, check=False)
 
 
 def passes(body: str, failures: int) -> bool:
@@ -82,6 +101,27 @@ class CheckChainsTest(unittest.TestCase):
         for body in ("", "a &&", "{ a", 'a "b', "a <<END\nb"):
             with self.subTest(body):
                 self.assertIn("cannot be checked", lint(f"test_expect_success 'title' '{body}'\n").stdout)
+
+    def test_block_of_a_page_stops_where_bash_does(self) -> None:
+        for block in SAFE_TO_PASTE + UNSAFE_TO_PASTE:
+            with self.subTest(block):
+                pasted = f"check() {{ ((calls++)); }}; harm() {{ echo harm; }}\n{block}\n"
+                self.assertEqual(
+                    b"harm" in subprocess.run(["bash"], input=pasted.encode(), capture_output=True, check=False).stdout, block in UNSAFE_TO_PASTE
+                )
+                for page in (f"```\n{block}\n```\n", "1. Run:\n\n" + textwrap.indent(f"```sh\n{block}\n```\n", "   ")):
+                    self.assertEqual(lint(page, "t.md").returncode, int(block in UNSAFE_TO_PASTE))
+
+    def test_only_independent_commands_are_examples(self) -> None:
+        self.assertEqual(lint("```sh examples\na  # one\ngit clone b\n```\n```text\nit's\n(\n```\n```\n$ a\nb\n```\n", "t.md").stdout, "")
+        for first in ("cd a", "git init a && cd a", "git clone a", "git remote add a b", "a=$(b)"):
+            self.assertRegex(lint(f"Text\n```sh examples\n{first}\nb\n```\n", "t.md").stdout, "^t.md:3: later lines depend")
+
+    def test_comment_does_not_break_a_chain_in_zsh(self) -> None:
+        self.assertIn("move the comment", lint("```sh\na &&  # why\nb\n```\n", "t.md").stdout)
+
+    def test_readme_and_manual_are_safe_to_paste(self) -> None:
+        self.assertEqual(subprocess.run([sys.executable, TOOL], capture_output=True, text=True, check=False).stdout, "")
 
 
 if __name__ == "__main__":

@@ -26,6 +26,10 @@ test_expect_success 'a declared encoding counts in text, diff, blame, search and
   shows_everywhere japanese.c "顧客の表\\n" && shows_everywhere chinese.c 客户列表 && shows_everywhere menu.rc Größe &&
   same "$(raw_type japanese.c)" "text/plain; charset=shift_jis"'
 
+test_expect_success 'an encoding with another spelling of LF adds no line to a diff or a blame' '
+  echo "mail.txt encoding=UTF-7" >>w/.gitattributes && printf "one+AAo-@two\377\n" >w/mail.txt && publish "Add a mail" &&
+  shows_everywhere mail.txt "one @two"'
+
 test_expect_success 'a guess is called a guess, and the setting of the repository replaces it' '
   echo "Список клиентов и их заказов" | save russian.c CP1251 && echo Привет >w/README.md &&
   { seq 5000 && echo Größe; } | save late.txt CP1252 && publish "Add Russian" &&

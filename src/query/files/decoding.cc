@@ -178,22 +178,26 @@ Decoder::Decoder(const Encoding& encoding)
 
 std::string Decoder::Decode(std::string_view bytes, bool is_cut) {
   std::string text;
-  if (!keeps_utf8_lines_) {
+  if (unit_bytes_ > 1) {
     Append(bytes, is_cut, text);
     return text;
   }
   while (!bytes.empty()) {
-    const std::string_view line = bytes.substr(0, std::min(bytes.find('\n'), bytes.size()) + 1);
-    bytes.remove_prefix(line.size());
-    const bool ends_early = is_cut && bytes.empty();
+    const bool has_end = bytes.find('\n') != std::string_view::npos;
+    const std::string_view line = TakeLine(bytes);
+    const bool ends_early = is_cut && !has_end;
+    const auto start = std::ssize(text);
     if (const std::string_view kept = ends_early ? WithoutIncompleteUtf8(line) : line;
-        IsUtf8(kept)) {
+        line.empty() || (keeps_utf8_lines_ && IsUtf8(kept))) {
       text += kept;
     } else {
       const std::string_view rest = WithoutByteOrderMark(line);
       text += line.substr(0, line.size() - rest.size());
       Append(rest, ends_early, text);
     }
+    // UTF-7 and a few other encodings have further spellings of LF. The lines must remain those of Git.
+    std::replace(text.begin() + start, text.end(), '\n', ' ');
+    text += has_end ? "\n" : "";
   }
   return text;
 }

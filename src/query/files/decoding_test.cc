@@ -63,6 +63,11 @@ TEST(DecodingTest, OnlyAFileThatIsMostlyUtf8KeepsSuchLines) {
   EXPECT_EQ(Decoded(SavedAs("GBK", text)), "gb18030?:" + text);
 }
 
+TEST(DecodingTest, OnlyTheByte10EndsALine) {
+  EXPECT_EQ(Decoded("x+AAo-y\n\xFF", "UTF-7"), "utf-7:x y\n\uFFFD");
+  EXPECT_EQ(Decoded("x\x8Ay\n\n", "ISIRI-3342"), "isiri-3342:x y\n\n");
+}
+
 TEST(DecodingTest, OtherFilesWithNulAreBinary) {
   EXPECT_EQ(Decoded("x\0"sv), "binary:");
   EXPECT_EQ(Decoded("x\0"sv, "GBK"), "binary:");

@@ -615,7 +615,7 @@ paths:
               schema:
                 allOf:
                   - {$ref: '#/components/schemas/Page'}
-                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, ignored_revs: {$ref: '#/components/schemas/IgnoredRevisions'}, runs: {type: array, items: {$ref: '#/components/schemas/BlameRun'}}}}
+                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, encoding: {type: string, description: Absent for UTF-8}, encoding_guessed: {type: boolean}, ignored_revs: {$ref: '#/components/schemas/IgnoredRevisions'}, runs: {type: array, items: {$ref: '#/components/schemas/BlameRun'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/archive:
     parameters: [{$ref: '#/components/parameters/repository'}]

@@ -62,8 +62,9 @@ def blame_leads_into_the_history(page: Page) -> None:
 
 
 def encodings_and_limits_are_named(page: Page) -> None:
-    page.load(f"{TOOL}.git/-/file?path=russian.c")
-    assert "windows-1251 (guessed)" in page.text() and "Список клиентов" in page.text()
+    for view in ("file", "blame"):
+        page.load(f"{TOOL}.git/-/{view}?path=russian.c")
+        assert "windows-1251 (guessed)" in page.text() and "Список клиентов" in page.text()
     page.load(f"{TOOL}.git/-/commit?rev=main^{{/Add large}}")
     assert page.text().count("This change is too large to show.") == 2 and "binary" not in page.text()
 

@@ -34,6 +34,7 @@ test_expect_success 'a guess is called a guess, and the setting of the repositor
   echo "Список клиентов и их заказов" | save russian.c CP1251 && echo Привет >w/README.md &&
   { seq 5000 && echo Größe; } | save late.txt CP1252 && publish "Add Russian" &&
   shows_everywhere russian.c "Список клиентов" && same "$(value "text?path=russian.c" "j[\"encoding_guessed\"]")" True &&
+  same "$(value "blame?path=russian.c" "j[\"encoding\"], j[\"encoding_guessed\"]" | xargs)" "(windows-1251, True)" &&
   same "$(raw_type russian.c),$(raw_type late.txt)" text/plain,text/plain &&
   test_must_fail "$QUORATE" repo config set team/tool gui.encoding Russian --server "$url" &&
   "$QUORATE" repo config set team/tool gui.encoding KOI8-R --server "$url" &&

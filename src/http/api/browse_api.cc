@@ -194,6 +194,21 @@ Json IgnoredRevisionsJson(const std::optional<query::IgnoredRevisions>& ignored)
           {"bad_lines", ignored->bad_lines}};
 }
 
+// REQUIRES: the file has a blame, so it is a text of limited size.
+Result<query::Encoding> EncodingOfBlamedFile(query::Repo& repo,
+                                             const query::BlameRequest& request) {
+  const auto find = [&]() -> Result<std::string> {
+    const objects::SharedObject blob =
+        QUORATE_TRY(repo.Read(request.file.id, git::ObjectType::kBlob));
+    const query::Encoding found =
+        query::FindEncoding(blob.content, request.declared_encoding).value_or(query::Encoding());
+    return (found.is_guessed ? "?" : "=") + found.name;
+  };
+  const std::string cached = QUORATE_TRY(
+      query::Memoize(repo, {"encoding", request.file.id.ToHex(), request.declared_encoding}, find));
+  return query::Encoding{.name = cached.substr(1), .is_guessed = cached.starts_with('?')};
+}
+
 // Adds what a client needs to go to the run's commit, and to the blame before it.
 void AddOrigin(const query::BlamedLine& line, Json& run) {
   SetName(run, "path", line.origin.path);
@@ -443,6 +458,7 @@ Status ShowBlame(Browser& browser) {
   };
   QUORATE_TRY(query::UntilEnough(query::PageBlame(repo, request, RangeOf(start, limit), add)));
   Json page = PageAt(start, file.path);
+  AddEncoding(QUORATE_TRY(EncodingOfBlamedFile(repo, request)), page);
   page["ignored_revs"] = IgnoredRevisionsJson(ignored);
   page["runs"] = std::move(runs);
   page["commits"] = OrderedCommits(commits);

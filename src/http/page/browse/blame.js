@@ -60,10 +60,12 @@ async function blameView(asked) {
   const list = codeBlock([], 'blame');
   const pager = new Pager({key: 'runs', list, first, next: byCursor(path), render});
   const controls = div('controls', new LineSelection(list, pager).field, fileDownloads(place, first.commit));
+  const facts = first.encoding && span('faint file-facts', encodingName(first));
   return framed(
       place,
       {tab: 'Files', title: `Blame of ${placeTitle(place)}`},
       placeBar('blame', place, fileHistoryButton(place), permalink('blame', place, first.commit, options)),
       ignoredRevisionsNotice(place, first.ignored_revs, options),
-      div('sticky', box([fileModes(place, 'Blame', first.commit), fileName(place), controls], list, pager.control)));
+      div('sticky',
+          box([fileModes(place, 'Blame', first.commit), fileName(place), facts, controls], list, pager.control)));
 }

@@ -81,7 +81,7 @@ function changeBody(file, before, after) {
   if (file.binary) {
     return placeholder('This file is binary.');
   }
-  if (file.too_large) {
+  if (file.patch === null) {
     return placeholder('This change is too large to show.');
   }
   return placeholder(

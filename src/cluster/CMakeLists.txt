@@ -88,6 +88,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/catalog_record.h
     meta/cluster_version.h
     meta/descriptors.h
+    meta/interim_name.h
     meta/key_watch.h
     meta/node_table.h
     meta/other_spellings.h

@@ -20,7 +20,9 @@
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/housekeeping/fork_lfs_files.h"
+#include "cluster/housekeeping/quotas.h"
 #include "cluster/internal/node_impl.h"
+#include "cluster/meta/interim_name.h"
 #include "env/wait.h"
 #include "git/config/import_marks.h"
 #include "txn/blocking.h"
@@ -122,8 +124,7 @@ class FormatChange {
         format_(format),
         actor_(actor),
         name_(former.name()),
-        interim_name_(fmt::format("{}.{}-{}", name_, git::FormatName(format),
-                                  former.transactions().NewTransactionId().ToHex().substr(24))) {}
+        interim_name_(InterimName(name_, former.transactions().NewTransactionId().ToHex())) {}
 
   Result<std::shared_ptr<Repository>> Run() {
     const Status changed = Replace();
@@ -160,6 +161,10 @@ class FormatChange {
                    fmt::format("the change of the object format is unfinished ({}). Push again, "
                                "and then delete {}",
                                named.error().message(), interim_name_));
+    }
+    // Until the next survey, the push would find the files of the former repository in its quotas.
+    if (!empty.lfs_files.empty() && !node_.quotas().LimitsOf(successor).empty()) {
+      node_.quotas().Survey();
     }
     return Ok();
   }

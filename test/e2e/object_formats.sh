@@ -50,6 +50,12 @@ test_expect_success 'an empty repository takes either format, and keeps its sett
       git -C wide push --quiet "$url/c/$branch.git" main:$branch && git ls-remote --symref "$url/c/$branch.git" | grep "^ref: refs/heads/$branch" || return 1
   done'
 
+test_expect_success 'a quota counts neither the repository nor its files twice' '
+  q quota set k/ --repositories 1 --total 500k && q repo create k/art && git -C art lfs push --all "$url/k/art.git" &&
+  q quota list | grep "(k/art)" && lfs_push art "$url/k/art.git" && has k/art art &&
+  test_must_fail q repo create k/art.sha256-12345678 2>said && grep "limited to 1" said &&
+  head -c 300000 /dev/urandom >more && test "$(lfs_put "$url/k/art.git" more)" -ge 400'
+
 test_expect_success 'a format that a user has chosen stays, and the refusal names the remedy' '
   q repo create d/narrow --object-format sha1 && test_must_fail git -C wide push "$url/d/narrow.git" main 2>said &&
   grep "this repository uses sha1.*repo create NAME --object-format sha256" said &&

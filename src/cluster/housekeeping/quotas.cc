@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "base/byte_size.h"
+#include "cluster/meta/interim_name.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
@@ -54,10 +55,11 @@ std::set<std::string> FindCoveringScopes(const std::set<std::string>& scopes,
 
 // The access table learns of a rename before the catalog.
 std::vector<txn::ByteLimit> Quotas::LimitsOf(PartitionId partition) const {
-  const std::optional<std::string> name =
-      deps_.access.has_quotas() ? deps_.catalog.FindName(partition) : std::nullopt;
-  return name ? ToLimits(deps_.access.QuotasOf(deps_.access.PresentName(*name)), partition)
-              : std::vector<txn::ByteLimit>();
+  const auto named = deps_.access.has_quotas() ? deps_.catalog.FindNamed(partition) : std::nullopt;
+  if (!named || !NameToTakeOver(named->first, named->second).empty()) {
+    return {};
+  }
+  return ToLimits(deps_.access.QuotasOf(deps_.access.PresentName(named->first)), partition);
 }
 
 std::vector<txn::ByteLimit> Quotas::LimitsOfNew(const std::string& name) const {

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/descriptors.h"
+#include "cluster/meta/interim_name.h"
 #include "cluster/meta/other_spellings.h"
 #include "txn/run_transaction.h"
 #include "txn/usage.h"
@@ -559,7 +560,7 @@ void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, Chang
       QUORATE_TRY(observer_.check_not_reserved(name));
     }
     QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
-    QUORATE_TRY(CheckRepositoryCount(transaction, name));
+    QUORATE_TRY(CheckRepositoryCount(transaction, name, NameToTakeOver(name, record)));
     return Edit{.name = name, .after = record};
   };
   Change(std::move(plan), std::move(done));

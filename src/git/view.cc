@@ -198,10 +198,11 @@ env::ChildOptions UploadPackCommand(const UploadPackOptions& options) {
   return command;
 }
 
+// Git converts no line ends in a file above the threshold, so the view's lower one would change the archive.
 env::ChildOptions UploadArchiveCommand(const UploadPackOptions& options) {
-  return MakeCommand(
-      {"-c", "safe.directory=*", "-c", kFixedAbbreviation, "upload-archive", options.view},
-      EnvironmentOf(options));
+  return MakeCommand({"-c", "safe.directory=*", "-c", kFixedAbbreviation, "-c",
+                      "core.bigFileThreshold=512m", "upload-archive", options.view},
+                     EnvironmentOf(options));
 }
 
 }  // namespace quorate::git

@@ -46,7 +46,11 @@ test_expect_success 'git archive --remote gets files of a reference' '
   git init --quiet w && test_commit w one && git -C w push --quiet "${url/\/\//\/\/ann:$token@}/flat.git" main &&
   same "$(archive --prefix=a/ main one | tar --extract --to-stdout a/one)" one && archive --format=zip HEAD >a.zip && test -s a.zip'
 
-test_expect_success 'but nothing of a hidden reference, and no file of the server' '
+test_expect_success 'its bytes do not depend on the size from which packing streams a file' '
+  test_commit w .gitattributes "one eol=crlf" && git -C w push --quiet "${url/\/\//\/\/ann:$token@}/flat.git" main &&
+  q repo config set flat core.bigFileThreshold 1 && archive main >remote.tar && git -C w archive main | cmp - remote.tar'
+
+test_expect_success 'it gets nothing of a hidden reference, and no file of the server' '
   test_commit w secret && git -C w push --quiet "${url/\/\//\/\/ann:$token@}/flat.git" main:refs/hidden/x &&
   archive refs/hidden/x >/dev/null && q repo config set flat transfer.hideRefs refs/hidden &&
   test_must_fail archive refs/hidden/x && test_must_fail archive "$(git -C w rev-parse main)" &&

@@ -157,10 +157,12 @@ class FormatChange {
     QUORATE_FAULT("cluster.format_after_removal");
     const Status named = removed ? HandOverName(successor) : removed;
     if (!named) {
-      return Error(Code::kUnavailable,
-                   fmt::format("the change of the object format is unfinished ({}). Push again, "
-                               "and then delete {}",
-                               named.error().message(), interim_name_));
+      return Error(
+          Code::kUnavailable,
+          fmt::format(
+              "the change of the object format is unfinished ({0}). If {1} is missing, an "
+              "administrator must rename {2} to it, and otherwise delete {2}. Then push again",
+              named.error().message(), name_, interim_name_));
     }
     // Until the next survey, the push would find the files of the former repository in its quotas.
     if (!empty.lfs_files.empty() && !node_.quotas().LimitsOf(successor).empty()) {

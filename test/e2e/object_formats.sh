@@ -89,7 +89,8 @@ test_expect_success 'a crash loses no uploaded file, and the push can be repeate
       start_member 1 --config <(printf "[unsafe]\nfault_points = \"cluster.format_%s_removal=crash\"\n" $point) &&
       same "$(lfs_put "$url/$point/art.git" other)" 200 && test_must_fail lfs_push art "$url/$point/art.git" && { wait "${pid[1]}" || true; } &&
       start_member 1 && successor=$(q repo list | grep "^$point/art.sha256-") && same "$(lfs_get "$url/$successor.git" other)" 200 &&
-      eventually lfs_push art "$url/$point/art.git" && has $point/art art || return 1
+      if [ $point = before ]; then q repo delete $successor; else test_must_fail q repo info $point/art && eventually q repo rename $successor $point/art; fi &&
+      lfs_push art "$url/$point/art.git" && has $point/art art && same "$(lfs_get "$url/$point/art.git" other)" 200 || return 1
   done'
 
 test_expect_success 'every node of a cluster takes the first push' '

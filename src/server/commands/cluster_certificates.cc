@@ -27,6 +27,7 @@ constexpr std::chrono::days kHttpsLifetime{820};
 struct NewFile {
   std::string path;
   std::string contents;
+  std::string model{};  // For a renewal: has the owner and the mode if `path` does not exist.
 };
 
 Status WriteNew(const NewFile& file) {
@@ -48,11 +49,26 @@ Status WriteNew(const NewFile& file) {
   return Ok();
 }
 
+// A node that reads `model` as another user must be able to read `path`, too.
+Status CopyOwnerAndMode(const std::string& model, const std::string& path) {
+  struct stat wanted {};
+  if (::stat(model.c_str(), &wanted) != 0 ||
+      ::chown(path.c_str(), wanted.st_uid, wanted.st_gid) != 0 ||
+      ::chmod(path.c_str(), wanted.st_mode & (S_IRWXU | S_IRWXG | S_IRWXO)) != 0) {
+    Error error(Code::kInternal, fmt::format("keep the owner and mode of {}: {}", model,
+                                             std::generic_category().message(errno)));
+    ::unlink(path.c_str());
+    return error;
+  }
+  return Ok();
+}
+
 // A node may read the file at any moment.
 Status Replace(env::FileSystem& disk, const NewFile& file) {
   const NewFile next{.path = file.path + ".new", .contents = file.contents};
   QUORATE_TRY(disk.RemoveAll(next.path));
   QUORATE_TRY(WriteNew(next));
+  QUORATE_TRY(CopyOwnerAndMode(disk.Exists(file.path) ? file.path : file.model, next.path));
   QUORATE_TRY(disk.Sync(next.path));
   return disk.Rename(next.path, file.path);
 }
@@ -90,7 +106,7 @@ Result<NewFile> HttpsFile(const peer::KeyPair& authority, const std::string& ste
                           const std::string& certificate) {
   std::string made = QUORATE_TRY(
       peer::SignAgain(authority, certificate, peer::CertificateUse::kServer, kHttpsLifetime));
-  return NewFile{.path = stem + ".https.crt", .contents = std::move(made)};
+  return NewFile{.path = stem + ".https.crt", .contents = std::move(made), .model = stem + ".crt"};
 }
 
 Status CreateCertificates(env::FileSystem& disk, const CertificatesArguments& arguments) {

@@ -71,6 +71,6 @@ test_expect_success 'blame passes over the commits of .git-blame-ignore-revs' '
 
 test_expect_success 'the web UI shows all this' '
   mkdir w/examples && touch w/examples/a && echo "/examples export-ignore" >>w/.gitattributes && publish "Add examples" &&
-  python3 -B "$source_dir/test/e2e/page_text.py" "$url"'
+  in_browser page_text.py "$url"'
 
 test_done

@@ -144,6 +144,10 @@ def recipes_bring_the_code_here_and_nowhere_else(page: Page) -> None:
             assert git(old, "show-ref") == before and git(clone, "remote", "get-url", "origin") == (str(old) if has_origin else url)
         paste_into(shell, clone, page.texts(".recipe-advice code")[0])
         assert git(clone, "ls-remote", "origin") == git(clone, "ls-remote", url)
+    page.resize(360, 760)
+    page.run("getSelection().selectAllChildren(one('main pre'))")
+    lines = page.value("new Set([...getSelection().getRangeAt(0).getClientRects()].map(({top}) => top)).size")
+    assert lines == len(existing.splitlines()), "a command takes one line on a phone"
     page.check_widths()
 
 

@@ -16,7 +16,7 @@ function recipeBox(title, lines, ...advice) {
   const text = lines.join('\n');
   return box(
       [heading(title), div('controls', copyButton('Copy the commands', text))],
-      element('pre', {class: 'plain-text'}, text),
+      element('pre', {class: 'plain-text recipe'}, text),
       element('p', {class: 'faint recipe-advice'}, advice));
 }
 

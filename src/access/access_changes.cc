@@ -261,11 +261,11 @@ Status AccessChanges::CheckWayInRemains(txn::Transaction& transaction, std::stri
   }
   return Error(
       Code::kInvalidArgument,
-      fmt::format("without {}, no administrator could manage this server{}. First give one a token "
-                  "with the level admin and the scope *{}, or use the administrator's socket",
-                  what,
-                  after.Best() == WayIn::Kind::kNone ? "" : " after the other tokens have expired",
-                  before.Best() == WayIn::Kind::kLasting ? " that does not expire" : ""));
+      fmt::format(
+          "without {}, no administrator could manage this server{}. First give one a token "
+          "with all rights (the level admin) and the scope *{}, or use the administrator's socket",
+          what, after.Best() == WayIn::Kind::kNone ? "" : " after the other tokens have expired",
+          before.Best() == WayIn::Kind::kLasting ? " that does not expire" : ""));
 }
 
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,

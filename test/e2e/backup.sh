@@ -27,7 +27,7 @@ test_expect_success 'pushes, settings and deletions reach the archive by themsel
   git init --quiet w && for i in 1 2 3; do test_commit w "c$i" && git -C w push --quiet "$url/team/tool.git" main || return 1; done &&
   head -c 300000 /dev/urandom >w/large && git -C w add large && git -C w commit --quiet --message large && git -C w push --quiet "$url/team/tool.git" main &&
   git -C w tag -a -m "a tag" v1 && git -C w push --quiet "$url/team/tool.git" v1 main:side && quorate repo config set team/tool receive.denyDeletes false && quorate repo config set team/tool receive.denyDeletes true &&
-  git -C w push --quiet "$url/gone.git" main && git -C w push --quiet "$url/other.git" main && eventually archived gone && date --utc "+%F %T" >"$work/kept" && sleep 1.1 && quorate repo delete gone &&
+  git -C w push --quiet "$url/gone.git" main && git -C w push --quiet "$url/other.git" main && eventually archived gone && sleep 1 && date --utc "+%F %T" >"$work/kept" && sleep 1.1 && quorate repo delete gone &&
   eventually archived team/tool && eventually archived other && refs "$url/team/tool.git" >before'
 
 test_expect_success 'a repository comes back as it was after any push, beside the running one' '
@@ -76,7 +76,7 @@ test_expect_success 'a restore revives no revoked access unless it is told to' '
   start_node rights "$work/rights" --create-on-push true --config "$work/rights_config" && other_pids+=("$node_pid") &&
   admin() { "$QUORATE" "$@" --server "unix:$work/rights/admin.sock"; } && git -C w push --quiet "$node_url/a.git" main &&
   stolen=$(admin user create eve --admin | grep --only-matching "qrt_[0-9A-Za-z]*" | head -1) && eventually grep -r user/eve "$work/rights_archive/server" &&
-  moment=$(date --utc "+%F %T") && sleep 1.1 && admin user create bob --admin && admin user delete eve && kill "$node_pid" && wait "$node_pid" &&
+  sleep 1 && moment=$(date --utc "+%F %T") && sleep 1.1 && admin user create bob --admin && admin user delete eve && kill "$node_pid" && wait "$node_pid" &&
   "$QUORATE" restore "$work/rights_archive" --data "$work/closed" --until "$moment" | tee said && grep "not restored: user eve" said &&
   grep "quorate user create NAME --admin --server unix:$work/closed/admin.sock" said && start_node closed "$work/closed" && other_pids+=("$node_pid") &&
   test_must_fail git ls-remote "$node_url/a.git" && test_must_fail git ls-remote "${node_url/:\/\//://eve:$stolen@}/a.git" &&
@@ -89,7 +89,7 @@ test_expect_success 'nor does it open references that were hidden or protected l
   start_node rules "$work/rules" --create-on-push true --config "$work/rules_config" && other_pids+=("$node_pid") &&
   there() { "$QUORATE" "$@" --server "$node_url"; } && send() { git -C r push --quiet "$node_url/t/a.git" "$@"; } &&
   git init --quiet r && test_commit r clean && send main main:private main:release && test_commit r password && git -C r tag -a -m tag v1 && send main v1 &&
-  password=$(git -C r rev-parse main:password) && before_purge=$(date --utc "+%F %T") && sleep 1.1 && send +main~:main :v1 && there repo purge t/a "$password" &&
+  password=$(git -C r rev-parse main:password) && sleep 1 && before_purge=$(date --utc "+%F %T") && sleep 1.1 && send +main~:main :v1 && there repo purge t/a "$password" &&
   there repo config set t/a transfer.hideRefs refs/heads/private && there repo protect t/a main && there repo protect t/ release &&
   eventually grep -r "^config protect" "$work/rules_archive/repositories" && test_must_fail there repo restore t/a --as t/copy --until "$before_purge" >said 2>&1 &&
   grep "purged later.*: refs/heads/main, refs/tags/v1" said && grep "not restored: the right to fetch refs/heads/private" said &&

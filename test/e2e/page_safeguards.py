@@ -311,6 +311,10 @@ def lost_majority_leads_to_the_cluster(page: Page) -> None:
     show(page, "")
     page.run("all('main a').find((it) => it.textContent === 'Cluster').click()")
     page.wait_for("The cluster is not healthy")
+    page.run("const send = fetch; window.fetch = (to, how) => send(to, {...how, credentials: 'omit'}); forgetCaller()")
+    show(page, "")
+    page.enter(SAVED_TOKEN.read_text())
+    page.wait_for("The cluster is not healthy")
 
 
 def administrator_signs_in_without_a_majority(page: Page) -> None:

@@ -91,8 +91,8 @@ async function useTokenForCluster(token) {
 }
 
 // Each 503 takes seconds, so this begins with the way that is likely to work. The majority may have come or gone since.
-async function signIn(token) {
-  const hadOutage = await visit.caller.then(() => false, ({status}) => status === 503);
+async function signIn(token, isInOutage) {
+  const hadOutage = isInOutage || await visit.caller.then(() => false, ({status}) => status === 503);
   const [first, refusal, second] =
       hadOutage ? [useTokenForCluster, 403, useToken] : [useToken, 503, useTokenForCluster];
   await first(token).catch((error) => error.status === refusal ? second(token) : Promise.reject(error));

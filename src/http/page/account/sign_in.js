@@ -6,14 +6,14 @@ function providerButton({name}) {
   return buttonLink(href, span('cut', `Sign in with ${name}`), {class: 'button primary', 'data-focus': true});
 }
 
-// `reason` stands above the form.
-async function signInView(reason) {
+// `reason` stands above the form. `whoami` does not reveal `isInOutage`, because it still answers in the first minutes.
+async function signInView(reason, isInOutage) {
   const {provider} = await ask('server').catch(() => ({}));
   const field = element(
       'input', {id: 'token', type: 'password', autocomplete: 'current-password', required: true, 'data-focus': true});
   const byToken = submitting('Sign in', labelled('Token', field), () => {
     field.select();
-    return signIn(field.value.trim().replace(/[^ -~]/g, '?'));  // A header takes only ASCII.
+    return signIn(field.value.trim().replace(/[^ -~]/g, '?'), isInOutage);  // A header takes only ASCII.
   });
   byToken.querySelector('button').classList.toggle('primary', !provider);
   const {title, content} = titled(
@@ -32,5 +32,6 @@ async function signInView(reason) {
 async function outageView(error) {
   const {has_users: hasUsers} = await ask('server').catch(() => ({}));
   const advice = ['The token of an administrator still opens ', link(serverLink('cluster'), 'Cluster'), '.'];
-  return hasUsers && signInView([warning(error.message), paragraph(button('Try again', () => route())), hint(advice)]);
+  const reason = [warning(error.message), paragraph(button('Try again', () => route())), hint(advice)];
+  return hasUsers && signInView(reason, true);
 }

@@ -8,7 +8,7 @@ x-node: &node
     - serve
     - --data=/var/lib/quorate
     - --http=0.0.0.0:7080
-    - --tls-cert=/certificates/localhost.https.crt
+    - --tls-cert=/certificates/localhost.https.pem
     - --tls-key=/certificates/localhost.key
     - --peer=0.0.0.0:7081
     - --join=node1:7081,node2:7081,node3:7081

@@ -34,15 +34,15 @@ suits_apple() {
 
 test_expect_success 'the certificate for HTTPS suits Safari, and that for nodes lasts ten years, also after a renewal' '
   for option in --alias=git1.example.org,127.0.0.1 --renew; do
-    "$QUORATE" cluster certificates made --node git.example.org $option && suits_apple made/git.example.org.https.crt &&
+    "$QUORATE" cluster certificates made --node git.example.org $option && suits_apple made/git.example.org.https.pem &&
     (($(days_of made/git.example.org.crt) >= 3650)) &&
     openssl verify -x509_strict -purpose sslclient -verify_hostname git1.example.org -CAfile made/ca.crt made/git.example.org.crt || return 1
   done'
 
 test_expect_success 'a renewal keeps the owner and the mode, and a new file takes those of the other certificate' '
-  stem=made/git.example.org && chmod 640 $stem.crt && rm $stem.https.crt && if ((EUID == 0)); then chown 708:708 $stem.crt; fi &&
+  stem=made/git.example.org && chmod 640 $stem.crt && rm $stem.https.pem && if ((EUID == 0)); then chown 708:708 $stem.crt; fi &&
   before=$(stat --format "%u %g %a" $stem.crt) && "$QUORATE" cluster certificates made --node git.example.org --renew &&
-  same "$(stat --format "%u %g %a" $stem.crt $stem.https.crt | uniq)" "$before"'
+  same "$(stat --format "%u %g %a" $stem.crt $stem.https.pem | uniq)" "$before"'
 
 test_expect_success 'three nodes with certificates are a cluster, and each takes pushes' '
   for node in a b c; do certify authority $node && start $node || return 1; done && eventually has_voters 3 &&

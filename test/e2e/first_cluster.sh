@@ -260,10 +260,10 @@ serves() { same "$(openssl s_client -connect "$1.example.org:443" </dev/null 2>/
 has_reloaded() { grep "certificates read again" "$work/$1.log"; }
 
 test_expect_success 'the commands of the page on TLS renew the certificates without a restart' '
-  cp ~/cluster/git.example.org.https.crt former.crt && serves git1 former.crt &&
+  cp ~/cluster/git.example.org.https.pem former.crt && serves git1 former.crt &&
   PATH=$work/clone/build/release/src/server:$PATH follow "$(page=${page%/*}/tls.md code_of Renewal)" &&
-  test_must_fail cmp former.crt ~/cluster/git.example.org.https.crt &&
-  for machine in git1 git2 git3; do eventually serves $machine ~/cluster/git.example.org.https.crt && eventually has_reloaded $machine || return 1; done &&
+  test_must_fail cmp former.crt ~/cluster/git.example.org.https.pem &&
+  for machine in git1 git2 git3; do eventually serves $machine ~/cluster/git.example.org.https.pem && eventually has_reloaded $machine || return 1; done &&
   test_commit "$work/clone" two && follow "$(inline "git push")" && on git2 "$(inline "quorate cluster health")"'
 
 test_expect_success 'the URL for SSH names an account that the nodes have' '

@@ -40,7 +40,7 @@ trap 'remove_all &>/dev/null; cleanup' EXIT
 test_expect_success 'the image creates certificates in a volume' '
   with_certificates "$image" cluster certificates /var/lib/quorate --node localhost && mkdir "$work/tls" &&
   with_certificates --entrypoint cat "$image" /var/lib/quorate/ca.crt >"$work/tls/ca.crt" &&
-  with_certificates --entrypoint cat "$image" /var/lib/quorate/localhost.https.crt >"$work/tls/tls.crt" &&
+  with_certificates --entrypoint cat "$image" /var/lib/quorate/localhost.https.pem >"$work/tls/tls.crt" &&
   with_certificates --entrypoint cat "$image" /var/lib/quorate/localhost.key >"$work/tls/tls.key" && chmod -R a+rX "$work/tls"'
 
 test_expect_success 'it has the programs and the account that the Helm chart needs, and no host key' '

@@ -106,7 +106,7 @@ Result<NewFile> HttpsFile(const peer::KeyPair& authority, const std::string& ste
                           const std::string& certificate) {
   std::string made = QUORATE_TRY(
       peer::SignAgain(authority, certificate, peer::CertificateUse::kServer, kHttpsLifetime));
-  return NewFile{.path = stem + ".https.crt", .contents = std::move(made), .model = stem + ".crt"};
+  return NewFile{.path = stem + ".https.pem", .contents = std::move(made), .model = stem + ".crt"};
 }
 
 Status CreateCertificates(env::FileSystem& disk, const CertificatesArguments& arguments) {

@@ -16,7 +16,7 @@ struct CertificatesArguments {
   bool renew = false;
 };
 
-// Writes ca.crt and ca.key, unless both exist, and NODE.crt, NODE.https.crt and NODE.key for each node, and prints
+// Writes ca.crt and ca.key, unless both exist, and NODE.crt, NODE.https.pem and NODE.key for each node, and prints
 // their names. All files can be read by their owner only. With `renew` it replaces only the two certificates of each
 // node, each in one step, and they keep the key and the names of NODE.crt. Nothing was written after these errors:
 //   kAlreadyExists    a file of a node exists

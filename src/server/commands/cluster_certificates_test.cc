@@ -35,9 +35,9 @@ class ClusterCertificatesTest : public testing::Test {
 
 TEST_F(ClusterCertificatesTest, MakesPrivateFilesForAnAuthorityAndItsNodes) {
   ASSERT_TRUE(Make({"10.0.0.1", "git.example.org"}));
-  EXPECT_THAT(Names(), testing::ElementsAre("10.0.0.1.crt", "10.0.0.1.https.crt", "10.0.0.1.key",
+  EXPECT_THAT(Names(), testing::ElementsAre("10.0.0.1.crt", "10.0.0.1.https.pem", "10.0.0.1.key",
                                             "ca.crt", "ca.key", "git.example.org.crt",
-                                            "git.example.org.https.crt", "git.example.org.key"));
+                                            "git.example.org.https.pem", "git.example.org.key"));
   for (const auto& file : std::filesystem::directory_iterator(directory_)) {
     EXPECT_EQ(file.status().permissions(),
               std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
@@ -61,17 +61,17 @@ TEST_F(ClusterCertificatesTest, ARenewalReplacesOnlyTheCertificatesOfItsNodes) {
     before[name] = Read(name);
   }
   ASSERT_TRUE(Renew({"a"}));
-  EXPECT_EQ(printed_, directory_ + "/a.crt\n" + directory_ + "/a.https.crt\n");
+  EXPECT_EQ(printed_, directory_ + "/a.crt\n" + directory_ + "/a.https.pem\n");
   for (const std::string& name : Names()) {
-    EXPECT_EQ(Read(name) != before.at(name), name == "a.crt" || name == "a.https.crt") << name;
+    EXPECT_EQ(Read(name) != before.at(name), name == "a.crt" || name == "a.https.pem") << name;
   }
 }
 
 TEST_F(ClusterCertificatesTest, ARenewalAddsAMissingCertificateForHttps) {
   ASSERT_TRUE(Make({"a"}));
-  ASSERT_TRUE(files_.RemoveAll(directory_ + "/a.https.crt"));
+  ASSERT_TRUE(files_.RemoveAll(directory_ + "/a.https.pem"));
   ASSERT_TRUE(Renew({"a"}));
-  EXPECT_TRUE(files_.Exists(directory_ + "/a.https.crt"));
+  EXPECT_TRUE(files_.Exists(directory_ + "/a.https.pem"));
 }
 
 TEST_F(ClusterCertificatesTest, ARenewalMakesNoAuthorityAndSignsNoForeignKey) {

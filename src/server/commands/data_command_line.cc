@@ -263,7 +263,7 @@ void AddClusterCertificates(cli::CommandLine& line, CLI::App& cluster) {
       line.AddCommand(cluster, "certificates",
                       "Create TLS certificates: DIR/ca.crt, and for each node DIR/HOST.key, "
                       "DIR/HOST.crt for other nodes (10 years) "
-                      "and DIR/HOST.https.crt for HTTPS (820 days). An authority that is in DIR "
+                      "and DIR/HOST.https.pem for HTTPS (820 days). An authority that is in DIR "
                       "already signs those of further nodes. "
                       "Overwrites nothing without --renew.",
                       [&arguments] { return ClusterCertificates(arguments); });

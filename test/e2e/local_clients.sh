@@ -28,13 +28,13 @@ test_expect_success 'a single node listens only for clients, and takes a first p
   grep "a first push creates" "$work/server.out" && git init --quiet w && test_commit w one && git -C w push --quiet "$url/app.git" main'
 
 test_expect_success 'programs and the web UI of this machine are served' '
-  for header in "Host: localhost" "Host: LocalHost:80" "Host: [::1]:80" "Host: 127.1.2.3" "Origin: $url" "X-Forwarded-For: 127.0.0.1, ::1" \
+  for header in "Host: localhost" "Host: LocalHost:80" "Host: git.localhost" "Host: [::1]:80" "Host: 127.1.2.3" "Origin: $url" "X-Forwarded-For: 127.0.0.1, ::1" \
     "Forwarded: for=\"[::1]:4711\";proto=https;host=localhost"; do
     gets 200 $file "$header" || return 1
   done && gets 200 $file "Sec-Fetch-Site: cross-site" "Sec-Fetch-Mode: navigate"'
 
 test_expect_success 'other names, other sites and the clients of a proxy are refused' '
-  for header in "Host: pages.example" "Host: 127.0.0.1.pages.example" "Host: localhost.pages.example:80" "Origin: http://pages.example" \
+  for header in "Host: pages.example" "Host: notlocalhost" "Host: 127.0.0.1.pages.example" "Host: localhost.pages.example:80" "Origin: http://pages.example" \
     "Origin: null" "Origin: http://localhost:1" "Sec-Fetch-Site: cross-site" "X-Forwarded-For: 127.0.0.1, 192.0.2.1" "X-Real-IP: 192.0.2.1" \
     "X-Forwarded-Host: git.example.org" "Forwarded: proto=https;for=192.0.2.1"; do
     gets 403 $file "$header" && gets 403 api/v1/repositories "$header" && grep "no users yet" body || return 1

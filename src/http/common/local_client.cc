@@ -12,9 +12,12 @@
 namespace quorate::http {
 namespace {
 
+// RFC 6761 reserves all names below localhost for loopback, so no site can own one.
 bool NamesLoopback(std::string_view authority) {
   const std::string_view host = WithoutPort(authority);
-  return EqualsIgnoringCase(host, "localhost") || HostPort{.host = std::string(host)}.IsLoopback();
+  const std::string_view last_label = host.substr(host.rfind('.') + 1);
+  return EqualsIgnoringCase(last_label, "localhost") ||
+         HostPort{.host = std::string(host)}.IsLoopback();
 }
 
 // A parameter of the header Forwarded (RFC 7239), such as `for="[::1]:4711"` or `proto=https`.

@@ -89,6 +89,7 @@ test_expect_success 'nor does it open references that were hidden or protected l
   start_node rules "$work/rules" --create-on-push true --config "$work/rules_config" && other_pids+=("$node_pid") &&
   there() { "$QUORATE" "$@" --server "$node_url"; } && send() { git -C r push --quiet "$node_url/t/a.git" "$@"; } &&
   git init --quiet r && test_commit r clean && send main main:private main:release && test_commit r password && git -C r tag -a -m tag v1 && send main v1 &&
+  eventually grep -r "^ref refs/tags/v1" "$work/rules_archive/repositories" &&
   password=$(git -C r rev-parse main:password) && sleep 1 && before_purge=$(date --utc "+%F %T") && sleep 1.1 && send +main~:main :v1 && there repo purge t/a "$password" &&
   there repo config set t/a transfer.hideRefs refs/heads/private && there repo protect t/a main && there repo protect t/ release &&
   eventually grep -r "^config protect" "$work/rules_archive/repositories" && test_must_fail there repo restore t/a --as t/copy --until "$before_purge" >said 2>&1 &&

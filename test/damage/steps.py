@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import random
+import re
 import time
 from collections.abc import Callable
 
@@ -17,17 +18,24 @@ JOIN_SECONDS = 12  # A join waits for the flush of the pushes, and for five seco
 
 
 def age_archive(cluster: Cluster, node: Node) -> None:
-    """Has two manifests written that are two seconds apart, because the retention time ends with the newest one."""
+    """Has manifests written until all present files are two seconds old. Age is running time, of which a new leader loses some."""
+
+    def read_manifests() -> list[bytes]:
+        return [file.read_bytes() for file in sorted(cluster.archive.glob("server/*")) if file.suffix in (".all", ".changes") and file.is_file()]
 
     def require_listed(scope: str) -> None:
-        manifests = [file for file in cluster.archive.glob("server/*") if file.suffix in (".all", ".changes")]
-        require(any(scope.encode() in file.read_bytes() for file in manifests if file.is_file()), "no manifest has the change")
+        require(any(scope.encode() in manifest for manifest in read_manifests()), "no manifest has the change")
 
-    for pause in (0, 2):
-        time.sleep(pause)
+    def write_manifest() -> list[int]:
+        """Returns the running times of all manifests, in microseconds."""
         scope = f"unused{time.time_ns()}/"
         eventually(node.request, "PUT", f"/api/v1/quotas?scope={scope}", b'{"repositories": 1}')
         eventually(require_listed, scope)
+        return [int(found[1]) for manifest in read_manifests() if (found := re.search(rb"\nran (\d+)\n", manifest))]
+
+    due = max(write_manifest()) + 2_000_000
+    time.sleep(2)
+    eventually(lambda: require(write_manifest()[-1] >= due, "the running time stands still"))
 
 
 def expire(cluster: Cluster) -> bytes:

@@ -28,6 +28,7 @@ quorate_module(service
     commands/restoration.h
     commands/sessions.h
     commands/transact.h
+    commands/user_trace_fields.h
     commands/user_traces.h
     commands/webhook_commands.h
     config_overlay.h
@@ -249,6 +250,7 @@ quorate_module(service
     commands/rename_test.cc
     commands/sessions_test.cc
     commands/transact_test.cc
+    commands/user_trace_fields_test.cc
     download/git_tar_test.cc
     download/zip_writer_test.cc
     fetch/output_check_test.cc

@@ -13,36 +13,13 @@
 #include "cluster/node.h"
 #include "git/rules/ref_patterns.h"
 #include "git/rules/ref_protection.h"
+#include "service/commands/user_trace_fields.h"
 #include "txn/lfs_locks.h"
 
 namespace quorate::service {
 namespace {
 
 constexpr std::chrono::seconds kTraceSearchTime(5);  // Less than the timeout of the call.
-
-// The answer of one node.
-struct SearchedReplicas {
-  UserTraces traces{};
-  std::set<PartitionId> partitions{};
-};
-
-}  // namespace
-}  // namespace quorate::service
-
-namespace quorate {
-
-template <>
-struct Fields<service::SearchedReplicas> {
-  static void Visit(auto& archive, auto& searched) {
-    archive(searched.traces.rules, searched.traces.locks, searched.traces.is_complete,
-            searched.partitions);
-  }
-};
-
-}  // namespace quorate
-
-namespace quorate::service {
-namespace {
 
 // Returns whether there is room for it.
 bool AddTrace(UserTraces& traces, UserTraces::Places& places,

@@ -50,7 +50,9 @@ TEST_F(AccessTest, GitIsAskedForACredential) {
     EXPECT_EQ(Status(answer), "401") << repository;
     EXPECT_NE(answer.find("WWW-Authenticate: Basic realm=\"Quorate\""), std::string::npos);
   }
-  const std::string api = Request("GET", "/api/v1/repositories/a");
+  EXPECT_NE(Request("GET", "/api/v1/repositories/a").find("Basic realm"), std::string::npos);
+  const std::string api = Request("GET", "/api/v1/repositories/a",
+                                  "User-Agent: Mozilla/5.0\r\nAccept-Language: en\r\n");
   EXPECT_EQ(Status(api), "401");
   EXPECT_EQ(api.find("Basic"), std::string::npos) << "a browser would open a dialogue";
 }

@@ -366,6 +366,27 @@ TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
   EXPECT_EQ(CountNames(ListPacks(data).at(0)), 3U);
 }
 
+TEST_F(ClusterFamilyTest, AnOriginKeepsThePacksThatItsForkHasLost) {
+  configure_ = [](NodeOptions& options) { options.objects.inline_bytes_max = 1; };
+  ASSERT_TRUE(Start(0).Create("a"));
+  ASSERT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
+  ASSERT_TRUE(Push(*nodes_[0], "a", MakeNoise()));
+  ASSERT_TRUE(Eventually([&] { return ListPacks(nodes_[0]->options.data_directory).size() == 2; }));
+  const auto packs = ListPacks(nodes_[0]->options.data_directory);
+  ASSERT_TRUE(Fork("a", "b"));
+  for (const auto& link : ListPacks(nodes_[0]->options.data_directory)) {
+    if (std::ranges::count(packs, link) == 0) {
+      std::filesystem::remove(link);
+    }
+  }
+
+  const std::shared_ptr<Repository> origin = Open(*nodes_[0], "a");
+  ASSERT_TRUE(origin->transactions().SyncObjects());
+  ASSERT_TRUE(origin->Repack({.everything = true}));
+
+  EXPECT_EQ(ListPacks(nodes_[0]->options.data_directory), packs);
+}
+
 TEST_F(ClusterFamilyTest, OneCopyRepairsAllLinksOfADamagedPack) {
   ASSERT_NO_FATAL_FAILURE(MakeFamily());
   ASSERT_NO_FATAL_FAILURE(ForkMany(7));

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -182,6 +183,22 @@ TEST_P(DropPlanTest, ASharedPackStaysUntilItIsUnshared) {
   ASSERT_TRUE(store_->Repack({.durable = newest_, .unshares = true, .everything = true}));
   EXPECT_FALSE(env::HasOtherNames(fork + "-2")) << "even if it is the only pack";
   ExpectSound({own});
+}
+
+TEST_P(DropPlanTest, APackWhoseLinkARelativeHasLostStaysUntilItsRepair) {
+  git::ObjectId kept;
+  Install(Large(1, 200'000, &kept));
+  const git::ObjectId gone = Push("gone");
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
+  const std::filesystem::path pack = PathOfOnly(".pack");
+  DropAllBut({Push("own", {kept})});
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .lost_by_relatives = {pack.stem().string()}}));
+  EXPECT_TRUE(std::filesystem::exists(pack));
+  EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_}));
+  EXPECT_FALSE(GitHas(gone));
 }
 
 TEST_P(DropPlanTest, ARepackDoesNotReadAllNamesOfASharedPackWithDroppedObjects) {

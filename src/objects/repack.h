@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ struct RepackRequest {
   std::uint64_t bytes_max_in_need = 0;
   // The roots of related stores on this node, the closest first. Their packs and derived indexes are linked if they fit.
   std::vector<std::string> relatives{};
+  // The packs whose links related stores on this node have lost. They count as shared, so that a repair can link them again.
+  std::set<std::string> lost_by_relatives{};
   // Ends the work early: Repack() fails with kCancelled, and no harm is done.
   std::stop_token cancelled{};
   // Gets a line for each step, without its end.

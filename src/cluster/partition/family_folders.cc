@@ -1,10 +1,27 @@
 #include "cluster/partition/family_folders.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
+#include "cluster/disk/inventory_record.h"
+#include "txn/snapshot.h"
+
 namespace quorate::cluster {
+namespace {
+
+constexpr std::size_t kClosestRelatives = 32;
+
+Result<std::optional<objects::Inventory>> LoadInventory(PartitionId number, const kv::Store& store,
+                                                        env::FileSystem& files,
+                                                        const std::string& root) {
+  return InventoryRecord::Load(QUORATE_TRY(txn::Snapshot::Take(number, store)), files, root);
+}
+
+}  // namespace
 
 std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
                                            const LocalRecords& records, const DataDirectory& data,
@@ -30,10 +47,32 @@ std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog&
 
 bool HasAbsentRelative(PartitionId partition, const Catalog& catalog, const LocalRecords& records,
                        const DataDirectory& data, env::FileSystem& files) {
-  constexpr std::size_t kSearched = 32;
-  return std::ranges::any_of(catalog.ListFamily(partition, kSearched), [&](PartitionId relative) {
-    return catalog.FindName(relative) && !files.Exists(data.partition(records.StoredAs(relative)));
-  });
+  return std::ranges::any_of(catalog.ListFamily(partition, kClosestRelatives),
+                             [&](PartitionId relative) {
+                               return catalog.FindName(relative) &&
+                                      !files.Exists(data.partition(records.StoredAs(relative)));
+                             });
+}
+
+std::set<std::string> ListPacksLostByRelatives(PartitionId partition, const Catalog& catalog,
+                                               const LocalRecords& records,
+                                               const DataDirectory& data, const kv::Store& store,
+                                               env::FileSystem& files) {
+  std::set<std::string> lost;
+  for (const PartitionId relative : catalog.ListFamily(partition, kClosestRelatives)) {
+    const PartitionId number = records.StoredAs(relative);
+    const std::string root = data.partition(number);
+    const auto inventory = LoadInventory(number, store, files, root);
+    if (!inventory || !inventory->has_value()) {
+      continue;
+    }
+    for (const auto& [name, pack] : (*inventory)->packs) {
+      if (!files.Exists(fmt::format("{}/objects/pack/{}.pack", root, name))) {
+        lost.insert(name);
+      }
+    }
+  }
+  return lost;
 }
 
 }  // namespace quorate::cluster

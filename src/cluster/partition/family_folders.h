@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "env/file_system.h"
+#include "kv/store.h"
 
 namespace quorate::cluster {
 
@@ -27,5 +29,12 @@ std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog&
 // Whether one of its closest origins and forks has no folder on this node. Blocks.
 bool HasAbsentRelative(PartitionId partition, const Catalog& catalog, const LocalRecords& records,
                        const DataDirectory& data, env::FileSystem& files);
+
+// Returns the packs that the inventories of its closest origins and forks name, and that their folders lack. The
+// relatives may not have noticed that damage yet. Blocks.
+std::set<std::string> ListPacksLostByRelatives(PartitionId partition, const Catalog& catalog,
+                                               const LocalRecords& records,
+                                               const DataDirectory& data, const kv::Store& store,
+                                               env::FileSystem& files);
 
 }  // namespace quorate::cluster

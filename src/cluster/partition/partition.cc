@@ -400,6 +400,9 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
       .cancelled = cancelled.get_token(),
       .on_step = on_step};
   request.tips = QUORATE_TRY(ListTips());
+  if (!options.unshares) {
+    request.lost_by_relatives = options_.list_packs_lost_by_relatives();
+  }
   if (options.unshares && !shares_nothing) {
     request.purged = QUORATE_TRY(txn::ReadPurgeList(QUORATE_TRY(transactions_->LocalSnapshot())));
   }

@@ -90,6 +90,10 @@ struct PartitionOptions {
   std::function<std::vector<std::string>()> list_relatives = [] {
     return std::vector<std::string>();
   };
+  // ListPacksLostByRelatives(). Not called after Stop() has ended.
+  std::function<std::set<std::string>()> list_packs_lost_by_relatives = [] {
+    return std::set<std::string>();
+  };
   std::function<bool()> has_absent_relative = [] {
     return false;
   };                                      // HasAbsentRelative(), likewise.

@@ -377,6 +377,11 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                              id, catalog_, records_, data_,
                              {.count = kRelativesSharedWithMax, .is_useful = exists});
                        },
+                   .list_packs_lost_by_relatives =
+                       [this, id = record.partition] {
+                         return ListPacksLostByRelatives(id, catalog_, records_, data_,
+                                                         *stores_->store, env_.files);
+                       },
                    .has_absent_relative =
                        [this, id = record.partition] {
                          return HasAbsentRelative(id, catalog_, records_, data_, env_.files);

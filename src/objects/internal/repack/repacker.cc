@@ -138,9 +138,18 @@ std::set<std::string> Repacker::ListRetired() const {
   return retired_;
 }
 
+Result<std::vector<PackFile>> Repacker::ListWithRetired() {
+  std::vector<PackFile> packs = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
+  const MutexLock lock(mutex_);
+  for (PackFile& pack : packs) {
+    pack.is_shared = pack.is_shared || lost_by_relatives_.contains(pack.name);
+  }
+  return packs;
+}
+
 // The packs in use. Those that only wait for the last reader to end have been replaced.
 Result<std::vector<PackFile>> Repacker::List() {
-  std::vector<PackFile> packs = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
+  std::vector<PackFile> packs = QUORATE_TRY(ListWithRetired());
   const MutexLock lock(mutex_);
   std::erase_if(packs, [this](const PackFile& pack)
                            QUORATE_REQUIRES(mutex_) { return retired_.contains(pack.name); });
@@ -148,6 +157,10 @@ Result<std::vector<PackFile>> Repacker::List() {
 }
 
 Result<RepackReport> Repacker::Run(const RepackRequest& request) {
+  {
+    const MutexLock lock(mutex_);
+    lost_by_relatives_ = request.lost_by_relatives;
+  }
   QUORATE_TRY(context_.Prepare());
   QUORATE_TRY(RemoveLeftovers());  // Of a process that was killed.
   Result<RepackReport> report = RunSteps(request);

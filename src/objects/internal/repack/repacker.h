@@ -117,6 +117,7 @@ class Repacker {
   Status RenewIndexes(const std::vector<PackFile>& packs, const RepackRequest& request);
   Result<bool> WriteMultiPackIndex(const std::vector<PackFile>& packs,
                                    const RepackRequest& request);
+  Result<std::vector<PackFile>> ListWithRetired();
   Result<std::vector<PackFile>> List();
   Status Retire(const std::vector<PackFile>& packs);
   Status RemoveReplaced(const std::string& path);  // REQUIRES: mutex_ is held.
@@ -133,6 +134,8 @@ class Repacker {
   Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.
   // The packs that kept dropped objects then, because they were shared.
   std::set<std::string> spared_ QUORATE_GUARDED_BY(mutex_);
+  // RepackRequest::lost_by_relatives of the last run.
+  std::set<std::string> lost_by_relatives_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::objects::internal

@@ -285,7 +285,7 @@ Status Repacker::ForgetDropped(Lsn newest, const RepackRequest& request) {
   }
   const NameSet dropped(context_.format, context_.dropped.Names());
   std::vector<PackFile> with_dropped;
-  for (PackFile& pack : QUORATE_TRY(ListPacks(context_.files, context_.packs()))) {
+  for (PackFile& pack : QUORATE_TRY(ListWithRetired())) {
     if (QUORATE_TRY(CountDropped(context_, pack, dropped)) > 0) {
       with_dropped.push_back(std::move(pack));
     }

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "a4914435cb59f498755c9af7b381a42a0b51b6df"
+BASE = "9c7f457da7af4e408c3ff37eac195a72c50ff8ee"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 

@@ -4,15 +4,11 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/import_lib.sh
 source "$(dirname "$0")/import_lib.sh"
+# shellcheck source=test/e2e/paste_lib.sh
+source "$(dirname "$0")/paste_lib.sh"
 
 start_server || exit 1
 export QUORATE_SERVER=$url
-
-# follow PAGE PATTERN: runs the lines of the manual that match, in one shell without the function `git` of git_3.sh.
-follow() {
-  grep -E "^ +($2)" "$source_dir/docs/operating/$1.md" | sed "s#https://git.example.org#$url#; s#FOLDER#source.git#; s#URL#$url/rescued.git#" >steps &&
-    bash -e -o pipefail steps
-}
 
 test_expect_success 'Git has the defaults of 3.0, and the first push takes them' '
   git init --quiet w && same "$(git -C w rev-parse --show-object-format --show-ref-format | xargs)" "sha256 reftable" &&
@@ -30,12 +26,13 @@ test_expect_success 'repositories with reftable are imported, in both object for
   done'
 
 test_expect_success 'the manual saves a replica that was set aside' '
-  make_source source.git && follow recovery "git " && same "$(remote_ref rescued rescued)" "$(git -C source.git rev-parse main)"'
+  make_source source.git && paste_in . recovery "clone --mirror" "s#FOLDER#source.git#" &&
+  paste_in . recovery refs/heads/rescued "s#URL#$url/rescued.git#" && same "$(remote_ref rescued rescued)" "$(git -C source.git rev-parse main)"'
 
 # The git-filter-repo of Debian 12 cannot read SHA-256.
 test_expect_success 'the manual finds a secret, and rewrites the history' '
   git init --quiet --object-format sha1 leak && mkdir leak/config && test_commit leak one && test_commit leak config/secret.env &&
-  git -C leak push --quiet "$url/team/tool.git" main && follow purging "git |cd |cut " &&
+  git -C leak push --quiet "$url/team/tool.git" main && paste_in . purging "git clone" && paste_in tool.git purging filter-repo &&
   same "$(remote_ref team/tool main)" "$(git -C leak rev-parse main^)" && same "$(<ids)" "$(git -C leak rev-parse main:config/secret.env)"'
 
 test_done

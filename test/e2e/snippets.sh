@@ -5,23 +5,15 @@
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/mirror_lib.sh
 source "$(dirname "$0")/mirror_lib.sh"
+# shellcheck source=test/e2e/paste_lib.sh
+source "$(dirname "$0")/paste_lib.sh"
 
 printf '[webhooks]\nallow = "127.0.0.1"\n' >"$work/config"
 for node in 1 2 3; do start_member $node --create-on-push true --config "$work/config" || exit 1; done
 url=${url_of[1]} && eventually has_voters 3 && mkdir "$work/bin" && ln --symbolic "$QUORATE" "$work/bin/quorate" || exit 1
 export PATH=$work/bin:$PATH QUORATE_SERVER=$url
+addresses="s#:7180#:${url_of[2]##*:}#; s#:7280#:${url_of[3]##*:}#; s#https://old.example.org#$old#"
 
-# block PAGE TEXT: prints the first block of that page that has the text, with the addresses of this test.
-block() {
-  local page=docs/operating/$1.md
-  [[ $1 != README ]] || page=README.md
-  awk -v text="$2" '/^ *```/ { if (inside && index(code, text)) { printf "%s", code; found = 1; exit } inside = !inside; code = ""; next }
-    { code = code $0 "\n" } END { exit !found }' "$source_dir/$page" |
-    sed "s#http://127.0.0.1:7080\|https://git.example.\(org\|com\)#$url#; s#:7180#:${url_of[2]##*:}#; s#:7280#:${url_of[3]##*:}#
-      s#https://old.example.org#$old#"
-}
-# paste_in FOLDER PAGE TEXT [SED_SCRIPT]: the script replaces the placeholders.
-paste_in() { block "$2" "$3" | sed "${4:-}" >"$work/pasted" && (cd "$1" && bash "$work/pasted"); }
 # stops FOLDER PAGE TEXT [SED_SCRIPT]: the block fails, and changes neither the clone `mine` nor the server of its origin.
 stops() {
   local before
@@ -77,6 +69,20 @@ test_expect_success 'a purge erases the secret' '
   paste_in tool.git purging filter-repo && paste_in tool.git purging "repo purge team" && same "$(subjects team/tool)" "last README" &&
   quorate repo purged list team/tool | grep "$secret"'
 
+# This pip only lists the archive.
+printf '#!/bin/sh\ntest "$1" = install && curl --silent --fail "$2" | tar --list --gzip >installed\n' >"$work/bin/pip" && chmod +x "$work/bin/pip" || exit 1
+
+test_expect_success 'an archive and a file are downloaded' '
+  git clone --quiet "$url/team/tool.git" release && mkdir release/docs saved && test_commit release docs/manual.pdf && git -C release tag v1.2.0 &&
+  git -C release push --quiet origin main v1.2.0 && paste_each saved downloads "curl -fOJ" && cmp saved/manual.pdf release/docs/manual.pdf &&
+  tar --list --file saved/tool-v1.2.0.tar.gz | cmp - saved/installed && grep tool-v1.2.0/docs/manual.pdf saved/installed'
+
+test_expect_success 'a failed download saves no error page' '
+  rm saved/* && test_must_fail paste_in saved downloads "curl -fOJ" "s#team/tool#team/none#; /^pip/d" && test -s "$work/pasted" && prints_nothing ls saved'
+
+test_expect_success 'a folder that cannot be saved pushes nothing' '
+  stops mine recovery "clone --mirror" "s#FOLDER#none#" && stops mine recovery "refs/heads/rescued" "s#URL#$url/team/none.git#" && is_missing team/none'
+
 printf '#!/bin/sh\ntouch %s/restarted\n' "$work" >"$work/bin/systemctl" && chmod +x "$work/bin/systemctl" || exit 1
 
 test_expect_success 'a node of a healthy cluster is restarted' '
@@ -89,5 +95,15 @@ test_expect_success 'the README loses a node, but only after the push to it' '
 test_expect_success 'no other node is restarted then' '
   eventually test_must_fail quorate cluster health --stop 3 &&
   test_must_fail paste_in . nodes "systemctl restart" "s/ID/3/; s/--wait/& 1/" && test ! -e "$work/restarted"'
+
+is_archived() { quorate cluster status --json --server "$url" | grep -E '"behind_seconds": ?0[,}]'; }
+
+test_expect_success 'a stopped node and its archive are exported, and a new server imports the result' '
+  printf "%064d\n" 7 >backup.key && printf "[backup]\ntarget = \"%s\"\nkey_file = \"%s\"\n" "$work/archive" "$PWD/backup.key" >backup.toml &&
+  start_server --create-on-push true --config backup.toml && git -C release push --quiet "$url/team/tool.git" main && eventually is_archived && stop_server &&
+  folders="s#/var/lib/quorate#$data#; s#/mnt/backup/quorate#$work/archive#; s#/srv#$PWD/srv#" && mkdir srv &&
+  paste_each srv exporting "git clone" "$folders; s#backup.key#../&#; s#12h#$(date --utc --date "1 second" +%FT%TZ)#" && cmp srv/tool/docs/manual.pdf release/docs/manual.pdf &&
+  same "$(git --git-dir=srv/rescue-2/team/tool.git rev-parse main)" "$(git -C release rev-parse main)" &&
+  rm -r "$data" && start_server && QUORATE_SERVER=$url paste_in . exporting "repo import" "$folders" && equal team/tool srv/rescue/team/tool.git'
 
 test_done

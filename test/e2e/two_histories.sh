@@ -3,6 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/lfs_lib.sh"
+source "$(dirname "$0")/paste_lib.sh"
 
 lose() { for node; do kill -KILL "${pid[$node]}" && { wait "${pid[$node]}" || true; } 2>/dev/null && unset "pid[$node]" || return; done; }
 on() { "$QUORATE" "${@:2}" --server "unix:$work/data-$1/admin.sock"; }
@@ -72,19 +73,20 @@ test_expect_success 'the status and a purge name what is set aside, and Git read
   eventually on 2 repo purge shared "$(git -C left rev-parse main:left)" >said && grep "node 2 has set aside .* in $(folder_of shared)," said &&
   on 2 repo purged lift shared "$(git -C left rev-parse main:left)"'
 
-saves() { rm -rf saved && git clone --quiet --mirror "$1" saved && git --git-dir=saved lfs fetch --all; }
+saves() { rm -rf saved.git && paste_in . recovery "clone --mirror" "s#FOLDER#$1#"; }
 has_file() { cmp left/left.bin "$(find "$1" -name "$(lfs_id left/left.bin)")"; }
 
 test_expect_success 'an export has it with its LFS files' '
   kept=$(folder_of shared) && lose 2 && "$QUORATE" export "$work/data-2" --to present >said && grep "$kept, or add --set-aside" said &&
   "$QUORATE" export "$work/data-2" --set-aside --repository shared --to aside && bare=aside/node-2/${kept##*/}/shared.git &&
+  paste_in . exporting --set-aside "s#^quorate#$QUORATE#; s#/var/lib/quorate#$work/data-2#; s#/srv/#all-#" && has_file "all-$bare" &&
   same "$(git -C "$bare" rev-parse main)" "$(git -C left rev-parse main)" && has_file "$bare"'
 
 test_expect_success 'git-lfs gets them too, also from a folder as release 0.3.0 left it' '
-  saves "$kept" && has_file saved && rm -r "$kept/lfs/objects" && test_must_fail saves "$kept" &&
+  saves "$kept" && has_file saved.git && rm -r "$kept/lfs/objects" && test_must_fail saves "$kept" &&
   launch 2 && eventually saves "$kept" && eventually serves 2 shared right &&
   at=$(sed -n "s/^quorate: serving \(http:[^ ]*\).*/\1/p" "$work/3.out" | tail -n 1)/shared.git &&
-  git --git-dir=saved lfs push --all "$at" main && git --git-dir=saved push --quiet "$at" main:refs/heads/rescued'
+  paste_in . recovery refs/heads/rescued "s#URL#$at#"'
 
 test_expect_success 'only the command deletes it' '
   on 3 cluster discard 2 >said && grep "their LFS files go with them" said && eventually test ! -e "$kept" && serves 3 left left &&

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "http/common/forwarded_caller.h"
 #include "http/common/identity.h"
 #include "http/testing/access_world.h"
 
@@ -22,26 +21,6 @@ TEST(TokenInTest, IsFoundWhereClientsPutIt) {
   for (const std::string bad : {"", "Basic", "Basic ", "Basic !!!", "Digest x", "Basic YQ=="}) {
     EXPECT_FALSE(TokenIn(bad)) << bad;
   }
-}
-
-TEST_F(AccessTest, AnEarlierReleaseForwardsNoMoreRightsThanItsClientHas) {
-  ASSERT_NE(
-      TokenOf(As(ann_, "POST", "/api/v1/users/ann/tokens", R"({"name":"reader","level":"read"})")),
-      "");
-  const access::AccessTable& table = world_.node->access();
-  const auto level = [&table](const std::string& actor) {
-    return access::LevelName(table.LevelOf(CallerOfActor(table, actor, /*has_proxy=*/true), "a"));
-  };
-  for (const char* stranger : {"192.0.2.1", "::1", "fe80::1%eth0", "", "deleted/laptop"}) {
-    EXPECT_EQ(level(stranger), "none") << stranger;
-  }
-  EXPECT_EQ(level("ann/laptop"), "admin");
-  EXPECT_EQ(level("ann/reader"), "read");
-  EXPECT_EQ(level("bob/ci"), "write");
-  EXPECT_EQ(level("bob"), "write") << "through a proxy";
-  EXPECT_EQ(level("root"), "admin") << "through the socket";
-  EXPECT_FALSE(CallerOfActor(table, "no-such-account", /*has_proxy=*/false).unrestricted);
-  EXPECT_TRUE(CallerOfActor(table, "bob/repo:acme/tool", /*has_proxy=*/false).is_job);
 }
 
 TEST_F(AccessTest, GitIsAskedForACredential) {

@@ -9,7 +9,7 @@
 
 namespace quorate::http {
 
-// Counts only beside a valid ticket (kForwardedHeader) that has no caller of its own: below cluster version 3.
+// A node of 0.4.0 sends the caller in this header below cluster version 3, when its ticket (kForwardedHeader) has none.
 inline constexpr std::string_view kCallerHeader = "Quorate-Forwarded-Caller";
 
 // Beside a valid ticket: the name under which the other node has admitted an anonymous client, in hexadecimal.
@@ -20,10 +20,5 @@ inline constexpr std::string_view kUnconfirmedHeader = "Quorate-Forwarded-Unconf
 // The value is JSON in ASCII. The reader skips members that it does not know.
 std::string FormatCaller(const access::Caller& caller);
 Result<access::Caller> ParseCaller(std::string_view text);
-
-// A node of an earlier release sends no such header, only the actor: "ann/laptop", the address of an anonymous client, the
-// account behind the socket, or the user that a proxy has named. With `has_proxy`, the name of a user means that user.
-access::Caller CallerOfActor(const access::AccessTable& table, const std::string& actor,
-                             bool has_proxy);
 
 }  // namespace quorate::http

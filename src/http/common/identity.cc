@@ -71,15 +71,9 @@ service::Credential CredentialOf(const Frontend& frontend, const Exchange& excha
   return {.kind = user.empty() ? Kind::kNone : Kind::kTrustedName, .value = std::string(user)};
 }
 
-Result<access::Caller> ForwardedCaller(const Frontend& frontend, const Exchange& exchange,
+Result<access::Caller> ForwardedCaller(const Exchange& exchange,
                                        const cluster::ReferredClient& client) {
-  const std::string_view text =
-      client.caller.empty() ? exchange.head().Find(kCallerHeader) : client.caller;
-  if (!text.empty()) {
-    return ParseCaller(text);
-  }
-  return CallerOfActor(frontend.services.deps.node.access(), client.actor,
-                       !frontend.options.proxy_header.empty());
+  return ParseCaller(client.caller.empty() ? exchange.head().Find(kCallerHeader) : client.caller);
 }
 
 Awaitable<std::optional<cluster::ReferredClient>> RedeemTicketOf(const service::Services& services,
@@ -124,7 +118,7 @@ Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& fro
                     "a node without a majority has checked the credential; try again");
   }
   if (client) {
-    if (Result<access::Caller> caller = ForwardedCaller(frontend, exchange, *client)) {
+    if (Result<access::Caller> caller = ForwardedCaller(exchange, *client)) {
       service::RequestContext context{.caller = *std::move(caller),
                                       .actor = std::move(client->actor),
                                       .forwarded_transaction = ForwardedId(exchange),

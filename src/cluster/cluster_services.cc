@@ -233,7 +233,6 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                 .clock = base_.env.clock,
                 .guard = base_.guard,
                 .disk_stalls = network_.disk_stalls,
-                .version = base_.version,
                 .catalog = local_.catalog,
                 .descriptors = network_.descriptors,
                 .nodes = network_.nodes,

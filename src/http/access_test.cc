@@ -23,6 +23,15 @@ TEST(TokenInTest, IsFoundWhereClientsPutIt) {
   }
 }
 
+// A node of 0.4.0 would pass on neither answer without the header.
+TEST_F(AccessTest, OnlyAnswersToForwardedRequestsAreMarkedAsUnderstood) {
+  for (const char* path : {"/api/v1/repositories/a.git/text?path=file", "/a/raw/main/file"}) {
+    EXPECT_THAT(Request("GET", path, "Quorate-Forwarded: expired\r\n"),
+                ::testing::HasSubstr("Quorate-Understood: 1"));
+    EXPECT_EQ(Request("GET", path).find("Quorate-Understood"), std::string::npos);
+  }
+}
+
 TEST_F(AccessTest, GitIsAskedForACredential) {
   for (const std::string repository : {"a", "secret", "none"}) {
     const std::string answer = InfoRefs(repository, "upload-pack");

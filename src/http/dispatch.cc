@@ -176,12 +176,14 @@ Awaitable<void> Dispatcher::Run() {
   const std::string_view path = target.substr(0, target.find('?'));
   request_.host = exchange_.head().Find("host");
   request_.query = target.substr(std::min(path.size() + 1, target.size()));
+  if (!exchange_.head().Find(kForwardedHeader).empty()) {
+    exchange_.response().AddHeader(kUnderstoodHeader, "1");
+  }
   const bool is_health = path == "/readyz" || path == "/livez" || path == "/metrics";
   if (!is_health && !IsAdminApi(path) && !IsPageFile(path)) {
     co_return co_await RunGit(path);
   }
   exchange_.notes().service = is_health ? "health" : IsPageFile(path) ? "page" : "api";
-  ConfirmNewerRead(exchange_);
   Result<RouteMatch> match = MatchRoute(exchange_.head().method(), path, request_.query);
   if (!match) {
     co_return co_await SendJsonError(exchange_, match.error());
@@ -238,7 +240,6 @@ Awaitable<void> Dispatcher::RunDownload(std::string_view path, DownloadPath down
     co_return co_await SendPage(exchange_);
   }
   exchange_.notes().service = "download";
-  ConfirmNewerRead(exchange_);
   if (download.may_have_longer_name) {
     send_error_ = SendErrorOfAmbiguousName;
   }

@@ -23,15 +23,13 @@ struct Referral {
   std::string http_address{};  // HOST:PORT
   std::string certificate{};   // The fingerprint of its certificate; empty if it has no TLS.
   std::string ticket{};        // Goes with the request.
-  bool takes_signed = false;   // The node takes signed tickets, which earlier releases do not.
   bool is_signed = false;      // The node was not asked, so it may refuse the ticket or be gone.
 };
 
 // The client of a request that one node passes on to another.
 struct ReferredClient {
   std::string actor{};  // As the history names it.
-  // Its rights, in a form that only the front ends read. Below cluster version 3 the other node
-  // does not get them with the referral, and finds this empty.
+  // The client's rights, in a form that only the front ends read. A referral by kRefer (0.4.0) leaves them empty.
   std::string caller{};
   // Only from a signed ticket, which counts only if the request names this partition and the node serves it.
   PartitionId signed_for{};

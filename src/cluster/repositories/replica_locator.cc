@@ -14,6 +14,7 @@
 #include "cluster/common/tickets.h"
 #include "cluster/repositories/open_repository.h"
 #include "cluster/rpc/calls.h"
+#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/refer_call.h"
 #include "proto/refer.pb.h"
 
@@ -63,18 +64,6 @@ struct ReferQuestion {
   ReferredClient client;
 };
 
-std::string EncodeQuestion(std::string_view method, const ReferQuestion& question) {
-  if (method == internal::kRefer) {
-    return EncodeFields(
-        internal::ReferCall{.repository = question.repository, .client = question.client.actor});
-  }
-  proto::ReferRequest request;
-  request.set_repository(question.repository);
-  request.set_actor(question.client.actor);
-  request.set_caller(question.client.caller);
-  return request.SerializeAsString();
-}
-
 std::optional<ReferQuestion> DecodeQuestion(std::string_view method, const std::string& bytes) {
   if (method == internal::kRefer) {
     const auto call = DecodeFields<internal::ReferCall>(bytes);
@@ -86,24 +75,6 @@ std::optional<ReferQuestion> DecodeQuestion(std::string_view method, const std::
     return std::nullopt;
   }
   return ReferQuestion{request.repository(), {request.actor(), request.caller()}};
-}
-
-std::optional<proto::ReferResponse> DecodeReferAnswer(std::string_view method,
-                                                      const std::string& bytes) {
-  proto::ReferResponse response;
-  if (method != internal::kRefer) {
-    return response.ParseFromString(bytes) ? std::optional(response) : std::nullopt;
-  }
-  const auto answer = DecodeFields<internal::ReferAnswer>(bytes);
-  if (!answer) {
-    return std::nullopt;
-  }
-  const std::string& address = answer->http_address;
-  const std::size_t end = std::min(address.find('#'), address.size());
-  response.set_http_address(address.substr(0, end));
-  response.set_certificate(address.substr(std::min(end + 1, address.size())));
-  response.set_ticket(answer->ticket);
-  return response;
 }
 
 std::string NewTicketSecret(env::Random& random) {
@@ -197,9 +168,11 @@ void ReplicaLocator::Ask(const std::string& name, const ReferredClient& client,
                          Callback<Result<Referral>> done) {
   auto asking = std::make_shared<Asking>();
   asking->name = name;
-  asking->method =
-      deps_.version.in_use() >= kVersionOfServiceLayer ? internal::kReferCaller : internal::kRefer;
-  asking->request = EncodeQuestion(asking->method, {.repository = name, .client = client});
+  proto::ReferRequest request;
+  request.set_repository(name);
+  request.set_actor(client.actor);
+  request.set_caller(client.caller);
+  asking->request = request.SerializeAsString();
   asking->nodes = NodesFor(name, failed, wish);
   std::erase_if(asking->nodes,
                 [only = wish.only](NodeId node) { return only != NodeId{} && node != only; });
@@ -273,8 +246,8 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
   const NodeId node = asking->nodes.front();
   asking->nodes.pop_front();
   deps_.links.Call(
-      node, peer::Channel::kCalls, std::string(asking->method), asking->request, kLocatorTimeout,
-      [this, node, asking](Result<std::string> result) {
+      node, peer::Channel::kCalls, std::string(internal::kReferCaller), asking->request,
+      kLocatorTimeout, [this, node, asking](Result<std::string> result) {
         if (auto referral = TakeAnswer(*asking, node, result)) {
           std::move(asking->done)(*std::move(referral));
         } else if (!result && result.error().code() == Code::kNotFound && !asking->name.empty()) {
@@ -287,27 +260,21 @@ void ReplicaLocator::AskNext(const std::shared_ptr<Asking>& asking) {
 
 std::optional<Referral> ReplicaLocator::TakeAnswer(const Asking& asking, NodeId node,
                                                    const Result<std::string>& answer) {
-  const auto response = answer ? DecodeReferAnswer(asking.method, *answer) : std::nullopt;
-  if (!response || response->ticket_key().empty()) {
+  const auto response = internal::ParseResponse<proto::ReferResponse>(answer);
+  if (!response) {
     const MutexLock lock(mutex_);
     known_.erase(node);  // The node gets no request unasked until it serves again.
-  }
-  if (!response) {
     return std::nullopt;
   }
   Prefer(asking.name, response->leader() != 0 ? NodeId{response->leader()} : node);
   Referral referral{.node = node,
                     .http_address = response->http_address(),
                     .certificate = response->certificate(),
-                    .ticket = response->ticket(),
-                    .takes_signed = !response->ticket_key().empty()};
-  if (referral.takes_signed) {
-    TicketSigner signer(
-        deps_.self().node, response->ticket_key(),
-        std::chrono::nanoseconds(response->clock_nanos()) - deps_.clock.Monotonic());
-    const MutexLock lock(mutex_);
-    known_.insert_or_assign(node, Known{.referral = referral, .signer = std::move(signer)});
-  }
+                    .ticket = response->ticket()};
+  TicketSigner signer(deps_.self().node, response->ticket_key(),
+                      std::chrono::nanoseconds(response->clock_nanos()) - deps_.clock.Monotonic());
+  const MutexLock lock(mutex_);
+  known_.insert_or_assign(node, Known{.referral = referral, .signer = std::move(signer)});
   return referral;
 }
 

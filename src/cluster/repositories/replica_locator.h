@@ -29,7 +29,6 @@
 #include "cluster/disk/disk_stall_detector.h"
 #include "cluster/liveness/peer_table.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/lagging_replicas.h"
@@ -49,7 +48,6 @@ class ReplicaLocator {
     const env::Clock& clock;
     const DiskGuard& guard;
     const DiskStallDetector& disk_stalls;
-    const ClusterVersion& version;
     const Catalog& catalog;
     const Descriptors& descriptors;
     const NodeTable& nodes;
@@ -105,7 +103,6 @@ class ReplicaLocator {
   void Answer(const Call& call, Callback<Result<std::string>> answer);
   struct Asking {
     std::string name;
-    std::string_view method;
     std::string request;
     std::deque<NodeId> nodes;  // That are still to be asked.
     Callback<Result<Referral>> done;

@@ -8,8 +8,11 @@
 
 namespace quorate::cluster::internal {
 
-// To a node that may have a replica of a repository, which clients of the calling node want to use.
-// Answered once the replica is open.
+// To a node that may have a replica of a repository, which clients of the calling node want to use. The messages are in
+// proto/refer.proto. The node answers once its replica is open.
+inline constexpr std::string_view kReferCaller = "refer/2";
+
+// A node of 0.4.0 makes this call instead below cluster version 3. It lacks the client's rights.
 inline constexpr std::string_view kRefer = "refer/1";
 struct ReferCall {
   std::string repository;
@@ -19,10 +22,6 @@ struct ReferAnswer {
   std::string http_address;  // HOST:PORT, or HOST:PORT#FINGERPRINT with TLS.
   std::string ticket;        // cluster/common/tickets.h
 };
-
-// The same with the rights of the client, in the messages of proto/refer.proto. From cluster
-// version 3 on.
-inline constexpr std::string_view kReferCaller = "refer/2";
 
 }  // namespace quorate::cluster::internal
 

@@ -11,7 +11,6 @@
 #include "http/common/forwarded_caller.h"
 #include "http/common/kept_connections.h"
 #include "http/common/relay.h"
-#include "http/transport/uri.h"
 #include "net/side_tasks.h"
 #include "service/forwarder.h"
 #include "service/push/transaction_name.h"
@@ -25,7 +24,6 @@ constexpr std::chrono::seconds kConnectTimeout(2);
 constexpr std::string_view kIdHeader = "Quorate-Forwarded-Id";
 constexpr std::string_view kAgainHeader = "Quorate-Forwarded-Again";  // After an unknown outcome.
 constexpr std::string_view kLeaderHeader = "Quorate-Forwarded-To-Leader";
-constexpr std::string_view kUnderstoodHeader = "Quorate-Understood";
 // After so many ticks without a sign of life, the other node is given up.
 constexpr std::chrono::seconds kWatchTick(1);
 constexpr int kMissedMax = 5;
@@ -38,20 +36,6 @@ void Count(const service::Services& services, const std::string& outcome) {
       .GetCounter("quorate_http_forwarded_total", "Requests passed on to other nodes, by outcome",
                   {{"outcome", outcome}})
       .Add();
-}
-
-bool IsNewerRead(Exchange& exchange) {
-  if (exchange.notes().service != "api" || exchange.head().method() != "GET") {
-    return exchange.notes().service == "download";
-  }
-  const std::string_view target = exchange.head().target();
-  const std::string_view path = target.substr(0, target.find('?'));
-  const std::string_view query = target.substr(path.size() + (path == target ? 0 : 1));
-  const auto has = [query](std::string_view flag) { return FindQueryValue(query, flag) == "true"; };
-  return path.ends_with(".git/text") || path.ends_with(".git/markdown") ||
-         path.ends_with(".git/search") || has("merge_base") || has("lfs") ||
-         (path.ends_with(".git/commits") && has("follow")) ||
-         (path.ends_with(".git/refs") && !FindQueryValue(query, "filter").value_or("").empty());
 }
 
 bool OnlyReads(Exchange& exchange) {
@@ -136,9 +120,8 @@ Awaitable<Status> Forwarding::SendTo(cluster::Referral referral) {
     relay.ExpectAcceptance();
   }
   if (to_leader_) {
-    relay.RequireInAnswer(kTransactionHeader);  // A node of an earlier release has no such route.
-  } else if (IsNewerRead(exchange_)) {
-    relay.RequireInAnswer(kUnderstoodHeader);
+    // An answer without it is a refusal from before the write began, so this node does the work.
+    relay.RequireInAnswer(kTransactionHeader);
   }
   std::vector<Header> headers = HeadersFor(referral);
   Status answered = co_await RunWatched(relay, referral.node, std::move(headers));
@@ -179,10 +162,7 @@ std::vector<Header> Forwarding::HeadersFor(const cluster::Referral& referral) {
   headers.emplace_back(kForwardedHeader, referral.ticket);
   headers.emplace_back(kIdHeader, id_);
   headers.emplace_back(kOriginHeader, HexEncode(exchange_.client().origin().caller));
-  if (!referral.takes_signed) {
-    headers.emplace_back(kCallerHeader, client().caller);
-  }
-  if (!referral.takes_signed || policy().effect() == service::Effect::kWrites) {
+  if (policy().effect() == service::Effect::kWrites) {
     headers.emplace_back("Connection", "close");  // The next such request would not use it.
   }
   if (policy().may_be_committed()) {
@@ -330,12 +310,6 @@ Awaitable<Status> Forward(std::vector<Header> headers, const Frontend& frontend,
     co_await send_failure(exchange, why);
   }
   co_return Ok();
-}
-
-void ConfirmNewerRead(Exchange& exchange) {
-  if (!exchange.head().Find(kForwardedHeader).empty() && IsNewerRead(exchange)) {
-    exchange.response().AddHeader(kUnderstoodHeader, "1");
-  }
 }
 
 }  // namespace quorate::http

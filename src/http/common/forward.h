@@ -15,10 +15,6 @@
 
 namespace quorate::http {
 
-// 7161ae2c answers some reads with "not found", or ignores their parameters. If such a read was forwarded, this marks
-// the answer. Without the mark, the forwarding node tries another replica.
-void ConfirmNewerRead(Exchange& exchange);
-
 // SendError() or SendJsonError().
 using SendFailure = Awaitable<void> (*)(Exchange& exchange, const Error& error);
 
@@ -51,6 +47,9 @@ inline constexpr std::string_view kTransactionHeader = "Quorate-Transaction";
 
 // Marks a request that was passed on. Its value is a ticket (cluster/common/tickets.h), for Identify().
 inline constexpr std::string_view kForwardedHeader = "Quorate-Forwarded";
+
+// Every answer to a forwarded request has this header, because a node of 0.4.0 rejects some answers without it.
+inline constexpr std::string_view kUnderstoodHeader = "Quorate-Understood";
 
 // In the interim answer that accepts a signed ticket. Its value is the node that leads the group, or 0.
 inline constexpr std::string_view kAcceptedHeader = "Quorate-Leader";

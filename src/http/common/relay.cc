@@ -38,10 +38,11 @@ constexpr std::array<std::string_view, 16> kRequestHeaders = {
     "Tracestate",   "X-Request-Id",     "Range",        "If-None-Match",       "If-Range",
     "If-Match"};
 
-// ResponseWriter writes these itself.
+// ResponseWriter writes the standard ones itself.
 bool IsOfOneHop(std::string_view name) {
-  constexpr std::array<std::string_view, 6> kNames = {
-      "connection", "keep-alive", "transfer-encoding", "content-length", "date", "server"};
+  constexpr std::array<std::string_view, 7> kNames = {
+      "connection", "keep-alive", "transfer-encoding", "content-length",
+      "date",       "server",     kUnderstoodHeader};
   return std::ranges::any_of(
       kNames, [name](std::string_view one) { return EqualsIgnoringCase(one, name); });
 }

@@ -293,21 +293,8 @@ void ClusterServices::RegisterCalls() {
   }
   rpc.Handle({internal::kVersion}, Pool::kNone,
              [this](const Call&) { return std::to_string(base_.version.own()); });
-  rpc.HandleFields<internal::DescribeRequest>(
-      internal::kDescribeNode, Pool::kWatch, [this](const auto& asked, NodeId) {
-        return EncodeWholeReport(local_.report(asked.partitions), health_.Here());
-      });
-  rpc.HandleFields<internal::DescribeRequest>(
-      internal::kDescribe, Pool::kWatch,
-      [this](const auto& asked, NodeId) { return EncodeFields(local_.report(asked.partitions)); });
-  rpc.Handle({internal::kDescribeArchive}, Pool::kWatch, [this](const Call&) {
-    const auto archive = local_.report({}).archive;
-    return archive ? EncodeFields(*archive) : std::string();
-  });
-  rpc.Handle({internal::kDescribeFaults}, Pool::kWatch,
-             [this](const Call&) { return EncodeFields(Faults()); });
-  rpc.Handle({internal::kDescribeFindings}, Pool::kWatch,
-             [this](const Call&) { return EncodeFindings(Findings()); });
+  rpc.Handle({internal::kDescribeNode}, Pool::kWatch,
+             [this](const Call&) { return EncodeWholeReport(local_.report(), health_.Here()); });
   const auto recovery = [this] {
     return ReportRecovery(base_.records, base_.data, local_.catalog);
   };
@@ -659,7 +646,7 @@ bool ClusterServices::ReachesMostVoters() const {
 
 Arrival::Troubles ClusterServices::AskForTroubles(const std::vector<NodeId>& others) const {
   NodeReports reports = AskForReports(network_.links, others);
-  reports.emplace(self_, local_.report({}));
+  reports.emplace(self_, local_.report());
   Arrival::Troubles troubles;
   for (const auto& [node, report] : reports) {
     for (const PartitionId partition : report.fenced) {

@@ -95,8 +95,7 @@ class ClusterServices {
     ProcessProbe& probe;
     Quotas& quotas;
     access::AccessTable& access;
-    // Describes this node, and the partitions of the list. Blocks.
-    std::function<NodeReport(const std::vector<PartitionId>&)> report;
+    std::function<NodeReport()> report;              // Describes this node. Blocks.
     std::function<void(RpcServer&)> register_calls;  // The other calls of the status.
     std::function<void()> give_up;                   // Node::GiveUp()
   };

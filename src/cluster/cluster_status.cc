@@ -22,7 +22,15 @@ namespace {
 
 constexpr std::size_t kGroupsAskedAtOnce = 2000;
 constexpr std::string_view kArchiveTopic = "archive";
-// A part of the whole report that has no call of its own. Releases up to 0.3.0 omit it.
+
+// The answer to kDescribeNode maps these names, kDescribeProcess and kReportHealth to the parts of a report.
+// A node of 0.4.0 reads them too, so a changed part needs a new name.
+using ReportParts = std::map<std::string, std::string>;
+constexpr std::string_view kMainPart = "describe/1";
+constexpr std::string_view kArchivePart = "describe-archive/1";
+constexpr std::string_view kUnknownArchivePart = "describe-archive-doubt/1";
+constexpr std::string_view kFaultsPart = "describe-faults/1";
+constexpr std::string_view kFindingsPart = "describe-findings/1";
 constexpr std::string_view kDiskPart = "disk/1";
 
 // A cluster may be too small for the default. A number that an administrator has chosen counts in any case.
@@ -37,6 +45,23 @@ ReplicaDescription* FindReplica(PartitionDescription* partition, NodeId node) {
   }
   const auto found = std::ranges::find(partition->replicas, node, &ReplicaDescription::node);
   return found == partition->replicas.end() ? nullptr : &*found;
+}
+
+std::string EncodeFindings(const ReplicaFindings& findings) {
+  proto::ReplicaFindings message;
+  if (findings.checked) {
+    message.set_checked_unix_micros(*findings.checked);
+  }
+  for (const PartitionId partition : findings.damaged) {
+    message.add_damaged(partition.value);
+  }
+  for (const PartitionId partition : findings.kept) {
+    message.add_kept(partition.value);
+  }
+  for (const PartitionId partition : findings.disputed) {
+    message.add_disputed(partition.value);
+  }
+  return message.SerializeAsString();
 }
 
 std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer) {
@@ -74,97 +99,47 @@ std::optional<std::string> DecodeUnknownState(const Result<std::string>& answer)
   return message ? std::optional(message->unknown()) : std::nullopt;
 }
 
-// Each part of a report has the name of the call that asks for it alone.
-using ReportParts = std::map<std::string, std::string>;
-using FindReportPart = std::function<Result<std::string>(std::string_view call)>;
-
-void DecodeReport(NodeId node, const FindReportPart& find, NodeReports& reports) {
-  const Result<std::string> bytes = find(internal::kDescribe);
-  std::optional<NodeReport> first = bytes ? DecodeFields<NodeReport>(*bytes) : std::nullopt;
+void DecodeReport(NodeId node, const ReportParts& parts, NodeReports& reports) {
+  const auto find = [&parts](std::string_view name, auto decode) {
+    const auto part = parts.find(std::string(name));
+    return part != parts.end() ? decode(part->second) : std::nullopt;
+  };
+  std::optional<NodeReport> first = find(kMainPart, DecodeFields<NodeReport>);
   if (!first) {
     return;
   }
   NodeReport& report = reports[node] = *std::move(first);
-  // An earlier release has nothing to report on a call that it does not know, and must not hold up its own upgrade.
-  const auto take = [&](std::string_view call, std::string_view topic, auto decode) {
-    const Result<std::string> part = find(call);
-    auto decoded = part ? decode(*part) : std::nullopt;
-    if (!decoded && !internal::IsUnknownCall(part) &&
-        std::ranges::count(report.unanswered, topic) == 0) {
+  const auto take = [&](std::string_view name, std::string_view topic, auto decode) {
+    auto decoded = find(name, decode);
+    if (!decoded && std::ranges::count(report.unanswered, topic) == 0) {
       report.unanswered.emplace_back(topic);
     }
     return decoded;
   };
-  report.archive =
-      take(internal::kDescribeArchive, kArchiveTopic, DecodeArchive).value_or(std::nullopt);
-  const auto state =
-      take(internal::kDescribeUnknownArchiveState, kArchiveTopic, DecodeUnknownState);
+  report.archive = take(kArchivePart, kArchiveTopic, DecodeArchive).value_or(std::nullopt);
+  const auto state = take(kUnknownArchivePart, kArchiveTopic, DecodeUnknownState);
   if (report.archive) {
     report.archive->unknown = state.value_or("");
   }
-  report.faults =
-      take(internal::kDescribeFaults, "links", DecodeFields<FaultReport>).value_or(FaultReport());
-  report.findings = take(internal::kDescribeFindings, "damage", DecodeFindings);
+  report.faults = take(kFaultsPart, "links", DecodeFields<FaultReport>).value_or(FaultReport());
+  report.findings = take(kFindingsPart, "damage", DecodeFindings);
   report.process = take(internal::kDescribeProcess, "process", DecodeProcess);
   // NodeHealth may have no recent report, and then shows no problem.
   report.health = take(internal::kReportHealth, "health", DecodeHealth);
-  if (const Result<std::string> disk = find(kDiskPart)) {
-    report.disk = DecodeFields<DiskDescription>(*disk);
-  }
-}
-
-// For nodes of release 0.2.0 and earlier.
-void AskPartByPart(peer::Links& links, const std::vector<NodeId>& nodes, const std::string& request,
-                   NodeReports& reports) {
-  std::map<std::string_view, internal::Answers> answers;
-  for (const std::string_view call :
-       {internal::kDescribe, internal::kDescribeArchive, internal::kDescribeUnknownArchiveState,
-        internal::kDescribeFaults, internal::kDescribeFindings, internal::kDescribeProcess,
-        internal::kReportHealth}) {
-    answers[call] = internal::CallAll(links, nodes, call,
-                                      call == internal::kDescribe ? request : "", kStatusTimeout);
-  }
-  for (const NodeId node : nodes) {
-    const auto find = [&](std::string_view call) -> Result<std::string> {
-      if (!answers.contains(call)) {
-        return Error(Code::kNotFound, "the release lacks this part");
-      }
-      return answers.at(call).at(node).get();
-    };
-    DecodeReport(node, find, reports);
-  }
-}
-
-// Nothing: the node has not answered.
-std::optional<std::vector<GroupReport>> DecodeGroups(std::string_view call,
-                                                     const Result<std::string>& answer) {
-  if (!answer || call == internal::kDescribeGroups) {
-    return answer ? DecodeFields<std::vector<GroupReport>>(*answer) : std::nullopt;
-  }
-  std::optional<NodeReport> report = DecodeFields<NodeReport>(*answer);
-  return report ? std::optional(std::move(report->groups)) : std::nullopt;
+  report.disk = find(kDiskPart, DecodeFields<DiskDescription>);
 }
 
 // Removes the nodes that fail from `nodes`.
 void AskForPieceOfGroups(peer::Links& links, const internal::DescribeRequest& request,
                          std::vector<NodeId>& nodes, NodeReports& reports) {
-  const auto is_asked = [&request](const GroupReport& group) {
-    return std::ranges::binary_search(request.partitions, group.partition);
-  };
-  std::vector<NodeId> left = nodes;
-  // Releases up to 0.3.0 know only the second call, whose answer also has all groups that they lead.
-  for (const std::string_view call : {internal::kDescribeGroups, internal::kDescribe}) {
-    for (auto& [node, answer] : internal::CallAll(links, std::exchange(left, {}), call,
-                                                  EncodeFields(request), kStatusTimeout)) {
-      const Result<std::string> bytes = answer.get();
-      if (const auto groups = DecodeGroups(call, bytes)) {
-        std::ranges::copy_if(*groups, std::back_inserter(reports.at(node).groups), is_asked);
-      } else if (call == internal::kDescribeGroups && internal::IsUnknownCall(bytes)) {
-        left.push_back(node);
-      } else {
-        reports.at(node).unanswered.emplace_back("partitions");
-        std::erase(nodes, node);
-      }
+  for (auto& [node, answer] : internal::CallAll(links, nodes, internal::kDescribeGroups,
+                                                EncodeFields(request), kStatusTimeout)) {
+    const Result<std::string> bytes = answer.get();
+    if (auto groups = bytes ? DecodeFields<std::vector<GroupReport>>(*bytes) : std::nullopt) {
+      std::ranges::move(*groups, std::back_inserter(reports.at(node).groups));
+    } else {
+      reports.at(node).unanswered.emplace_back("partitions");
+      std::erase(nodes, node);
     }
   }
 }
@@ -284,22 +259,13 @@ void UpdateMetrics(const std::vector<GroupReport>& led, std::size_t copies, env:
 NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes) {
   const std::string request = EncodeFields(internal::DescribeRequest{});
   NodeReports reports;
-  std::vector<NodeId> earlier;
   for (auto& [node, answer] :
        internal::CallAll(links, nodes, internal::kDescribeNode, request, kStatusTimeout)) {
     const Result<std::string> bytes = answer.get();
-    if (internal::IsUnknownCall(bytes)) {
-      earlier.push_back(node);
-    } else if (const auto parts = bytes ? DecodeFields<ReportParts>(*bytes) : std::nullopt) {
-      const auto find = [&parts](std::string_view call) {
-        const auto part = parts->find(std::string(call));
-        return part != parts->end() ? Result<std::string>(part->second)
-                                    : Error(Code::kNotFound, "the report lacks a part");
-      };
-      DecodeReport(node, find, reports);
+    if (const auto parts = bytes ? DecodeFields<ReportParts>(*bytes) : std::nullopt) {
+      DecodeReport(node, *parts, reports);
     }
   }
-  AskPartByPart(links, earlier, request, reports);
   return reports;
 }
 
@@ -324,13 +290,13 @@ std::string EncodeWholeReport(const NodeReport& report, const HealthReport& heal
   proto::UnknownArchiveState state;
   state.set_unknown(report.archive ? report.archive->unknown : "");
   ReportParts parts;
-  parts.emplace(internal::kDescribe, EncodeFields(report));
-  parts.emplace(internal::kDescribeArchive, report.archive ? EncodeFields(*report.archive) : "");
-  parts.emplace(internal::kDescribeUnknownArchiveState, state.SerializeAsString());
-  parts.emplace(internal::kDescribeFaults, EncodeFields(report.faults));
+  parts.emplace(kMainPart, EncodeFields(report));
+  parts.emplace(kArchivePart, report.archive ? EncodeFields(*report.archive) : "");
+  parts.emplace(kUnknownArchivePart, state.SerializeAsString());
+  parts.emplace(kFaultsPart, EncodeFields(report.faults));
   parts.emplace(internal::kReportHealth, EncodeHealth(health));
   if (report.findings) {
-    parts.emplace(internal::kDescribeFindings, EncodeFindings(*report.findings));
+    parts.emplace(kFindingsPart, EncodeFindings(*report.findings));
   }
   if (report.process) {
     parts.emplace(internal::kDescribeProcess, EncodeProcess(*report.process));
@@ -339,23 +305,6 @@ std::string EncodeWholeReport(const NodeReport& report, const HealthReport& heal
     parts.emplace(kDiskPart, EncodeFields(*report.disk));
   }
   return EncodeFields(parts);
-}
-
-std::string EncodeFindings(const ReplicaFindings& findings) {
-  proto::ReplicaFindings message;
-  if (findings.checked) {
-    message.set_checked_unix_micros(*findings.checked);
-  }
-  for (const PartitionId partition : findings.damaged) {
-    message.add_damaged(partition.value);
-  }
-  for (const PartitionId partition : findings.kept) {
-    message.add_kept(partition.value);
-  }
-  for (const PartitionId partition : findings.disputed) {
-    message.add_disputed(partition.value);
-  }
-  return message.SerializeAsString();
 }
 
 std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer) {

@@ -49,12 +49,12 @@ struct FaultReport {
 };
 
 struct NodeReport {
-  std::vector<GroupReport> groups;  // Those that it leads, and those it was asked for.
+  std::vector<GroupReport> groups;  // The groups that the node leads, and those of AskForGroups().
   std::vector<TransferDescription> copies;
   std::vector<PartitionId> fenced;           // Its replicas that serve nothing.
   std::optional<std::uint64_t> spare_bytes;  // DiskGuard::Spare(); nothing if it is not limited.
   bool joins = false;                        // NodeOptions::join is given.
-  // These are encoded separately, since earlier releases lack them.
+  // EncodeWholeReport() makes separate parts of the members below.
   std::optional<ArchiveDescription> archive{};
   FaultReport faults{};
   std::optional<ReplicaFindings> findings{};
@@ -89,8 +89,6 @@ void AskForGroups(peer::Links& links, NodeId self, const std::vector<PartitionId
 
 // The answer to the call kDescribeNode.
 std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health);
-// The answer to the call kDescribeFindings.
-std::string EncodeFindings(const ReplicaFindings& findings);
 // The answer to the call kDescribeProcess.
 std::string EncodeProcess(const ProcessDescription& process);
 std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer);

@@ -6,7 +6,6 @@
 #include "cluster/cluster_advice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/rpc/calls.h"
-#include "cluster/rpc/proto_calls.h"
 #include "cluster/status_summary.h"
 #include "cluster/testing/held_calls.h"
 #include "env/testing/fake_metrics.h"
@@ -178,54 +177,26 @@ TEST_F(ClusterStatusTest, ManyGroupsAreAskedForInPieces) {
   EXPECT_THAT(reports_[NodeId{3}].unanswered, ElementsAre("partitions"));
 }
 
-// Nodes of release 0.2.0 without faults or an archive. One call of node 2 fails.
-class OneFailingCall final : public HeldCalls {
- public:
-  OneFailingCall(std::string_view method, Code code) : method_(method), code_(code) {}
-
-  void Call(NodeId to, peer::Channel, std::string method, std::string, std::chrono::milliseconds,
-            Callback<Result<std::string>> done) override {
-    if (method == internal::kDescribeNode) {
-      std::move(done)(Error(Code::kInvalidArgument, "unknown"));
-      return;
-    }
-    std::string answer;
-    if (method == internal::kDescribe) {
-      answer = EncodeFields(NodeReport{
-          .groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kAmpleSpace, .joins = true});
-    } else if (method == internal::kDescribeFaults) {
-      answer = EncodeFields(FaultReport());
-    }
-    std::move(done)(to == NodeId{2} && method == method_ ? Result<std::string>(Error(code_, "no"))
-                                                         : std::move(answer));
-  }
-
- private:
-  const std::string_view method_;
-  const Code code_;
-};
-
-TEST_F(ClusterStatusTest, EachCallThatFailsIsShownUnlessTheReleaseDoesNotKnowIt) {
+TEST_F(ClusterStatusTest, EachUnreadablePartIsShown) {
+  NodeReport sent = reports_[NodeId{2}];
+  sent.findings.emplace();
+  sent.process.emplace();
   const ClusterDescription before = cluster_;
-  const auto advice_if = [&](std::string_view method, Code code) {
-    OneFailingCall links(method, code);
+  const NodeReports others = {*reports_.find(NodeId{1}), *reports_.find(NodeId{3})};
+  for (const auto& [name, topic] :
+       {std::pair("describe-archive/1", "archive"),
+        std::pair("describe-archive-doubt/1", "archive"), std::pair("describe-faults/1", "links"),
+        std::pair("describe-findings/1", "damage"), std::pair("describe-process/1", "process"),
+        std::pair("health/2", "health"), std::pair("describe/1", "everything")}) {
+    auto parts =
+        DecodeFields<std::map<std::string, std::string>>(EncodeWholeReport(sent, {})).value();
+    parts.at(name) = "\xff";
     cluster_ = before;
-    reports_ = AskForReports(links, {NodeId{1}, NodeId{2}, NodeId{3}});
-    return Advice();
-  };
-  for (const auto& [method, topic] : {std::pair(internal::kDescribeArchive, "archive"),
-                                      std::pair(internal::kDescribeUnknownArchiveState, "archive"),
-                                      std::pair(internal::kDescribeFaults, "links"),
-                                      std::pair(internal::kDescribeFindings, "damage"),
-                                      std::pair(internal::kDescribeProcess, "process"),
-                                      std::pair(internal::kReportHealth, "health")}) {
-    EXPECT_THAT(advice_if(method, Code::kInvalidArgument), IsEmpty()) << method;
-    EXPECT_THAT(advice_if(method, Code::kDeadlineExceeded),
-                ElementsAre(HasSubstr("Node 2 is connected, but")));
+    reports_ = OneStatusCall(EncodeFields(parts)).Ask();
+    reports_.insert(others.begin(), others.end());
+    EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Node 2 is connected, but"))) << name;
     EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre(topic));
   }
-  advice_if(internal::kDescribe, Code::kUnavailable);
-  EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre("everything"));
 }
 
 TEST_F(ClusterStatusTest, TheArchiveIsUnknownWithoutTheLeaderOfTheCatalog) {

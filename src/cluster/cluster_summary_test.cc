@@ -81,9 +81,8 @@ class ClusterSummaryTest : public ClusterTest {
                            .value_or(internal::DescribeRequest())
                            .partitions.size();
     }
-    const bool is_new =
-        method == internal::kDescribeGroups || method == internal::kListIrregularGroups;
-    return is_new && has_earlier_release_ && node != AddressOf(0) ? "unknown/1" : method;
+    const bool is_refused = method == internal::kListIrregularGroups && refuses_census_;
+    return is_refused && node != AddressOf(0) ? "unknown/1" : method;
   }
 
   void StartWith(std::size_t repositories) {
@@ -181,7 +180,7 @@ class ClusterSummaryTest : public ClusterTest {
     }
   }
 
-  std::atomic<bool> has_earlier_release_{false};
+  std::atomic<bool> refuses_census_{false};
   std::atomic<std::size_t> deaf_{
       kNodeCount};  // The index of a node that answers calls, but gets no entries.
   std::atomic<std::size_t> groups_asked_{0};
@@ -193,7 +192,7 @@ TEST_F(ClusterSummaryTest, TheSummaryHasTheVerdictsOfTheWholeDescription) {
   for (int step = 0; step < 10 && !HasFailure(); ++step) {
     SCOPED_TRACE(step);
     ChangeSomething(random, fmt::format("new/{}", step));
-    has_earlier_release_ = random() % 4 == 0;
+    refuses_census_ = random() % 4 == 0;
     std::this_thread::sleep_for(std::chrono::milliseconds(random() % 3000));
     CompareEverywhere();
   }
@@ -269,12 +268,12 @@ TEST_F(ClusterSummaryTest, ANodeWithAnOldCatalogShowsTheNewMembersOfASleepingGro
   deaf_ = kNodeCount;
 }
 
-TEST_F(ClusterSummaryTest, PagesAreCompleteAlsoBesideAnEarlierRelease) {
+TEST_F(ClusterSummaryTest, PagesAreCompleteAlsoIfNodesListNoIrregularGroups) {
   StartWith(10);
   Node& node = *nodes_[0]->node;
   const PartitionVerdicts all = VerdictsOf(node.admin().DescribeCluster()->partitions);
-  for (const bool earlier : {false, true}) {
-    has_earlier_release_ = earlier;
+  for (const bool refuses : {false, true}) {
+    refuses_census_ = refuses;
     std::vector<PartitionDescription> paged;
     for (std::optional<PartitionId> next = PartitionId{}; next;) {
       const PartitionPage page = node.DescribePartitionsAfter(*next, 3).value();

@@ -69,20 +69,19 @@ Status Node::Impl::Open() {
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
     QUORATE_TRY(OpenStaleReads());
-    others_->Serve(
-        {.meta = meta_->transactions(),
-         .catalog = *catalog_,
-         .repositories = *repositories_,
-         .object_tasks = *object_tasks_,
-         .archive_wait = *archive_wait_,
-         .replica_checks = *replica_checks_,
-         .scrubber = *scrubber_,
-         .probe = probe_,
-         .quotas = *quotas_,
-         .access = access_,
-         .report = [this](const std::vector<PartitionId>& asked_for) { return Report(asked_for); },
-         .register_calls = [this](RpcServer& rpc) { RegisterStatusCalls(rpc); },
-         .give_up = [this] { GiveUp(); }});
+    others_->Serve({.meta = meta_->transactions(),
+                    .catalog = *catalog_,
+                    .repositories = *repositories_,
+                    .object_tasks = *object_tasks_,
+                    .archive_wait = *archive_wait_,
+                    .replica_checks = *replica_checks_,
+                    .scrubber = *scrubber_,
+                    .probe = probe_,
+                    .quotas = *quotas_,
+                    .access = access_,
+                    .report = [this] { return Report(); },
+                    .register_calls = [this](RpcServer& rpc) { RegisterStatusCalls(rpc); },
+                    .give_up = [this] { GiveUp(); }});
   }
   if (!meta_->has_others()) {
     // Nobody else changes the catalog, so it is complete.

@@ -159,7 +159,7 @@ Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const
   return DescribeEach(ListPartitionIds(*catalog_));
 }
 
-NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
+NodeReport Node::Impl::Report() const {
   constexpr std::uint64_t kNoLimit = std::uint64_t{1} << 62;
   NodeReport report{.groups = DescribeLedGroups(registry_),
                     .copies = {},
@@ -197,7 +197,6 @@ NodeReport Node::Impl::Report(const std::vector<PartitionId>& asked_for) const {
       report.fenced.push_back(id);
     }
   }
-  std::ranges::move(ReportGroups(asked_for), std::back_inserter(report.groups));
   return report;
 }
 
@@ -248,7 +247,7 @@ std::vector<NodeId> Node::Impl::ListLivePeers() const {
 NodeReports Node::Impl::GatherReports(const std::vector<NodeId>& peers) const {
   NodeReports reports =
       others_ == nullptr ? NodeReports() : AskForReports(*others_->links(), peers);
-  reports.emplace(id(), Report({}));
+  reports.emplace(id(), Report());
   return reports;
 }
 

@@ -93,11 +93,6 @@ void ArchiveWait::Register(RpcServer& rpc) const {
         response.set_archived(*archived);
         return response.SerializeAsString();
       });
-  rpc.Handle({internal::kDescribeUnknownArchiveState}, Pool::kWatch, [this](const Call&) {
-    proto::UnknownArchiveState unknown_state;
-    unknown_state.set_unknown(deps_.archive.Describe().value_or(ArchiveDescription()).unknown);
-    return unknown_state.SerializeAsString();
-  });
 }
 
 }  // namespace quorate::cluster

@@ -176,7 +176,7 @@ class Node::Impl {
 
   PartitionDescription DescribeOpen(const Partition& partition) const;
   Result<PartitionDescription> DescribeClosed(PartitionId id) const;
-  NodeReport Report(const std::vector<PartitionId>& asked_for) const;
+  NodeReport Report() const;
   std::vector<GroupReport> ReportGroups(const std::vector<PartitionId>& asked_for) const;
   // Leaves out those that are deleted, or neither ready nor open.
   std::vector<PartitionDescription> DescribeEach(const std::vector<PartitionId>& ids) const;

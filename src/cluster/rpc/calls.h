@@ -205,13 +205,6 @@ struct SleepRequest {
   bool close = false;
 };
 
-// To any node, which answers with a NodeReport (cluster_status.h). It also describes these partitions,
-// if it has a replica of them.
-inline constexpr std::string_view kDescribe = "describe/1";
-struct DescribeRequest {
-  std::vector<PartitionId> partitions;
-};
-
 // To the members of a fork's group (ObjectTasks). Answered with nothing, once it is done.
 inline constexpr std::string_view kShareObjects = "share-objects/1";
 struct ShareObjectsRequest {
@@ -248,18 +241,15 @@ inline constexpr std::string_view kStopCheck = "stop-check/1";
 // To a member whose check found damage: stop serving the replica, so that it is replaced. Answered with nothing.
 inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 
-// To any node: a DescribeRequest. Answer: all that the status needs, as a map from the names of kDescribe and the other
-// calls in cluster_status.cc to their answers. Releases up to 0.2.0 make and know only those calls.
+struct DescribeRequest {
+  std::vector<PartitionId> partitions;
+};
+// To any node: an empty DescribeRequest. Answer: all that the status needs (EncodeWholeReport() in cluster_status.h).
 inline constexpr std::string_view kDescribeNode = "describe-node/1";
-// To any node: a DescribeRequest. Answer: a GroupReport for each of these partitions that has a replica there. Releases up
-// to 0.3.0 know neither this call nor the next.
+// To any node: a DescribeRequest. Answer: a GroupReport for each of these partitions that has a replica there.
 inline constexpr std::string_view kDescribeGroups = "describe-groups/1";
 // To any node: a proto::IrregularGroups, and so is the answer.
 inline constexpr std::string_view kListIrregularGroups = "list-irregular-groups/1";
-// To any node, which answers with an ArchiveDescription, or with nothing if it writes no archive.
-inline constexpr std::string_view kDescribeArchive = "describe-archive/1";
-// To any node, which answers with a FaultReport (cluster_status.h).
-inline constexpr std::string_view kDescribeFaults = "describe-faults/1";
 
 // About a replica that its group may have removed, from its node or from a member that was asked: the leader
 // answers with kDropReplica. A member whose group sleeps wakes it, and the node asks again. The request is a

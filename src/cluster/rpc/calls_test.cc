@@ -61,10 +61,6 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"confirm-removal/1", kConfirmRemoval},
       {"count-replicas/1", kCountReplicas},
       {"delete-in-group/1", kDeleteInGroup},
-      {"describe-archive-doubt/1", kDescribeUnknownArchiveState},
-      {"describe-archive/1", kDescribeArchive},
-      {"describe-faults/1", kDescribeFaults},
-      {"describe-findings/1", kDescribeFindings},
       {"describe-groups/1", kDescribeGroups},
       {"list-irregular-groups/1", kListIrregularGroups},
       {"describe-node/1", kDescribeNode},
@@ -72,7 +68,6 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"describe-recovery/1", kDescribeRecovery},
       {"describe-removal/1", kDescribeRemoval},
       {"describe-replica/1", kDescribeReplica},
-      {"describe/1", kDescribe},
       {"detour/1", kDetour},
       {"discard-kept/1", kDiscardKept},
       {"drop-replica/1", kDropReplica},
@@ -346,6 +341,20 @@ TEST(CallBytesTest, Status) {
       "01 01 02 01 03 01'w'");
   Pin(FaultReport{}, "00 00");
   Pin(DiskDescription{.used_bytes = 2, .free_bytes = 3}, "02 03");
+}
+
+TEST(CallBytesTest, PartsOfTheStatus) {
+  NodeReport report;
+  report.findings.emplace();
+  report.process.emplace();
+  report.disk.emplace();
+  const auto parts =
+      DecodeFields<std::map<std::string, std::string>>(EncodeWholeReport(report, {}));
+  for (const char* name :
+       {"describe/1", "describe-archive/1", "describe-archive-doubt/1", "describe-faults/1",
+        "describe-findings/1", "describe-process/1", "disk/1", "health/2"}) {
+    EXPECT_TRUE(parts.value().contains(name)) << name;
+  }
 }
 
 TEST(CallBytesTest, Surveys) {

@@ -46,9 +46,6 @@ inline constexpr std::string_view kReportHealth = "health/2";
 // To every node: a ChosenLeader. Answered with nothing.
 inline constexpr std::string_view kChooseLeader = "choose-leader/1";
 
-// To any node, which answers with ReplicaFindings.
-inline constexpr std::string_view kDescribeFindings = "describe-findings/1";
-
 // To any node, which answers with ProcessDescription.
 inline constexpr std::string_view kDescribeProcess = "describe-process/1";
 
@@ -69,9 +66,6 @@ inline constexpr std::string_view kDeleteInGroup = "delete-in-group/1";
 
 // To a node that may have a replica: a PartitionRequest. Answer: AwaitArchivedResponse.
 inline constexpr std::string_view kAwaitArchived = "await-archived/1";
-
-// To any node, which answers with an UnknownArchiveState.
-inline constexpr std::string_view kDescribeUnknownArchiveState = "describe-archive-doubt/1";
 
 // To the leader of idle groups: a CompareRequest. Answer: CompareResponse.
 inline constexpr std::string_view kCompareHistories = "compare-histories/1";

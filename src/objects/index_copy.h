@@ -16,7 +16,7 @@
 namespace quorate::objects {
 
 // An ObjectSource serves the result of OfferIndexes() under this name. It is not among files(),
-// because an earlier release refuses a source with an unknown file.
+// because a copy refuses a source with an unknown file.
 inline constexpr std::string_view kIndexOffer = "index-offer";
 
 // Returns a heading and the paths of the indexes below the object directory, one on each line. Call

@@ -186,7 +186,7 @@ Status StoreCopy::TakeIndexes(ObjectSource& source) {
   };
   Result<std::string> offer = extends_old_ ? old_index_offer_ : std::string();
   if (!extends_old_ && !source.files().empty()) {
-    offer = read(std::string(kIndexOffer), 0);  // Fails with a source of an earlier release.
+    offer = read(std::string(kIndexOffer), 0);  // The copy succeeds without the indexes too.
     source.Expect(FilesOfOffer(offer ? *offer : ""));
   }
   QUORATE_TRY(CopyIndexes(

@@ -137,16 +137,5 @@ TEST_F(GroupLinkTest, EachKindHasItsOrderAndAVoterCountsWithBoth) {
   }
 }
 
-TEST_F(GroupLinkTest, AnEarlierReleaseGetsTheCallThatItKnows) {
-  Share(1000);
-  AnswerFirst(Error(Code::kInvalidArgument, "this release does not know it"));
-  AnswerFirst(Error(Code::kUnavailable, "away"));
-  ASSERT_EQ(links_.calls.size(), 1U);
-  EXPECT_EQ(links_.calls.front().method, internal::kTakePacks);
-  EXPECT_TRUE(DecodeFields<internal::TakePacksRequest>(links_.calls.front().request));
-  AnswerFirst(std::string());
-  EXPECT_EQ(outcome_, "shared");
-}
-
 }  // namespace
 }  // namespace quorate::cluster

@@ -34,56 +34,42 @@ Result<std::shared_ptr<Partition>> FindWithObjects(const PartitionRegistry& regi
   return partition;
 }
 
-// The calls that have only digests become orders without files.
-Result<internal::PackOrder> DecodePackOrder(const Call& call) {
-  if (call.method == internal::kOrderPacks || call.method == internal::kOrderLfsFiles) {
-    if (auto order = DecodeFields<internal::PackOrder>(call.request)) {
-      return *std::move(order);
-    }
-  } else if (auto packs = DecodeFields<internal::TakePacksRequest>(call.request)) {
-    return internal::PackOrder{.packs = *std::move(packs), .files = {}};
-  }
-  return MalformedCall(call.method);
-}
-
 Result<std::string> TakePacks(const PartitionRegistry& registry, const Call& call) {
-  internal::PackOrder order = QUORATE_TRY(DecodePackOrder(call));
-  const auto partition = QUORATE_TRY(FindWithObjects(registry, order.packs.partition));
-  std::vector<objects::NamedPack> packs;
-  const auto kind = call.method == internal::kOrderPacks || call.method == internal::kTakePacks
-                        ? objects::PackKind::kObjects
-                        : objects::PackKind::kLfsFile;
-  for (const std::string& raw : order.packs.digests) {
-    const Sha256Digest digest = QUORATE_TRY(ParseRawDigest(raw));
-    if (call.method == internal::kTakeArrivingLfsFiles) {
-      QUORATE_TRY(partition->TakeArrivingLfsFile(call.from, digest));
-    } else if (call.method == internal::kRepairLfsFiles) {
-      QUORATE_TRY(partition->EnsureLfsFile(digest));
-    } else {
-      packs.push_back({.digest = digest, .kind = kind});
-    }
+  auto order = DecodeFields<internal::PackOrder>(call.request);
+  if (!order) {
+    return MalformedCall(call.method);
   }
-  return EmptyResponse(order.files.empty()
-                           ? partition->TakePacks(call.from, packs)
-                           : partition->TakePacks(call.from, packs, std::move(order.files)));
+  const auto partition = QUORATE_TRY(FindWithObjects(registry, order->packs.partition));
+  const auto kind = call.method == internal::kOrderPacks ? objects::PackKind::kObjects
+                                                         : objects::PackKind::kLfsFile;
+  std::vector<objects::NamedPack> packs;
+  for (const std::string& raw : order->packs.digests) {
+    const Sha256Digest digest = QUORATE_TRY(ParseRawDigest(raw));
+    packs.push_back({.digest = digest, .kind = kind});
+  }
+  return EmptyResponse(partition->TakePacks(call.from, packs, std::move(order->files)));
 }
 
-void RegisterPackReads(RpcServer& rpc, const PartitionRegistry& registry) {
-  const auto read = [&registry](const internal::ReadPieceRequest& call,
-                                NodeId) -> Result<std::string> {
-    const auto partition = QUORATE_TRY(FindWithObjects(registry, PartitionId{call.holder}));
-    return ReadPart(partition->objects(), call.name, call.offset, call.length);
-  };
-  rpc.HandleFields<internal::ReadPieceRequest>(internal::kReadPackPiece, Pool::kStorage, read);
-  rpc.HandleFields<internal::ReadPackRequest>(
-      internal::kReadPack, Pool::kStorage,
-      [read](const internal::ReadPackRequest& call, NodeId from) {
-        return read({.holder = call.partition.value,
-                     .name = call.digest + static_cast<char>(call.part),
-                     .offset = call.offset,
-                     .length = internal::kPieceBytesMax},
-                    from);
-      });
+// Answers kTakeArrivingLfsFiles and kRepairLfsFiles.
+Result<std::string> CopyLfsFiles(const PartitionRegistry& registry, const Call& call) {
+  const auto files = DecodeFields<internal::TakePacksRequest>(call.request);
+  if (!files) {
+    return MalformedCall(call.method);
+  }
+  const auto partition = QUORATE_TRY(FindWithObjects(registry, files->partition));
+  for (const std::string& raw : files->digests) {
+    const Sha256Digest digest = QUORATE_TRY(ParseRawDigest(raw));
+    QUORATE_TRY(call.method == internal::kRepairLfsFiles
+                    ? partition->EnsureLfsFile(digest)
+                    : partition->TakeArrivingLfsFile(call.from, digest));
+  }
+  return std::string();
+}
+
+Result<std::string> ReadPackPiece(const PartitionRegistry& registry,
+                                  const internal::ReadPieceRequest& call) {
+  const auto partition = QUORATE_TRY(FindWithObjects(registry, PartitionId{call.holder}));
+  return ReadPart(partition->objects(), call.name, call.offset, call.length);
 }
 
 Result<std::string> PassLeadership(const PartitionRegistry& registry, const std::string& request) {
@@ -159,12 +145,17 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
                   [&registry](const Call& call, Respond respond) {
                     AnswerQuiesce(registry, call, std::move(respond));
                   });
-  const auto take = [&registry](const Call& call) { return TakePacks(registry, call); };
-  rpc.Handle({internal::kOrderPacks, internal::kTakePacks}, Pool::kRemote, take);
-  rpc.HandleLimited({internal::kOrderLfsFiles, internal::kTakeLfsFiles,
-                     internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
-                    "remote/lfs", kLfsCopiesMax, take);
-  RegisterPackReads(rpc, registry);
+  rpc.Handle({internal::kOrderPacks}, Pool::kRemote,
+             [&registry](const Call& call) { return TakePacks(registry, call); });
+  rpc.HandleLimited(
+      {internal::kOrderLfsFiles, internal::kTakeArrivingLfsFiles, internal::kRepairLfsFiles},
+      "remote/lfs", kLfsCopiesMax, [&registry](const Call& call) {
+        return call.method == internal::kOrderLfsFiles ? TakePacks(registry, call)
+                                                       : CopyLfsFiles(registry, call);
+      });
+  rpc.HandleFields<internal::ReadPieceRequest>(
+      internal::kReadPackPiece, Pool::kStorage,
+      [&registry](const auto& call, NodeId) { return ReadPackPiece(registry, call); });
   rpc.Handle({internal::kTransferLeadership}, Pool::kWatch,
              [&registry](const Call& call) { return PassLeadership(registry, call.request); });
 }

@@ -475,7 +475,7 @@ void Partition::EndFetch(const Sha256Digest& digest) {
 }
 
 Transfer Partition::NewTransfer(TransferSource source) const {
-  return Transfer(std::move(source), *options_.links, *stores_->windows, env::OnStop(stopping()));
+  return Transfer(source, *options_.links, *stores_->windows, env::OnStop(stopping()));
 }
 
 void Partition::PostWithObjects(Callback<const objects::ObjectStore*> task) {

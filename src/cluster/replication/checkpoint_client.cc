@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/rpc/proto_calls.h"
 #include "cluster/transfer/state_file.h"
 #include "env/wait.h"
 
@@ -39,18 +38,6 @@ std::vector<objects::StoredFile> FilesOf(const std::vector<internal::CheckpointF
   return stored;
 }
 
-TransferSource SourceOfCheckpoint(NodeId node, std::uint64_t checkpoint) {
-  const auto former = [](const internal::ReadPieceRequest& call) {
-    return EncodeFields(internal::ReadFileRequest{
-        .checkpoint = call.holder, .name = call.name, .offset = call.offset});
-  };
-  return {.node = node,
-          .method = internal::kReadFilePiece,
-          .holder = checkpoint,
-          .former_method = internal::kReadFile,
-          .former_request = former};
-}
-
 }  // namespace
 
 Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds lost_max) {
@@ -61,8 +48,9 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
         Ask(internal::kOpenCheckpoint, call, kCheckpointTimeout, lost_max)));
     if (opened_.checkpoint != 0) {
       files_ = FilesOf(opened_.files);
-      transfer_ = std::make_unique<Transfer>(SourceOfCheckpoint(from_, opened_.checkpoint), links_,
-                                             windows_, cancelled_);
+      const TransferSource source{
+          .node = from_, .method = internal::kReadFilePiece, .holder = opened_.checkpoint};
+      transfer_ = std::make_unique<Transfer>(source, links_, windows_, cancelled_);
       return Ok();
     }
     env::Sleep(kPause);
@@ -77,71 +65,28 @@ void CheckpointClient::Close() {
               kCheckpointTimeout));
 }
 
-Result<internal::ReadStateResponse> CheckpointClient::ReadRecords() {
-  const bool was_former = transfer_->is_former();
-  Result<internal::ReadStateResponse> page = was_former ? ReadStatePage() : ReadStateFile();
-  if (!was_former && transfer_->is_former()) {
-    page = ReadStatePage();
-  }
-  if (page && !page->records.empty()) {
-    last_key_ = page->records.back().first;
-  }
-  return page;
-}
-
-Result<internal::ReadStateResponse> CheckpointClient::ReadStateFile() {
+Result<CheckpointClient::RecordPage> CheckpointClient::ReadRecords() {
   const std::string piece = QUORATE_TRY(ReadPiece(std::string(kStateFile), state_offset_));
   if (piece.empty() && !partial_record_.empty()) {
     return Error(Code::kUnavailable, "the state of the checkpoint ends within a record");
   }
   state_offset_ += piece.size();
   partial_record_ += piece;
-  return internal::ReadStateResponse{.records = TakeStateRecords(partial_record_),
-                                     .last = piece.empty()};
-}
-
-// An earlier release has no kStateFile.
-Result<internal::ReadStateResponse> CheckpointClient::ReadStatePage() {
-  const internal::ReadStateRequest call{.checkpoint = opened_.checkpoint, .after = last_key_};
-  auto page =
-      Decode<internal::ReadStateResponse>(Ask(internal::kReadState, call, kCheckpointTimeout));
-  if (page && page->records.empty() && !page->last) {
-    return Error(Code::kUnavailable, "a page of the checkpoint is empty");
-  }
-  return page;
+  return RecordPage{.records = TakeStateRecords(partial_record_), .last = piece.empty()};
 }
 
 Result<std::vector<objects::ObjectSource::Comparison>> CheckpointClient::Compare(
     std::uint8_t first, std::span<const objects::GroupedNames> others) {
   const internal::CompareRangesRequest call{
       .checkpoint = opened_.checkpoint, .first = first, .ranges = {others.begin(), others.end()}};
-  internal::CompareRangesResponse answers = QUORATE_TRY(CompareRanges(call));
+  auto answers = QUORATE_TRY(
+      Decode<internal::CompareRangesResponse>(Ask(internal::kCompareRanges, call, kPackTimeout)));
   std::vector<Comparison> compared;
   compared.reserve(answers.size());
   for (internal::CompareObjectsResponse& answer : answers) {
     compared.push_back({.objects = answer.objects, .names = std::move(answer.names)});
   }
   return compared;
-}
-
-Result<internal::CompareRangesResponse> CheckpointClient::CompareRanges(
-    const internal::CompareRangesRequest& call) {
-  if (compares_ranges_) {
-    const Result<std::string> answer = Ask(internal::kCompareRanges, call, kPackTimeout);
-    if (!internal::IsUnknownCall(answer)) {
-      return Decode<internal::CompareRangesResponse>(answer);
-    }
-    compares_ranges_ = false;
-  }
-  const objects::GroupedNames& range = call.ranges.front();
-  const internal::CompareObjectsRequest single{.checkpoint = call.checkpoint,
-                                               .first = call.first,
-                                               .bits = range.bits,
-                                               .salt = range.salt,
-                                               .digests = range.digests};
-  auto one = QUORATE_TRY(Decode<internal::CompareObjectsResponse>(
-      Ask(internal::kCompareObjects, single, kCheckpointTimeout)));
-  return internal::CompareRangesResponse{std::move(one)};
 }
 
 Result<std::vector<objects::StoredFile>> CheckpointClient::Pack(std::string_view names) {
@@ -177,11 +122,9 @@ Result<std::string> CheckpointClient::Read(const std::string& name, std::uint64_
 // The answer may come after the caller has cancelled.
 Result<std::string> CheckpointClient::AskOnce(std::string_view method, const std::string& request,
                                               milliseconds timeout) {
-  // A record is sent whole, and may be larger than a piece of a file.
-  const auto channel =
-      method == internal::kReadState ? peer::Channel::kCalls : peer::Channel::kBulk;
   const auto call = [&](auto done) {
-    links_.Call(from_, channel, std::string(method), request, timeout, std::move(done));
+    links_.Call(from_, peer::Channel::kBulk, std::string(method), request, timeout,
+                std::move(done));
   };
   return env::Await<Result<std::string>>({.cancelled = cancelled_}, call)
       .value_or(Error(Code::kCancelled, "the copy of a partition was cancelled"));

@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/fields.h"
@@ -50,8 +51,12 @@ class CheckpointClient final : public objects::ObjectSource {
   void Close();
 
   const internal::OpenCheckpointResponse& opened() const { return opened_; }
-  // The next records of the state, which may be none. This and what follows REQUIRE that it is open.
-  Result<internal::ReadStateResponse> ReadRecords();
+  struct RecordPage {
+    std::vector<std::pair<std::string, std::string>> records;  // Keys without the partition.
+    bool last = false;
+  };
+  // Returns the next records of the state, which may be none. This and the functions below REQUIRE an open checkpoint.
+  Result<RecordPage> ReadRecords();
 
   // objects::ObjectSource
   const std::vector<objects::StoredFile>& files() const override { return files_; }
@@ -62,9 +67,6 @@ class CheckpointClient final : public objects::ObjectSource {
   Result<std::string> Read(const std::string& name, std::uint64_t offset) override;
 
  private:
-  Result<internal::ReadStateResponse> ReadStateFile();
-  Result<internal::ReadStateResponse> ReadStatePage();
-  Result<internal::CompareRangesResponse> CompareRanges(const internal::CompareRangesRequest& call);
   Result<std::string> ReadPiece(const std::string& name, std::uint64_t offset);
   Result<std::string> RepeatWhileLost(const std::function<Result<std::string>()>& attempt,
                                       std::chrono::milliseconds lost_max);
@@ -86,12 +88,10 @@ class CheckpointClient final : public objects::ObjectSource {
   internal::OpenCheckpointResponse opened_;
   std::vector<objects::StoredFile> files_;
   std::unique_ptr<Transfer> transfer_;  // Null until it is open.
-  bool compares_ranges_ = true;         // False with an earlier release.
   // Counts across calls, because a copy goes on after the failure of a file that it can do without.
   std::optional<std::chrono::nanoseconds> lost_since_;
   std::uint64_t state_offset_ = 0;
   std::string partial_record_;
-  std::string last_key_;
 };
 
 }  // namespace quorate::cluster

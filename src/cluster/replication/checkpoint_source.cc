@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/device_error.h"
@@ -18,7 +17,6 @@ namespace {
 
 constexpr std::chrono::seconds kUnusedMax(120);
 constexpr std::chrono::seconds kIdleTurnMax(20);
-constexpr std::size_t kPageBytes = 1 << 20;
 constexpr long kTurnsMax = 2;
 constexpr std::chrono::seconds kBarrierTimeout(20);
 constexpr int kApplyAttempts = 1000;             // Every 10 ms.
@@ -26,12 +24,6 @@ constexpr std::chrono::seconds kWaitingMax(10);  // Without being asked again.
 
 Error Malformed() {
   return Error(Code::kInvalidArgument, "a call about a checkpoint cannot be read");
-}
-
-std::string PrefixOf(PartitionId stored_as) {
-  std::string prefix;
-  AppendBigEndian64(prefix, stored_as.value);
-  return prefix;
 }
 
 // Another replica of the group was closed before this call. The barrier shows that no later leader has
@@ -63,12 +55,6 @@ Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view metho
   if (method == internal::kOpenCheckpoint) {
     return Open(from, request);
   }
-  if (method == internal::kReadState) {
-    return ReadState(request);
-  }
-  if (method == internal::kCompareObjects) {
-    return CompareObjects(request);
-  }
   if (method == internal::kCompareRanges) {
     return CompareRanges(request);
   }
@@ -78,9 +64,6 @@ Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view metho
   }
   if (method == internal::kPackObjects) {
     return PackObjects(request);
-  }
-  if (method == internal::kReadFile) {
-    return ReadFile(request);
   }
   if (method == internal::kCloseCheckpoint) {
     return Close(request);
@@ -199,43 +182,6 @@ Result<std::shared_ptr<CheckpointSource::Checkpoint>> CheckpointSource::UseObjec
   return checkpoint;
 }
 
-// This, ReadFile() and CompareObjects() answer earlier releases.
-Result<std::string> CheckpointSource::ReadState(std::string_view request) {
-  const auto call = DecodeFields<internal::ReadStateRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(Use(call->checkpoint));
-  const PartitionId stored_as = checkpoint->snapshot.partition();
-  const std::string prefix = PrefixOf(stored_as);
-  std::string first = prefix + call->after;
-  if (!call->after.empty()) {
-    first.push_back('\0');  // The next key.
-  }
-  internal::ReadStateResponse answer;
-  const auto it = checkpoint->snapshot.view().NewIterator(kv::Family::kState, first,
-                                                          PrefixOf(stored_as.Next()));
-  std::size_t bytes = 0;
-  for (; it->Valid() && bytes < kPageBytes; it->Next()) {
-    answer.records.emplace_back(it->key().substr(prefix.size()), it->value());
-    bytes += it->key().size() + it->value().size();
-  }
-  QUORATE_TRY(it->status());
-  answer.last = !it->Valid();
-  return EncodeFields(answer);
-}
-
-Result<std::string> CheckpointSource::ReadFile(std::string_view request) {
-  const auto call = DecodeFields<internal::ReadFileRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  return ReadPiece({.holder = call->checkpoint,
-                    .name = call->name,
-                    .offset = call->offset,
-                    .length = internal::kPieceBytesMax});
-}
-
 Result<std::string> CheckpointSource::ReadPiece(const internal::ReadPieceRequest& call) {
   if (call.name == kStateFile) {
     const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(Use(call.holder));
@@ -254,36 +200,19 @@ Result<std::string> CheckpointSource::ReadPiece(const internal::ReadPieceRequest
              : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
 }
 
-Result<std::string> CheckpointSource::CompareObjects(std::string_view request) {
-  const auto call = DecodeFields<internal::CompareObjectsRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  const internal::CompareRangesRequest one{
-      .checkpoint = call->checkpoint,
-      .first = call->first,
-      .ranges = {{.bits = call->bits, .salt = call->salt, .digests = call->digests}}};
-  return EncodeFields(QUORATE_TRY(Compare(one)).front());
-}
-
 Result<std::string> CheckpointSource::CompareRanges(std::string_view request) {
   const auto call = DecodeFields<internal::CompareRangesRequest>(request);
   if (!call) {
     return Malformed();
   }
-  return EncodeFields(QUORATE_TRY(Compare(*call)));
-}
-
-Result<internal::CompareRangesResponse> CheckpointSource::Compare(
-    const internal::CompareRangesRequest& call) {
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call.checkpoint));
-  auto compared = QUORATE_TRY(checkpoint->objects->Compare(call.first, call.ranges));
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
+  auto compared = QUORATE_TRY(checkpoint->objects->Compare(call->first, call->ranges));
   internal::CompareRangesResponse answer;
   answer.reserve(compared.size());
   for (objects::ObjectSource::Comparison& range : compared) {
     answer.push_back({.objects = range.objects, .names = std::move(range.names)});
   }
-  return answer;
+  return EncodeFields(answer);
 }
 
 Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
@@ -351,10 +280,9 @@ void CheckpointSource::Register(RpcServer& rpc) {
     }
     return answered;
   };
-  rpc.Handle({internal::kReadFilePiece, internal::kReadState, internal::kReadFile}, Pool::kStorage,
-             answer);
-  rpc.Handle({internal::kOpenCheckpoint, internal::kCompareRanges, internal::kCompareObjects,
-              internal::kPackObjects, internal::kCloseCheckpoint},
+  rpc.Handle({internal::kReadFilePiece}, Pool::kStorage, answer);
+  rpc.Handle({internal::kOpenCheckpoint, internal::kCompareRanges, internal::kPackObjects,
+              internal::kCloseCheckpoint},
              Pool::kRemote, answer);
 }
 

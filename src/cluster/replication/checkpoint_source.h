@@ -90,13 +90,9 @@ class CheckpointSource {
   void ReleaseIf(Condition condition);
   void ReleaseTurnsOfLostNodes();
   Turn TakeTurn(NodeId from, std::uint64_t ticket);
-  Result<std::string> CompareObjects(std::string_view request);
   Result<std::string> CompareRanges(std::string_view request);
   Result<std::string> PackObjects(std::string_view request);
-  Result<std::string> ReadState(std::string_view request);
-  Result<std::string> ReadFile(std::string_view request);
   Result<std::string> ReadPiece(const internal::ReadPieceRequest& call);
-  Result<internal::CompareRangesResponse> Compare(const internal::CompareRangesRequest& call);
   Result<std::string> Close(std::string_view request);
   Result<std::shared_ptr<Checkpoint>> Use(std::uint64_t id);
   Result<std::shared_ptr<Checkpoint>> UseObjects(std::uint64_t id);

@@ -130,9 +130,7 @@ class CheckpointClientTest : public CheckpointSourceTest {
         std::move(answer)(Error(Code::kUnavailable, "down"));
         return;
       }
-      const bool is_new = method == internal::kReadFilePiece || method == internal::kCompareRanges;
-      std::move(answer)(
-          source_.Answer(from.node, is_former_ && is_new ? "unknown" : method, request));
+      std::move(answer)(source_.Answer(from.node, method, request));
     };
     return network_.NewLinks(
         {.cluster = "c", .node = node, .peer_address = address, .http_address = ""},
@@ -142,7 +140,6 @@ class CheckpointClientTest : public CheckpointSourceTest {
     return CheckpointClient(*copier_, *windows_, env_.clock, env_.random, kOne, cancelled, nullptr);
   }
 
-  std::atomic<bool> is_former_ = false;
   std::atomic<bool> is_down_ = false;
   std::atomic<int> refusals_ = 0;
   const std::shared_ptr<TransferWindows> windows_ =
@@ -153,7 +150,7 @@ class CheckpointClientTest : public CheckpointSourceTest {
   const std::unique_ptr<peer::Links> copier_ = StartLinks(kOther, "copier");
 };
 
-TEST_F(CheckpointClientTest, ReadsRecordsAndComparesAlsoWithAnEarlierRelease) {
+TEST_F(CheckpointClientTest, ReadsRecordsAndComparesAllRangesInOneCall) {
   const std::string large(700'000, 'v');
   std::string prefix;
   AppendBigEndian64(prefix, kPartition.value);
@@ -163,20 +160,17 @@ TEST_F(CheckpointClientTest, ReadsRecordsAndComparesAlsoWithAnEarlierRelease) {
   }
   ASSERT_TRUE(stores_->store->Write(std::move(batch), {}));
   const std::vector ranges(256, objects::GroupNames(git::ObjectFormat::kSha1, "", 0, 1));
-  for (const bool is_former : {false, true}) {
-    is_former_ = is_former;
-    CheckpointClient client = NewClient(nullptr);
-    ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
-    std::string keys;
-    for (internal::ReadStateResponse page; !page.last;) {
-      page = client.ReadRecords().value();
-      for (const auto& [key, value] : page.records) {
-        keys += value == large ? key : "";
-      }
+  CheckpointClient client = NewClient(nullptr);
+  ASSERT_TRUE(client.Open(kPartition, /*complete=*/false, CheckpointClient::kLostMax));
+  std::string keys;
+  for (CheckpointClient::RecordPage page; !page.last;) {
+    page = client.ReadRecords().value();
+    for (const auto& [key, value] : page.records) {
+      keys += value == large ? key : "";
     }
-    EXPECT_EQ(keys, "~a~b~c");
-    EXPECT_EQ(client.Compare(0, ranges).value().size(), is_former ? 1 : ranges.size());
   }
+  EXPECT_EQ(keys, "~a~b~c");
+  EXPECT_EQ(client.Compare(0, ranges).value().size(), ranges.size());
 }
 
 TEST_F(CheckpointClientTest, ACopyWaitsOnlyOnceForALostSource) {

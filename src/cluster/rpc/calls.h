@@ -68,12 +68,7 @@ struct CommitRequest {
   std::string transaction;
 };
 
-// To a member of a group: the caller has packs that an entry is about to name. Answered with nothing,
-// once they are durable there.
-inline constexpr std::string_view kTakePacks = "take-packs/1";
-// The same for LFS files.
-inline constexpr std::string_view kTakeLfsFiles = "take-lfs-files/1";
-// The caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
+// To a member of a group: the caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
 inline constexpr std::string_view kTakeArrivingLfsFiles = "take-arriving-lfs-files/1";
 // The caller has these LFS files again after their loss. Answered with nothing, once the member has them intact.
 inline constexpr std::string_view kRepairLfsFiles = "mend-lfs-files/1";
@@ -92,15 +87,6 @@ inline constexpr std::string_view kRecoverDrop = "recover-drop/1";  // The id; e
 inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The id.
 // Afterwards. Answer: RecoveryReport.
 inline constexpr std::string_view kDescribeRecovery = "describe-recovery/1";
-
-// A piece of a pack, of its index, or of an LFS file. Answer: the bytes; none at the end.
-inline constexpr std::string_view kReadPack = "read-pack/1";
-struct ReadPackRequest {
-  PartitionId partition;
-  std::string digest;
-  std::uint8_t part = 0;
-  std::uint64_t offset = 0;
-};
 
 // To the other first members of a new group. Answered with nothing, once the replica exists.
 inline constexpr std::string_view kBootstrap = "found/1";
@@ -129,31 +115,7 @@ struct OpenCheckpointResponse {
   std::string conf_state;  // The members, as of `lsn`.
   std::vector<CheckpointFile> files;
 };
-// A page of the records, in the order of their keys.
-inline constexpr std::string_view kReadState = "read-state/1";
-struct ReadStateRequest {
-  std::uint64_t checkpoint = 0;
-  std::string after;  // The last key of the page before.
-};
-struct ReadStateResponse {
-  std::vector<std::pair<std::string, std::string>> records;  // Keys without the partition.
-  bool last = false;
-};
-inline constexpr std::string_view kReadFile = "read-file/1";
-struct ReadFileRequest {
-  std::uint64_t checkpoint = 0;
-  std::string name;
-  std::uint64_t offset = 0;
-};
-// The objects whose names begin with `first`: objects::ObjectSource::Compare().
-inline constexpr std::string_view kCompareObjects = "compare-objects/1";
-struct CompareObjectsRequest {
-  std::uint64_t checkpoint = 0;
-  std::uint8_t first = 0;
-  std::uint8_t bits = 0;
-  std::uint64_t salt = 0;
-  std::string digests;
-};
+// One range in the answer to kCompareRanges.
 struct CompareObjectsResponse {
   std::uint64_t objects = 0;
   std::string names;
@@ -363,12 +325,6 @@ struct Fields<cluster::internal::TakePacksRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.digests); }
 };
 template <>
-struct Fields<cluster::internal::ReadPackRequest> {
-  static void Visit(auto& archive, auto& call) {
-    archive(call.partition, call.digest, call.part, call.offset);
-  }
-};
-template <>
 struct Fields<cluster::internal::BootstrapRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.repository); }
 };
@@ -386,24 +342,6 @@ template <>
 struct Fields<cluster::internal::OpenCheckpointResponse> {
   static void Visit(auto& archive, auto& answer) {
     archive(answer.checkpoint, answer.lsn, answer.term, answer.conf_state, answer.files);
-  }
-};
-template <>
-struct Fields<cluster::internal::ReadStateRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.after); }
-};
-template <>
-struct Fields<cluster::internal::ReadStateResponse> {
-  static void Visit(auto& archive, auto& answer) { archive(answer.records, answer.last); }
-};
-template <>
-struct Fields<cluster::internal::ReadFileRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.name, call.offset); }
-};
-template <>
-struct Fields<cluster::internal::CompareObjectsRequest> {
-  static void Visit(auto& archive, auto& call) {
-    archive(call.checkpoint, call.first, call.bits, call.salt, call.digests);
   }
 };
 template <>

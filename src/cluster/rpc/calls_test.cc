@@ -56,7 +56,6 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"choose-leader/1", kChooseLeader},
       {"compare-histories/1", kCompareHistories},
       {"compare-logs/1", kCompareLogs},
-      {"compare-objects/1", kCompareObjects},
       {"compare-objects/2", kCompareRanges},
       {"confirm-removal/1", kConfirmRemoval},
       {"count-replicas/1", kCountReplicas},
@@ -98,12 +97,9 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"probe-process/1", kProbeProcess},
       {"report-usage/1", kReportUsage},
       {"quiesce/1", kQuiesce},
-      {"read-file/1", kReadFile},
       {"read-file/2", kReadFilePiece},
       {"read-offered-lfs-file/2", kReadOfferedLfsFile},
-      {"read-pack/1", kReadPack},
       {"read-pack/2", kReadPackPiece},
-      {"read-state/1", kReadState},
       {"recover-drop/1", kRecoverDrop},
       {"recover-go-on/1", kRecoverContinue},
       {"recover-hold/1", kRecoverHold},
@@ -125,9 +121,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"stop-check/1", kStopCheck},
       {"suspect-replica/1", kSuspectReplica},
       {"take-arriving-lfs-files/1", kTakeArrivingLfsFiles},
-      {"take-lfs-files/1", kTakeLfsFiles},
       {"take-lfs-files/2", kOrderLfsFiles},
-      {"take-packs/1", kTakePacks},
       {"take-packs/2", kOrderPacks},
       {"transfer-leadership/1", kTransferLeadership},
       {"unshare-objects/1", kUnshareObjects},
@@ -189,11 +183,6 @@ TEST(CallBytesTest, Pushes) {
   Pin(CommitRequest{.partition = PartitionId{1}, .leader = ReplicaId{2}, .transaction = "txn"},
       "01 02 03'txn'");
   Pin(TakePacksRequest{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
-  Pin(ReadPackRequest{.partition = PartitionId{2},
-                      .digest = "d",
-                      .part = static_cast<std::uint8_t>(objects::PackPart::kIndex),
-                      .offset = 4},
-      "02 01'd' 01 04");
   Pin(BootstrapRequest{.repository = "a/b"}, "03'a/b'");
   Pin(DetourCall{.from = NodeId{1},
                  .to = NodeId{3},
@@ -260,12 +249,6 @@ TEST(CallBytesTest, Checkpoints) {
       OpenCheckpointResponse{
           .checkpoint = 2, .lsn = Lsn{3}, .term = Term{4}, .conf_state = "c", .files = {file}},
       "02 03 04 01'c' 01 01'f' 09");
-  Pin(ReadStateRequest{.checkpoint = 2, .after = "key"}, "02 03'key'");
-  Pin(ReadStateResponse{.records = {{"k", "v"}, {"l", "w"}}, .last = true},
-      "02 01'k' 01'v' 01'l' 01'w' 01");
-  Pin(ReadFileRequest{.checkpoint = 2, .name = "f", .offset = 3}, "02 01'f' 03");
-  Pin(CompareObjectsRequest{.checkpoint = 2, .first = 200, .bits = 4, .salt = 5, .digests = "d"},
-      "02 c801 04 05 01'd'");
   Pin(CompareObjectsResponse{.objects = 2, .names = "n"}, "02 01'n'");
   Pin(PackObjectsRequest{.checkpoint = 2, .names = "n"}, "02 01'n'");
   Pin(PackObjectsResponse{.files = {file}}, "01 01'f' 09");

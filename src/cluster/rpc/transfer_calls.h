@@ -1,5 +1,4 @@
-// The calls with which nodes move files (transfer/transfer.h). A node that does not know one gets its
-// predecessor in calls.h.
+// The calls with which nodes move files (transfer/transfer.h).
 #pragma once
 
 #include <cstdint>
@@ -28,7 +27,7 @@ struct ReadPieceRequest {
   std::uint64_t offset = 0;
   std::uint64_t length = 0;
 };
-// The largest `length`. kReadPack and kReadFile always return so much.
+// The largest `length`.
 inline constexpr std::uint64_t kPieceBytesMax = 1 << 20;
 
 inline constexpr std::uint64_t kUnknownSize = UINT64_MAX;
@@ -38,7 +37,8 @@ struct TransferFile {
   std::string head{};  // Its first bytes, which the receiver need not ask for.
 };
 
-// Like kTakePacks and kTakeLfsFiles, with what the caller knows of the files.
+// To a member of a group: the caller has packs or LFS files that an entry is about to name. Answered with nothing, once
+// they are durable there.
 inline constexpr std::string_view kOrderPacks = "take-packs/2";
 inline constexpr std::string_view kOrderLfsFiles = "take-lfs-files/2";
 struct PackOrder {
@@ -46,7 +46,8 @@ struct PackOrder {
   std::vector<TransferFile> files;
 };
 
-// Like kCompareObjects, for several ranges. The answer covers the first ones, and at least one.
+// Compares the objects whose names begin with `first` and the following bytes: objects::ObjectSource::Compare().
+// The answer covers the first ranges, and at least one.
 inline constexpr std::string_view kCompareRanges = "compare-objects/2";
 struct CompareRangesRequest {
   std::uint64_t checkpoint = 0;

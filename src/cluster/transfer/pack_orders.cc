@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/mutex.h"
-#include "cluster/rpc/proto_calls.h"
 #include "cluster/transfer/pack_parts.h"
 #include "txn/peers.h"
 
@@ -98,18 +97,8 @@ void PackOrders::SendFilled(NodeId node, const std::vector<std::string>& filled,
 void PackOrders::SendOn(peer::Channel channel, NodeId node, const Order& order, std::string request,
                         Callback<Result<std::string>> done) const {
   const bool is_lfs = order.kind == objects::PackKind::kLfsFile;
-  auto answered = [&links = links_, node, timeout = timeout_, packs = order.call.packs,
-                   former = is_lfs ? internal::kTakeLfsFiles : internal::kTakePacks,
-                   done = std::move(done)](Result<std::string> taken) mutable {
-    if (internal::IsUnknownCall(taken)) {
-      links.Call(node, peer::Channel::kCalls, std::string(former), EncodeFields(packs), timeout,
-                 std::move(done));
-    } else {
-      std::move(done)(std::move(taken));
-    }
-  };
   links_.Call(node, channel, std::string(is_lfs ? internal::kOrderLfsFiles : internal::kOrderPacks),
-              std::move(request), timeout_, std::move(answered));
+              std::move(request), timeout_, std::move(done));
 }
 
 }  // namespace quorate::cluster

@@ -39,18 +39,7 @@ void AppendParts(const objects::NamedPack& pack, std::uint64_t size,
 }
 
 TransferSource SourceOfParts(NodeId node, PartitionId partition) {
-  const auto former = [](const internal::ReadPieceRequest& call) {
-    return EncodeFields(
-        internal::ReadPackRequest{.partition = PartitionId{call.holder},
-                                  .digest = std::string(RawDigestOfPart(call.name)),
-                                  .part = static_cast<std::uint8_t>(call.name.back()),
-                                  .offset = call.offset});
-  };
-  return {.node = node,
-          .method = internal::kReadPackPiece,
-          .holder = partition.value,
-          .former_method = internal::kReadPack,
-          .former_request = former};
+  return {.node = node, .method = internal::kReadPackPiece, .holder = partition.value};
 }
 
 Result<std::string> ReadPart(const objects::ObjectStore& store, std::string_view name,

@@ -4,8 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "cluster/rpc/proto_calls.h"
-
 namespace quorate::cluster {
 namespace {
 
@@ -23,7 +21,7 @@ bool IsLostCall(const Result<std::string>& answer) {
 
 Transfer::Transfer(TransferSource source, peer::Links& links, TransferWindows& windows,
                    env::Cancelled cancelled)
-    : source_(std::move(source)),
+    : source_(source),
       links_(links),
       windows_(windows),
       joined_(windows.Join(source_.node)),
@@ -64,7 +62,8 @@ std::optional<Result<std::string>> Transfer::ReadWithin(const env::WaitLimit& li
     return std::nullopt;
   }
   if (!*answer) {
-    return Recover(*answer) ? ReadWithin(limit, name, offset) : std::move(answer);
+    DropPieces(*answer);
+    return answer;
   }
   return file.Take(**std::move(answer));
 }
@@ -100,9 +99,7 @@ void Transfer::AskAhead() {
 
 // Returns false if the window is full.
 bool Transfer::Ask(File& file, std::uint64_t before) {
-  const std::uint64_t length =
-      std::min(file.known.size - file.asked,
-               is_former_ ? internal::kPieceBytesMax : TransferWindows::kPieceBytes);
+  const std::uint64_t length = std::min(file.known.size - file.asked, TransferWindows::kPieceBytes);
   const std::shared_ptr<TransferWindows::Slot> slot =
       windows_.Reserve(source_.node, length, before);
   if (slot == nullptr) {
@@ -114,9 +111,8 @@ bool Transfer::Ask(File& file, std::uint64_t before) {
   file.pieces.push_back({.length = length, .slot = slot});
   // The call shares the slot, because its answer arrives even if the piece is dropped.
   links_.Call(
-      source_.node, peer::Channel::kBulk,
-      std::string(is_former_ ? source_.former_method : source_.method),
-      is_former_ ? source_.former_request(call) : EncodeFields(call), TimeoutBehind(slot->queued()),
+      source_.node, peer::Channel::kBulk, std::string(source_.method), EncodeFields(call),
+      TimeoutBehind(slot->queued()),
       [slot, done = file.pieces.back().answer.NewCallback()](Result<std::string> answer) mutable {
         slot->Arrive(answer ? answer->size() : 0);
         std::move(done)(std::move(answer));
@@ -124,18 +120,14 @@ bool Transfer::Ask(File& file, std::uint64_t before) {
   return true;
 }
 
-// Drops the pieces that fail for the same reason as the first. Returns whether to ask again at once.
-bool Transfer::Recover(const Result<std::string>& failed) {
-  const bool falls_back =
-      !is_former_ && !source_.former_method.empty() && internal::IsUnknownCall(failed);
-  is_former_ = is_former_ || falls_back;
+// Drops the pieces that fail for the same reason as the first.
+void Transfer::DropPieces(const Result<std::string>& failed) {
   for (File& file : files_) {
     file.Seek(file.read);
-    if (!falls_back && !IsLostCall(failed)) {
+    if (!IsLostCall(failed)) {
       break;
     }
   }
-  return falls_back;
 }
 
 void Transfer::File::Seek(std::uint64_t offset) {
@@ -153,11 +145,8 @@ bool Transfer::File::WantsPiece() const {
 
 // `bytes` answer the first piece.
 std::string Transfer::File::Take(std::string bytes) {
-  const std::uint64_t length = pieces.front().length;
-  ended = bytes.size() < length;
+  ended = bytes.size() < pieces.front().length;
   pieces.erase(pieces.begin(), ended ? pieces.end() : pieces.begin() + 1);
-  bytes.resize(
-      std::min<std::uint64_t>(bytes.size(), length));  // An earlier release gets no length.
   read += bytes.size();
   return bytes;
 }

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,9 +28,6 @@ struct TransferSource {
   NodeId node;
   std::string_view method;   // Takes a ReadPieceRequest...
   std::uint64_t holder = 0;  // ...with this holder.
-  // The call for an earlier release, if that has one.
-  std::string_view former_method{};
-  std::function<std::string(const internal::ReadPieceRequest&)> former_request{};
 };
 
 // Whether a call may succeed when the other node can be reached again.
@@ -55,9 +51,6 @@ class Transfer {
   std::optional<Result<std::string>> ReadWithin(const env::WaitLimit& limit,
                                                 const std::string& name, std::uint64_t offset);
 
-  // Whether the other node has turned out to run an earlier release.
-  bool is_former() const { return is_former_; }
-
  private:
   struct Piece {
     std::uint64_t length = 0;
@@ -79,7 +72,7 @@ class Transfer {
   File& SkipTo(const std::string& name, std::uint64_t offset);
   void AskAhead();
   bool Ask(File& file, std::uint64_t before);
-  bool Recover(const Result<std::string>& failed);
+  void DropPieces(const Result<std::string>& failed);
 
   const TransferSource source_;
   peer::Links& links_;
@@ -87,7 +80,6 @@ class Transfer {
   const TransferWindows::Hold joined_;
   const env::Cancelled cancelled_;
   std::deque<File> files_;  // The first one is being read.
-  bool is_former_ = false;
 };
 
 }  // namespace quorate::cluster

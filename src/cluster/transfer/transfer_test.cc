@@ -55,10 +55,7 @@ class TransferTest : public ::testing::Test {
   }
 
   Reader& Begin(const Files& files, NodeId node = NodeId{2}) {
-    const TransferSource source{.node = node,
-                                .method = "new",
-                                .former_method = "former",
-                                .former_request = EncodeFields<internal::ReadPieceRequest>};
+    const TransferSource source{.node = node, .method = "read"};
     readers_.push_back({.transfer = std::make_unique<Transfer>(source, links_, *windows_,
                                                                [this] { return cancelled_; }),
                         .files = files});
@@ -90,18 +87,13 @@ class TransferTest : public ::testing::Test {
     if (lose_one_in_ != 0 && prng_.OneIn(lose_one_in_)) {
       return Error(prng_.OneIn(2) ? Code::kOutcomeUnknown : Code::kUnavailable, "lost");
     }
-    if (is_former_ && call.method != "former") {
-      return Error(Code::kInvalidArgument, "this release does not know it");
-    }
     const auto asked = DecodeFields<internal::ReadPieceRequest>(call.request)
                            .value_or(internal::ReadPieceRequest());
     if (!stored_.contains(asked.name)) {
       return Error(Code::kNotFound, "no such file");
     }
     const std::uint64_t left = std::max(stored_[asked.name], asked.offset) - asked.offset;
-    return std::string(
-        BytesAt(asked.name, asked.offset,
-                std::min(left, is_former_ ? internal::kPieceBytesMax : asked.length)));
+    return std::string(BytesAt(asked.name, asked.offset, std::min(left, asked.length)));
   }
 
   // Answers queue before the link.
@@ -192,7 +184,6 @@ class TransferTest : public ::testing::Test {
   double round_trip_ = 0.2;  // Times are in seconds.
   std::uint64_t jitter_ms_ = 0;
   std::uint64_t lose_one_in_ = 0;
-  bool is_former_ = false;
   bool cancelled_ = false;
 
   double now_ = 0;
@@ -207,7 +198,6 @@ TEST_F(TransferTest, AnswersThatAreLateReorderedOrLostChangeNoByte) {
     prng_ = Prng(seed);
     jitter_ms_ = prng_.Below(3000);
     lose_one_in_ = prng_.Below(3) * 10;
-    is_former_ = prng_.OneIn(3);
     for (int i = 0; i < 2; ++i) {
       Begin({AddRandomFile(), AddRandomFile(), AddRandomFile()});
     }
@@ -222,14 +212,11 @@ TEST_F(TransferTest, AnswersThatAreLateReorderedOrLostChangeNoByte) {
   }
 }
 
-TEST_F(TransferTest, FillsAFarLinkAlsoFromAnEarlierRelease) {
-  for (const bool is_former : {false, true}) {
-    is_former_ = is_former;
-    const Reader& reader = Begin({AddFile(25 * kMega)});
-    Drive(reader, 3 * kMega);
-    EXPECT_GT(MeasureShare(reader, 20 * kMega), 0.9) << is_former;
-    EndAll();
-  }
+TEST_F(TransferTest, FillsAFarLink) {
+  const Reader& reader = Begin({AddFile(25 * kMega)});
+  Drive(reader, 3 * kMega);
+  EXPECT_GT(MeasureShare(reader, 20 * kMega), 0.9);
+  EndAll();
 }
 
 TEST_F(TransferTest, TheWindowGrowsForAFastLinkAndForALongerRoute) {

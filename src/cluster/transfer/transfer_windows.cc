@@ -76,9 +76,8 @@ bool TransferWindows::Link::Admits(std::uint64_t bytes, std::uint64_t before) co
 void TransferWindows::Link::Adapt(std::uint64_t bytes, std::uint64_t queued,
                                   std::chrono::nanoseconds took) {
   using Seconds = std::chrono::duration<double>;
-  const std::uint64_t piece = std::max(bytes, kPieceBytes);  // Larger from an earlier release.
   // If the route gets longer, the window shrinks until the link is almost empty and shows the new base.
-  const bool was_empty = queued <= (transfers + 1) * piece;
+  const bool was_empty = queued <= (transfers + 1) * kPieceBytes;
   base = was_empty ? took : std::min(base, took);
   const Seconds target = base + base / 2 + kToleratedQueueing;
   const double factor = target / std::max(Seconds(took), target / 2);  // At most 2.
@@ -86,7 +85,7 @@ void TransferWindows::Link::Adapt(std::uint64_t bytes, std::uint64_t queued,
   // One late answer costs only its own bytes.
   window = factor >= 1 ? std::max(window, fitting)
                        : std::clamp(fitting, window - std::min(window, bytes), window);
-  window = std::clamp(window, 2 * piece, kWindowBytesMax);
+  window = std::clamp(window, 2 * kPieceBytes, kWindowBytesMax);
 }
 
 TransferWindows::Slot::Slot(std::shared_ptr<TransferWindows> windows, NodeId node,

@@ -142,8 +142,7 @@ Status OtherNodes::Connect(peer::Identity& self) {
   direct.on_call = [this](const peer::Identity& from, std::string_view method, std::string request,
                           Respond respond) {
     // A single call, as through `join`, does not show that the caller can connect to this node's address.
-    if (method == internal::kWritten || method == internal::kHealth ||
-        method == internal::kReportHealth) {
+    if (method == internal::kWritten || method == internal::kReportHealth) {
       reach_.NoteCall(from.node);
     }
     OnCall(from, method, std::move(request), std::move(respond));
@@ -288,8 +287,8 @@ void OtherNodes::Serve(ClusterServices::Local local) {
 void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std::string request,
                         Respond respond) {
   // A node makes one of these calls every second.
-  if (joined_ && (method == internal::kWritten || method == internal::kHealth ||
-                  method == internal::kReportHealth || method == internal::kAddresses)) {
+  if (joined_ && (method == internal::kWritten || method == internal::kReportHealth ||
+                  method == internal::kAddresses)) {
     addresses_->Heard(from.node, from.peer_address);
   }
   if (joined_ && method == internal::kAddresses) {

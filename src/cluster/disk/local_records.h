@@ -160,7 +160,6 @@ class LocalRecords {
 
   // How much the objects of large replicas take on this disk, as they were measured last (ReplicaSizes).
   using Sizes = std::map<PartitionId, std::uint64_t>;
-  Sizes sizes() const;
   std::uint64_t SizeOf(PartitionId partition) const;        // 0 without a record.
   std::uint64_t SharedSizeOf(PartitionId partition) const;  // ReplicaSize::shared
   std::uint64_t SumOfSizes() const;

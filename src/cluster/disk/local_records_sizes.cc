@@ -52,11 +52,6 @@ Status LocalRecords::LoadSizes() {
   return Ok();
 }
 
-LocalRecords::Sizes LocalRecords::sizes() const {
-  const MutexLock lock(mutex_);
-  return sizes_;
-}
-
 std::uint64_t LocalRecords::SizeOf(PartitionId partition) const {
   const MutexLock lock(mutex_);
   return FindSizeRecord(sizes_, partition);

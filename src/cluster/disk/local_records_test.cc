@@ -46,7 +46,7 @@ TEST(LocalRecordsTest, SizesAreThereAfterARestart) {
   }
   LocalRecords records(store);
   ASSERT_TRUE(records.Load());
-  EXPECT_EQ(records.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 50ULL << 30}}));
+  EXPECT_EQ(records.SizeOf(PartitionId{5}), 50ULL << 30);
   EXPECT_EQ(records.SharedSizeOf(PartitionId{5}), 7U);
   EXPECT_EQ(records.SumOfSizes(), 50ULL << 30);
 }

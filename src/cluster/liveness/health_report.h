@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "base/fields.h"
 #include "cluster/common/descriptions.h"
 
 namespace quorate::cluster {
@@ -32,8 +31,6 @@ struct HealthReport {
   std::int64_t ahead = 0;  // By so many microseconds it differs from most others.
   bool slow_log = false;   // DiskStallDetector::IsSlow()
   bool full_disk = false;
-
-  // The call kHealth of earlier releases lacks the rest.
   std::uint64_t run = 0;   // Changes when the node restarts.
   bool hung_disk = false;  // DiskStallDetector::Check() fails.
   bool all_slow = false;   // No other node has a fast disk, so `slow_log` is no fault of this one.
@@ -58,15 +55,3 @@ std::string EncodeHealth(const HealthReport& report);
 std::optional<HealthReport> DecodeHealth(const std::string& bytes);
 
 }  // namespace quorate::cluster
-
-namespace quorate {
-
-// The answer to the call kHealth.
-template <>
-struct Fields<cluster::HealthReport> {
-  static void Visit(auto& archive, auto& report) {
-    archive(report.wall, report.ahead, report.slow_log, report.full_disk);
-  }
-};
-
-}  // namespace quorate

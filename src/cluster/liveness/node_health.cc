@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
 
 namespace quorate::cluster {
@@ -58,7 +57,7 @@ void NodeHealth::AskOthers() {
   }
   for (const peer::PeerState& peer : peers) {
     if (deps_.links.Reaches(peer.node)) {
-      Ask(peer.node, internal::kReportHealth);
+      Ask(peer.node);
     }
   }
   if (deps_.probe_port) {
@@ -67,18 +66,10 @@ void NodeHealth::AskOthers() {
 }
 
 // On the channel of the heartbeats, where no large request lengthens the round trip.
-void NodeHealth::Ask(NodeId node, std::string_view method) {
-  auto note = [this, node, method, began = deps_.clock.Monotonic(),
+void NodeHealth::Ask(NodeId node) {
+  auto note = [this, node, began = deps_.clock.Monotonic(),
                wall = deps_.clock.WallUnix()](const Result<std::string>& answer) {
-    const bool is_former = method == internal::kHealth;
-    if (!answer) {
-      if (!is_former && internal::IsUnknownCall(answer)) {
-        Ask(node, internal::kHealth);
-      }
-      return;
-    }
-    std::optional<HealthReport> report =
-        is_former ? DecodeFields<HealthReport>(*answer) : DecodeHealth(*answer);
+    std::optional<HealthReport> report = answer ? DecodeHealth(*answer) : std::nullopt;
     if (!report) {
       return;
     }
@@ -92,7 +83,8 @@ void NodeHealth::Ask(NodeId node, std::string_view method) {
                               .ahead = ahead,
                               .direct = deps_.links.IsAlive(node)});
   };
-  deps_.links.Call(node, peer::Channel::kControl, std::string(method), "", kHealthTimeout, note);
+  deps_.links.Call(node, peer::Channel::kControl, std::string(internal::kReportHealth), "",
+                   kHealthTimeout, note);
 }
 
 void NodeHealth::ProbePorts() {
@@ -158,8 +150,6 @@ void NodeHealth::Register(RpcServer& rpc) {
   // At once: the time that it takes counts as distance, and makes the clock uncertain.
   rpc.Handle({internal::kReportHealth}, Pool::kNone,
              [this](const Call&) { return EncodeHealth(Here()); });
-  rpc.Handle({internal::kHealth}, Pool::kNone,
-             [this](const Call&) { return EncodeFields(Here()); });
 }
 
 }  // namespace quorate::cluster

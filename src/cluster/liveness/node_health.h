@@ -74,7 +74,7 @@ class NodeHealth {
   void Register(RpcServer& rpc);
 
  private:
-  void Ask(NodeId node, std::string_view method);
+  void Ask(NodeId node);
   void ProbePorts();
 
   const Deps deps_;

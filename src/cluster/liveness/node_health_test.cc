@@ -57,26 +57,25 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
   links->Stop();
 }
 
-TEST(NodeHealthTest, ASlowAnswerOfAnEarlierReleaseCounts) {
+TEST(NodeHealthTest, ASlowAnswerCountsAndShowsNoDifferenceOfClocks) {
   env::ManualEnv env;
   env::FakeMounts mounts;
   env::FakeMetrics metrics;
   const Volumes volumes(mounts);
   const DiskGuard guard({}, volumes, env, metrics);
   peer::MemoryNetwork network(env, env, env);
-  const peer::Handlers former{
+  const peer::Handlers handlers{
       .on_message = [](NodeId, const std::string&) {},
       .on_call =
-          [&env](const peer::Identity&, std::string_view method, const std::string&, auto answer) {
+          [&env](const peer::Identity&, std::string_view, const std::string&, auto answer) {
             // As if the way back took most of the time.
             const HealthReport report{.wall = (env.WallUnix() - seconds(1)).count(),
                                       .full_disk = true};
-            std::move(answer)(method == "health/1" ? Result<std::string>(EncodeFields(report))
-                                                   : Error(Code::kInvalidArgument, "unknown"));
+            std::move(answer)(EncodeHealth(report));
           },
       .on_change = [](NodeId, bool, bool) {}};
-  const auto links = network.NewLinks({"c", NodeId{1}, 1, "a:1", ""}, former);
-  const auto other = network.NewLinks({"c", NodeId{2}, 2, "b:1", ""}, former);
+  const auto links = network.NewLinks({"c", NodeId{1}, 1, "a:1", ""}, handlers);
+  const auto other = network.NewLinks({"c", NodeId{2}, 2, "b:1", ""}, handlers);
   links->SetAddress(NodeId{2}, "b:1");
   other->SetAddress(NodeId{1}, "a:1");
   network.SetDelay("a:1", "b:1", seconds(2));

@@ -93,10 +93,10 @@ void PeerTable::NoteAnswer(NodeId node, Answer answer) {
   row.last = std::move(answer);
 }
 
-// A restart is no loss. An earlier release names no run, so it may always have restarted.
+// A restart is no loss.
 void PeerTable::NoteReturn(Row& row, std::uint64_t run) const {
   if (!row.own_fault) {
-    if (run != 0 && run == row.run) {
+    if (run == row.run) {
       row.losses.push_back(round_);
     }
     const bool again = row.returned != 0 && round_ - row.returned < kLossesKeptFor;

@@ -13,7 +13,6 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/rpc/calls.h"
-#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
 
 namespace quorate::cluster {
@@ -21,10 +20,6 @@ namespace {
 
 constexpr std::chrono::seconds kGroupSurveyTimeout(10);
 constexpr std::ptrdiff_t kSurveyedInOneCall = 5000;
-
-void MergeSizedReports(const std::vector<SizedGroup>& reports, Groups& groups) {
-  MergeReports({reports.begin(), reports.end()}, groups);
-}
 
 bool Has(const std::vector<NodeId>& nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
@@ -146,22 +141,11 @@ std::vector<SurveyedGroup> GroupSurvey::ListHere(const std::vector<PartitionId>&
   std::vector<SurveyedGroup> reports;
   for (const PartitionId id : partitions) {
     if (std::optional<SurveyedGroup> report = ReportHere(id)) {
-      reports.push_back(*std::move(report));
-    }
-  }
-  return reports;
-}
-
-std::vector<SizedGroup> GroupSurvey::ListSizedHere(
-    const std::vector<PartitionId>& partitions) const {
-  std::vector<SizedGroup> reports;
-  for (const PartitionId id : partitions) {
-    if (std::optional<SurveyedGroup> report = ReportHere(id)) {
       report->bytes = deps_.records.SizeOf(id);
       report->shared = deps_.records.SharedSizeOf(id);
-      reports.push_back({*std::move(report)});
+      reports.push_back(*std::move(report));
     } else if (deps_.lagging.IsTooLarge(id)) {
-      reports.push_back({SurveyedGroup{.partition = id, .too_large_for = self()}});
+      reports.push_back({.partition = id, .too_large_for = self()});
     }
   }
   return reports;
@@ -194,20 +178,13 @@ GroupSurvey::Survey GroupSurvey::AskInPieces(std::vector<NodeId> others,
     next += std::ssize(piece);
     internal::Answers answers = internal::CallAll(deps_.links, others, internal::kSurveyGroups,
                                                   EncodeFields(piece), kGroupSurveyTimeout);
-    MergeSizedReports(ListSizedHere(piece), groups);
+    MergeReports(ListHere(piece), groups);
     for (auto& [node, future] : answers) {
-      const Result<std::string> answer = future.get();
-      if (answer) {
-        MergeSizedReports(
-            DecodeFields<std::vector<SizedGroup>>(*answer).value_or(std::vector<SizedGroup>()),
-            groups);
-        continue;
-      }
-      std::erase(others, node);  // It must not cost a timeout for each piece.
-      if (auto reports =
-              internal::IsUnknownCall(answer) ? AskEarlierRelease(node, ascending) : std::nullopt) {
-        MergeReports(*std::move(reports), groups);
+      if (const Result<std::string> answer = future.get()) {
+        using Reports = std::vector<SurveyedGroup>;
+        MergeReports(DecodeFields<Reports>(*answer).value_or(Reports()), groups);
       } else {
+        std::erase(others, node);  // It must not cost a timeout for each piece.
         silent = node;
       }
     }
@@ -219,28 +196,6 @@ GroupSurvey::Survey GroupSurvey::AskInPieces(std::vector<NodeId> others,
     group.family = group.shared > 0 ? deps_.catalog.FindFirstOrigin(partition) : PartitionId{};
   }
   return {.groups = std::move(groups), .silent = silent};
-}
-
-std::optional<std::vector<SurveyedGroup>> GroupSurvey::AskEarlierRelease(
-    NodeId node, const std::vector<PartitionId>& ascending) const {
-  const auto ask = [this, node](std::string_view method) {
-    const Result<std::string> answer = internal::WaitForCall(
-        deps_.links, node, peer::Channel::kCalls, method, "", kGroupSurveyTimeout);
-    return answer ? *answer : std::string();  // That cannot be decoded.
-  };
-  auto reports = DecodeFields<std::vector<SurveyedGroup>>(ask(internal::kListGroups));
-  if (!reports) {
-    return std::nullopt;
-  }
-  LocalRecords::Sizes sizes =
-      DecodeFields<LocalRecords::Sizes>(ask(internal::kListSizes)).value_or(LocalRecords::Sizes());
-  std::erase_if(*reports, [&ascending](const SurveyedGroup& report) {
-    return !std::ranges::binary_search(ascending, report.partition);
-  });
-  for (SurveyedGroup& report : *reports) {
-    report.bytes = sizes[report.partition];
-  }
-  return reports;
 }
 
 ChangedGroups GroupSurvey::ListChangedHere(const ChangeCursor& cursor) const {
@@ -275,8 +230,6 @@ std::optional<std::set<PartitionId>> GroupSurvey::AskWhichChanged(Cursors& curso
   for (auto& [node, future] : answers) {
     if (const Result<std::string> answer = future.get(); answer) {
       add(node, DecodeFields<ChangedGroups>(*answer).value_or(ChangedGroups()));
-    } else if (internal::IsUnknownCall(answer)) {
-      is_complete = false;
     }
   }
   return is_complete ? std::optional(std::move(all)) : std::nullopt;
@@ -308,14 +261,10 @@ Status GroupSurvey::CheckCanLose(NodeId node) const {
 void GroupSurvey::Register(RpcServer& rpc) {
   rpc.HandleFields<std::vector<PartitionId>>(
       internal::kSurveyGroups, Pool::kRemote,
-      [this](const auto& partitions, NodeId) { return EncodeFields(ListSizedHere(partitions)); });
+      [this](const auto& partitions, NodeId) { return EncodeFields(ListHere(partitions)); });
   rpc.HandleFields<ChangeCursor>(
       internal::kListChangedGroups, Pool::kRemote,
       [this](const auto& cursor, NodeId) { return EncodeFields(ListChangedHere(cursor)); });
-  rpc.Handle({internal::kListGroups}, Pool::kRemote,
-             [this](const Call&) { return EncodeFields(ListHere(ListAll())); });
-  rpc.Handle({internal::kListSizes}, Pool::kRemote,
-             [this](const Call&) { return EncodeFields(deps_.records.sizes()); });
 }
 
 }  // namespace quorate::cluster

@@ -28,7 +28,7 @@
 
 namespace quorate::cluster {
 
-// A group, as one of its replicas knows it.
+// A group, as one of its replicas knows it. A node without a replica reports only `too_large_for`.
 struct SurveyedGroup {
   PartitionId partition;
   std::vector<NodeId> voters{};
@@ -46,9 +46,6 @@ struct SurveyedGroup {
            std::ranges::find(learners, node) != learners.end();
   }
 };
-
-// The same with all that kSurveyGroups carries. A node without a replica sends no members.
-struct SizedGroup : SurveyedGroup {};
 
 using Groups = std::map<PartitionId, SurveyedGroup>;
 
@@ -107,15 +104,12 @@ class GroupSurvey {
   std::vector<NodeId> ListOthers() const;
   std::optional<SurveyedGroup> ReportHere(PartitionId partition) const;
   std::vector<SurveyedGroup> ListHere(const std::vector<PartitionId>& partitions) const;
-  std::vector<SizedGroup> ListSizedHere(const std::vector<PartitionId>& partitions) const;
   ChangedGroups ListChangedHere(const ChangeCursor& cursor) const;
   struct Survey {
     Groups groups{};
     NodeId silent{};  // One of the nodes that have not answered.
   };
   Survey AskInPieces(std::vector<NodeId> others, const std::vector<PartitionId>& ascending) const;
-  std::optional<std::vector<SurveyedGroup>> AskEarlierRelease(
-      NodeId node, const std::vector<PartitionId>& ascending) const;
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
@@ -129,14 +123,8 @@ namespace quorate {
 template <>
 struct Fields<cluster::SurveyedGroup> {
   static void Visit(auto& archive, auto& report) {
-    archive(report.partition, report.voters, report.learners, report.leader, report.known_at);
-  }
-};
-template <>
-struct Fields<cluster::SizedGroup> {
-  static void Visit(auto& archive, auto& report) {
-    Fields<cluster::SurveyedGroup>::Visit(archive, report);
-    archive(report.bytes, report.shared, report.too_large_for);
+    archive(report.partition, report.voters, report.learners, report.leader, report.known_at,
+            report.bytes, report.shared, report.too_large_for);
   }
 };
 

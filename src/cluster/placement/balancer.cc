@@ -16,7 +16,6 @@ constexpr std::chrono::seconds kRest(60);
 constexpr int kLeaderAttempts = 8;  // In one round. Each plan looks at all open groups.
 constexpr std::size_t kVerifiedInOneRound = 200;
 constexpr std::size_t kCatalogMovesUpTo = 100;  // Repositories.
-constexpr int kWholeSurveysMax = 3;             // In a row. A start and a new node each cause one.
 
 }  // namespace
 
@@ -43,8 +42,7 @@ void Balancer::Continue() {
     const bool goes_on = MoveLeader(std::move(led)) || state_.planner.HasWork();
     state_.next_round = deps_.env.clock.Monotonic() + deps_.round;
     state_.rests_until = goes_on ? now : now + kRest;
-  } else if (has_work && state_.whole_surveys < kWholeSurveysMax) {
-    // Otherwise a node runs an earlier release, which answers each question with all its groups.
+  } else if (has_work) {
     Survey(ListMoving());
     MoveReplicas(/*is_round=*/false);
   }
@@ -96,7 +94,6 @@ Groups Balancer::SurveyChanged() {
   const std::optional<std::set<PartitionId>> changed = deps_.survey.AskWhichChanged(state_.cursors);
   std::set<PartitionId> partitions = ListMoving();
   AddNextToVerify(partitions);
-  state_.whole_surveys = changed ? 0 : state_.whole_surveys + 1;
   if (changed) {
     partitions.insert(changed->begin(), changed->end());
     return Survey(partitions);

@@ -67,7 +67,6 @@ class Balancer {
     std::vector<BalancedNode> nodes;  // As they were in the last step,
     ManualMoves::Moves orders;        // and these, too.
     std::size_t replicas = 0;
-    int whole_surveys = 0;  // In a row.
     std::chrono::nanoseconds next_round{0};
     std::chrono::nanoseconds rests_until{0};  // Unless there is work.
   };

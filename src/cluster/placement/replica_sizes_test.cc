@@ -51,7 +51,8 @@ TEST_F(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
   ASSERT_TRUE(records_.SaveSize(PartitionId{5}, 1ULL << 30));
   ASSERT_TRUE(records_.SaveSize(PartitionId{6}, 1ULL << 30));
   sizes_.Poll({}, {});
-  EXPECT_EQ(records_.sizes(), (LocalRecords::Sizes{{PartitionId{5}, 1ULL << 30}}));
+  EXPECT_EQ(records_.SizeOf(PartitionId{5}), 1ULL << 30);
+  EXPECT_EQ(records_.SizeOf(PartitionId{6}), 0U);
 }
 
 TEST_F(ReplicaSizesTest, AFormerReplicaCountsUntilItsCopyIsThere) {

@@ -226,13 +226,7 @@ inline constexpr std::string_view kReplicaIsGone = "replica-is-gone/1";
 // DropReplicaRequest; answered with nothing. Releases up to 0.3.0 do not know it.
 inline constexpr std::string_view kNoRoomForReplica = "no-room-for-replica/1";
 
-// What the node knows of the groups that have a replica there. Answer: SurveyedGroups (group_survey.h).
-inline constexpr std::string_view kListGroups = "list-groups/1";
-
-// How large the large replicas of the node are. Answer: LocalRecords::Sizes.
-inline constexpr std::string_view kListSizes = "list-sizes/1";
-
-// Both for a list of partitions. Releases up to 0.3.0 make and know only the two calls above.
+// To any node: a list of partitions. Answer: a SurveyedGroup (group_survey.h) for each one that the node knows.
 inline constexpr std::string_view kSurveyGroups = "list-groups/2";
 
 // Which groups are open, or have changed since a ChangeCursor. Answer: ChangedGroups (changed_groups.h).
@@ -257,9 +251,6 @@ struct MoveLeaderRequest {
   PartitionId partition;
   NodeId to;
 };
-
-// Asks a node for its clock and its problems. Answer: a HealthReport (health_report.h).
-inline constexpr std::string_view kHealth = "health/1";
 
 // Asks a node for the newest cluster version that it understands. Answer: a decimal number.
 inline constexpr std::string_view kVersion = "version/1";

@@ -16,7 +16,6 @@
 #include "base/bytes.h"
 #include "base/testing/pinned_bytes.h"
 #include "cluster/cluster_status.h"
-#include "cluster/disk/local_records.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/liveness/node_health.h"
 #include "cluster/partition/group_survey.h"
@@ -75,15 +74,12 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"found/1", kBootstrap},
       {"found/2", kBootstrapGroup},
       {"give-up-replica/1", kGiveUpReplica},
-      {"health/1", kHealth},
       {"find-user-traces/1", kFindUserTraces},
       {"health/2", kReportHealth},
       {"init/1", kInit},
       {"join", kJoin},
       {"list-changed-groups/1", kListChangedGroups},
-      {"list-groups/1", kListGroups},
       {"list-groups/2", kSurveyGroups},
-      {"list-sizes/1", kListSizes},
       {"measure-leader/1", kMeasureLeader},
       {"mend-lfs-files/1", kRepairLfsFiles},
       {"move-leader/1", kMoveLeader},
@@ -347,18 +343,12 @@ TEST(CallBytesTest, Surveys) {
                                 .leader = NodeId{6},
                                 .known_at = Lsn{7},
                                 .bytes = 8,
-                                .shared = 1}},
-      "01 02 02 03 04 01 05 06 07");
-  Pin(LocalRecords::Sizes{{PartitionId{3}, 4}, {PartitionId{5}, 6}}, "02 03 04 05 06");
-  Pin(
-      SizedGroup{
-          {.partition = PartitionId{2}, .bytes = 3, .shared = 4, .too_large_for = NodeId{5}}},
-      "02 00 00 00 00 03 04 05");
+                                .shared = 1,
+                                .too_large_for = NodeId{9}}},
+      "01 02 02 03 04 01 05 06 07 08 01 09");
   Pin(ChangeCursor{.run = 2, .seen = 3}, "02 03");
   Pin(ChangedGroups{{.run = 2, .seen = 3}, std::set{PartitionId{4}}}, "02 03 01 01 04");
   Pin(NodeSpace{.held = 2, .spare = 3}, "02 01 03");
-  Pin(HealthReport{.wall = 2, .ahead = -2, .slow_log = true}, "02 fe ff*8 01 01 00");
-  Pin(HealthReport{.wall = 2, .ahead = 3, .full_disk = true}, "02 03 00 01");
 }
 
 TEST(CallBytesTest, RecoveryReport) {

@@ -40,7 +40,7 @@ inline constexpr std::string_view kMeasureLeader = "measure-leader/1";
 // From a leader to a member of its group: a ConfirmRemovalRequest. Answer: ConfirmRemovalResponse.
 inline constexpr std::string_view kConfirmRemoval = "confirm-removal/1";
 
-// To every node, each second. Answer: HealthReport. A node that does not know it gets kHealth.
+// To every node, each second. Answer: HealthReport.
 inline constexpr std::string_view kReportHealth = "health/2";
 
 // To every node: a ChosenLeader. Answered with nothing.

@@ -207,12 +207,6 @@ void TcpLinks::Impl::Call(NodeId to, Channel channel, CallRequest request, CallD
     return;
   }
   if (const auto node = Find(to)) {
-    if (request.bytes.size() > BytesMax(Channel::kLog) && node->lane(channel).has_former_limits()) {
-      FailLater(std::move(done),
-                Error(Code::kInvalidArgument,
-                      fmt::format("the request is too large until node {} is upgraded", to.value)));
-      return;
-    }
     done = node->lane(channel).Call(std::move(request), std::move(done));
   }
   if (done != nullptr) {

@@ -326,18 +326,6 @@ TEST(TcpLinksTest, TheHandlerOfALargeMessageDelaysOnlyItsChannel) {
   b.Await("message of 1 from 1");
 }
 
-TEST(TcpLinksTest, SendsAFormerReleaseNoCallThatWouldEndTheConnection) {
-  Host a(kA);
-  Host b(kB);
-  Identity former = b.identity();
-  former.versions.max = 3;
-  b.links().SetIdentity(former);
-  Connect(a, b);
-  EXPECT_EQ(a.Call(kB, Channel::kCalls, "greet", "hello"), "hello");
-  EXPECT_EQ(a.Call(kB, Channel::kCalls, "fail", std::string(BytesMax(Channel::kLog) + 1, 'm')),
-            "invalid_argument");
-}
-
 TEST(TcpLinksTest, RefusesWhatIsTooLarge) {
   Host a(kA);
   Host b(kB);

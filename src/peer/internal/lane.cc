@@ -12,7 +12,6 @@ namespace {
 // A connection that ends sooner counts as a failed attempt, so that two nodes that keep closing
 // each other's connections do not do so without a pause.
 constexpr std::chrono::seconds kShortLife{1};
-constexpr std::uint32_t kVersionOfLargerCalls = 4;
 
 // Half of the delay and a random part of the other half.
 std::chrono::milliseconds WithJitter(std::chrono::milliseconds delay) {
@@ -115,7 +114,6 @@ Awaitable<bool> Lane::Attempt() {
     events_.on_failed(dialed.error());
     co_return false;
   }
-  former_limits_ = dialed->other.versions.max < kVersionOfLargerCalls;
   const auto caller = Open();
   events_.on_connected();
   co_await caller->Run(dialed->socket);

@@ -45,8 +45,6 @@ class Lane : public std::enable_shared_from_this<Lane> {
 
   // When something was heard on the present connection; the epoch without one.
   std::chrono::steady_clock::time_point heard() const;
-  // Whether the other node was of a release that takes no call larger than an entry.
-  bool has_former_limits() const { return former_limits_; }
 
  private:
   Awaitable<void> Keep();
@@ -69,7 +67,6 @@ class Lane : public std::enable_shared_from_this<Lane> {
   bool hurry_ = false;     // Do not pause before the next attempt.
   bool outdated_ = false;  // The present attempt uses an old identity.
 
-  std::atomic<bool> former_limits_{false};
   std::atomic<bool> ended_ = false;
   mutable Mutex mutex_;  // Guards caller_.
   std::shared_ptr<Caller> caller_

@@ -197,7 +197,6 @@ void CommitRouter::StartHere(std::uint64_t number, Commit& commit) {
   commit.under_way = commit.here = true;
   commit.leader = {};
   commit.term = {};
-  commit.names_term = false;
   ways_.submit_here(
       std::move(commit.first), commit.interest,
       [this, number](Result<CommitOutcome> result) { Ended(number, std::move(result)); });
@@ -209,9 +208,8 @@ void CommitRouter::StartThere(std::uint64_t number, Commit& commit) {
   commit.here = false;
   commit.leader = leader_;
   commit.term = term_;
-  commit.names_term = term_ != plain_term_;
   env_.peers.Commit(
-      leader_, commit.names_term ? BindToTerm(*commit.bytes, term_) : *commit.bytes,
+      leader_, BindToTerm(*commit.bytes, term_),
       [this, number, sent = commit.bytes->size(), mailbox = mailbox_](Result<std::string> answer) {
         mailbox->Post([this, number, sent, answer = std::move(answer)]() mutable {
           Received(number, sent, std::move(answer));
@@ -242,15 +240,6 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
   commit.under_way = commit.here = false;
   waiting_ = true;
   const Code code = result ? Code::kInternal : result.error().code();
-  if (code == Code::kInvalidArgument && commit.names_term &&
-      result.error().message() == kUnreadableTransaction) {
-    plain_term_ = commit.term;
-    if (!closed_) {
-      Start(number);
-      return;
-    }
-    result = *closed_;
-  }
   const bool too_old = !result && SnapshotTooOldOf(result.error()) != nullptr;
   if (commit.unknown && (code == Code::kAlreadyExists || too_old)) {
     FindOutcome(number, commit);

@@ -113,7 +113,6 @@ class CommitRouter {
     bool here = false;        // And at this replica's sequencer.
     ReplicaId leader{};       // That has the last attempt, or had it; 0 if it was here.
     Term term{};              // Of that leader.
-    bool names_term = false;  // The last attempt is bound to it.
     bool unknown = false;     // An earlier attempt may have been committed.
     Term lost_in{};           // The term of the last such attempt at another replica.
     bool unanswered = false;  // The last attempt may have been committed.
@@ -163,7 +162,6 @@ class CommitRouter {
   bool leading_ = false;
   ReplicaId leader_;  // While following; 0 if unknown.
   Term term_;         // Of leader_.
-  Term plain_term_;   // The leader of this term runs a release that takes no attempt with a term.
   Position newest_{};
   std::optional<Error> closed_;
 };

@@ -137,20 +137,11 @@ TEST_F(CommitRouterTest, WaitsForALeaderAndGoesThere) {
   EXPECT_TRUE(router_->idle());
 }
 
-TEST_F(CommitRouterTest, AnAttemptNamesItsTermUnlessTheLeaderCannotReadThat) {
-  const Error unreadable(Code::kInvalidArgument,
-                         "another node sent a transaction that cannot be read");
+TEST_F(CommitRouterTest, EachAttemptNamesItsTerm) {
   Follow(ReplicaId{2});
   Add();
   EXPECT_EQ(TermOfOldest(), term_);
-  AnswerOldest(unreadable);
-  EXPECT_EQ(TermOfOldest(), Term{});
-  AnswerOldest(unreadable);
-  EXPECT_EQ(answers_, Answers{"invalid_argument"});
-
-  Add();
-  EXPECT_EQ(TermOfOldest(), Term{});
-  Follow(ReplicaId{2});  // It was upgraded.
+  Follow(ReplicaId{2});
   AnswerOldest(Error(Code::kNotLeader, "no"));
   EXPECT_EQ(TermOfOldest(), term_);
 }

@@ -229,7 +229,7 @@ struct Answer {
   Lsn lsn{};
   std::vector<std::optional<Conflict>> refs{};  // Of the outcome, or of a conflict.
   Code code = Code::kInternal;                  // Of an error, like the next ones.
-  // Otherwise the term of the entry, in decimal; earlier releases leave it empty and ignore it.
+  // Otherwise the term of the entry, in decimal.
   std::string message{};
   std::vector<Conflict> conflicts{};
   std::optional<std::pair<Lsn, Lsn>> too_old{};  // SnapshotTooOld
@@ -272,7 +272,7 @@ std::string EncodeTransaction(const Transaction::State& transaction) {
     writer(staged.repository, staged.pack.record());
     kinds.push_back(staged.pack.record().kind);
   }
-  // Earlier releases refuse what follows, so it is written only if it is needed.
+  // The remaining members are optional. Each is written only if it or a later one is needed.
   const bool has_files = std::ranges::count(kinds, objects::PackKind::kLfsFile) > 0;
   if (transaction.options.time_unix_micros != 0 || has_files || transaction.usage) {
     writer(transaction.options.time_unix_micros);
@@ -345,7 +345,7 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   });
   if (!reader.Finish() || !valid_id || !complete || !known(state->heads) ||
       !known(state->assertions) || !known(state->configs) || !known(state->consumers)) {
-    return Error(Code::kInvalidArgument, std::string(kUnreadableTransaction));
+    return Error(Code::kInvalidArgument, "another node sent a transaction that cannot be read");
   }
   for (const std::string& key : reads) {
     state->reads.Add(key);

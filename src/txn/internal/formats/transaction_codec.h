@@ -18,12 +18,8 @@
 namespace quorate::txn::internal {
 
 std::string EncodeTransaction(const Transaction::State& transaction);
-// Returns the encoded transaction as an attempt that is valid only in `term`. Releases up to 0.2 cannot read it.
+// Returns the encoded transaction as an attempt that is valid only in `term`.
 std::string BindToTerm(std::string_view transaction, Term term);
-
-// The message of the error below, which is the same in all releases.
-inline constexpr std::string_view kUnreadableTransaction =
-    "another node sent a transaction that cannot be read";
 
 // kInvalidArgument: the bytes are not a transaction. Discarding the result's packs has no effect.
 Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partition,

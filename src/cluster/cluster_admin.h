@@ -76,7 +76,7 @@ class ClusterAdmin {
   Result<std::vector<std::string>> AskForRecovery();
   Result<std::string> BeginRecovery(std::vector<NodeId> survivors,
                                     const std::vector<HistoryChoice>& choices = {});
-  // The reports of all members, or why they gave none. kInvalidArgument: that release has none. Blocks for some seconds.
+  // The reports of all members, or why they gave none. Blocks for some seconds.
   std::map<NodeId, Result<RecoveryReport>> DescribeRecovery() const;
 
   // Raises the cluster version to the newest one of this release, if it is lower. Blocks.

@@ -70,14 +70,6 @@ std::string EncodeJoinRequest(const internal::JoinRequest& call, const NodeOptio
                               : EncodeFields(call);
 }
 
-Error NotAdmitted(const std::string& address, const Error& refusal, const NodeOptions& options) {
-  const bool is_earlier = options.read_replica && peer::SaysUnreadableCall(refusal.message());
-  return Error(Code::kInvalidArgument,
-               fmt::format("{} refuses to admit this node: {}", address,
-                           is_earlier ? "its release has no read replicas. Upgrade all nodes first"
-                                      : refusal.message()));
-}
-
 Status CheckMayFound(const JoinRound& round, const InitRequest::Terms& terms,
                      const NodeOptions& options) {
   if (options.read_replica) {
@@ -203,7 +195,8 @@ Result<std::optional<Error>> Joiner::Ask(const std::string& address, std::uint64
         result ? Error(Code::kInvalidArgument, "its answer cannot be read") : result.error();
     // A node of a cluster tries the others, too: one that was given up may be back at its address.
     if (!known && refusal.code() == Code::kInvalidArgument) {
-      return NotAdmitted(address, refusal, deps_.options);
+      return Error(Code::kInvalidArgument,
+                   fmt::format("{} refuses to admit this node: {}", address, refusal.message()));
     }
     return std::optional(refusal);
   }

@@ -62,6 +62,7 @@ std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, Nod
     Result<std::string> answer =
         links == nullptr ? Error(Code::kUnavailable, "the node that was asked has no peer port")
                          : pending.at(node).get();
+    // A node of 0.4.0 does not know kFindUserTraces.
     answers.emplace(node, internal::IsUnknownCall(answer)
                               ? Error(Code::kUnavailable, "it runs an earlier release")
                               : std::move(answer));

@@ -16,7 +16,6 @@ inline constexpr std::string_view kWasRemoved = "was removed from the cluster";
 inline constexpr std::string_view kStillAnswers = "still answers";
 inline constexpr std::string_view kNotJoined = "this node has not joined a cluster yet";
 inline constexpr std::string_view kAskedItself = "this is the asking node itself";
-inline constexpr std::string_view kUnreadableCall = "cannot be read";
 
 enum class Refusal : std::uint8_t {
   kNone,          // Or a reason that is not listed here.
@@ -44,11 +43,6 @@ constexpr bool SaysNotJoined(std::string_view message) {
 // A node that wants to join has reached its own address.
 constexpr bool SaysAskedItself(std::string_view message) {
   return message.ends_with(kAskedItself);
-}
-
-// The other node knows the method, but not this form of its request.
-constexpr bool SaysUnreadableCall(std::string_view message) {
-  return message.find("the call ") != std::string_view::npos && message.ends_with(kUnreadableCall);
 }
 
 // Enough to tell two clusters apart, and too little to pretend to belong to one.

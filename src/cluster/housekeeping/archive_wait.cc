@@ -49,7 +49,7 @@ Result<bool> ArchiveWait::AwaitHere(PartitionId partition) const {
   return true;
 }
 
-// Ok, too, if no node can wait: none has a replica, or those that have run an earlier release.
+// Also returns Ok if no node has a replica.
 // An early refusal comes from a replica that leaves or stops, so the next node is asked. A late one comes from the archive.
 Status ArchiveWait::AskOthers(PartitionId partition, Status refusal,
                               std::chrono::steady_clock::time_point asks_until) const {
@@ -73,7 +73,7 @@ Status ArchiveWait::AskOthers(PartitionId partition, Status refusal,
     if (response && response->archived()) {
       return Ok();
     }
-    if (!response && !internal::IsUnknownCall(answer)) {
+    if (!response) {
       refusal = response.error();
     }
   }
@@ -86,7 +86,7 @@ void ArchiveWait::Register(RpcServer& rpc) const {
       internal::kAwaitArchived, Pool::kRemote,
       [this](const auto& request, NodeId) -> Result<std::string> {
         const Result<bool> archived = AwaitHere(PartitionId{request.partition()});
-        if (!archived) {  // With its own code, it could be taken for an unknown call.
+        if (!archived) {  // A node of 0.4.0 takes kInvalidArgument for an unknown call, and for success.
           return Error(Code::kUnavailable, archived.error().message());
         }
         proto::AwaitArchivedResponse response;

@@ -6,9 +6,7 @@
 #include <chrono>
 
 #include "cluster/common/replica_ids.h"
-#include "cluster/meta/node_table.h"
 #include "cluster/rpc/calls.h"
-#include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/rpc_server.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "consensus/conf_state.h"
@@ -56,13 +54,12 @@ bool Objections::Stands(NodeId objector, bool serves) {
   const Result<std::string> answer =
       internal::WaitForCall(deps_.links, objector, peer::Channel::kCalls, internal::kOverrule,
                             EncodeFields(accepting), kOverruleTimeout);
-  const bool is_earlier = internal::IsUnknownCall(answer);
-  if (is_earlier ? !IsReadReplica(objector) : answer && *answer == kVotesAnswer) {
+  if (answer && *answer == kVotesAnswer) {
     return true;
   }
   // A node that is overruled ends before it answers.
   NoteRefused(objector);
-  deps_.rollback.Weighed(objector, answer || is_earlier ? std::optional(others) : std::nullopt);
+  deps_.rollback.Weighed(objector, answer ? std::optional(others) : std::nullopt);
   return false;
 }
 
@@ -117,14 +114,6 @@ Result<bool> Objections::HasVote() const {
     }
   }
   return false;
-}
-
-// From the store, because the catalog may not be open yet.
-bool Objections::IsReadReplica(NodeId node) const {
-  const Result<txn::Snapshot> meta =
-      txn::Snapshot::Take(deps_.records.StoredAs(kMetaPartition), *deps_.stores.store);
-  const auto nodes = meta ? ReadNodes(*meta) : meta.error();
-  return nodes && nodes->contains(node) && nodes->at(node).is_read_replica();
 }
 
 }  // namespace quorate::cluster

@@ -52,7 +52,6 @@ class Objections {
  private:
   Result<std::vector<NodeId>> ReadCatalogVoters() const;
   Result<bool> HasVote() const;
-  bool IsReadReplica(NodeId node) const;
   void NoteRefused(NodeId objector);
   NodeId self() const { return deps_.records.identity()->node; }
 

@@ -74,7 +74,7 @@ Result<objects::Removal> RemovalOf(const proto::ConfirmRemovalRequest& request) 
   return removal;
 }
 
-// False: no other member can testify now. An earlier release does not know the call.
+// Returns false if no other member can testify now.
 Result<bool> AskOtherMembers(Partition& partition, const std::string& request,
                              const WitnessOptions& options) {
   const std::chrono::milliseconds timeout =
@@ -112,7 +112,7 @@ Result<Retention> RetentionOfRequest(const proto::ConfirmRemovalRequest& request
       return Retention{.last_old = Retention::kIgnoresAge, .archived = archived};
     case kSinceOfPurge:
       return Retention{.last_old = Retention::kPurge, .archived = archived};
-    default:  // The leader runs an earlier release, and asks the next member.
+    default:  // The leader runs 0.4.0, and asks the next member.
       return Error(Code::kUnavailable, "this node judges no age by the time of day");
   }
 }

@@ -119,12 +119,6 @@ Status CatchUp::Compare(NodeId node, const Logs& logs, std::set<PartitionId>& di
     const Result<std::string> answer =
         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCompareLogs,
                               request.SerializeAsString(), kCompareTimeout);
-    if (internal::IsUnknownCall(answer)) {  // Then only the groups themselves can tell.
-      for (const auto& log : request.logs()) {
-        different.insert(PartitionId{log.partition()});
-      }
-      continue;
-    }
     const auto response = QUORATE_TRY(internal::ParseResponse<proto::CompareLogsResponse>(answer));
     for (const std::uint64_t partition : response.different()) {
       different.insert(PartitionId{partition});

@@ -47,8 +47,6 @@ class RemovalExplainer {
   void AddAnswer(NodeId from, const Result<std::string>& answer) {
     if (const auto report = internal::ParseResponse<proto::RemovalReport>(answer)) {
       AddReport(from, *report);
-    } else if (internal::IsUnknownCall(answer)) {
-      unheard_.emplace(from, "runs an earlier release, which reports no reasons");
     } else {
       unheard_.emplace(from, "does not answer: " + report.error().message());
     }

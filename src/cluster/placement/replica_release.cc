@@ -115,12 +115,12 @@ std::optional<bool> ReplicaRelease::Ask(PartitionId partition, NodeId node) {
   }
   asked.questions.erase(question);
   const auto response = internal::ParseResponse<proto::ReleaseResponse>(*answer);
-  if (!response && !internal::IsUnknownCall(*answer)) {
+  if (!response) {
     return std::nullopt;
   }
   asked.last_answer = deps_.clock.Monotonic();
   asked.silent_since.reset();
-  return response && response->in_use();
+  return response->in_use();
 }
 
 std::chrono::nanoseconds ReplicaRelease::NoteSilence(NodeId node) {

@@ -32,16 +32,10 @@ constexpr std::string_view kNotDecided = "not decided";
 constexpr std::string_view kDropped = "dropped";
 
 Error CannotTakePart(NodeId node, const Error& error) {
-  constexpr const char* kStopped =
-      "top all survivors, and use `quorate recover summary`, `plan` and `apply`";
-  // A release that does not know the call takes it for another one.
-  return error.code() == Code::kInvalidArgument
-             ? Error(Code::kUnavailable,
-                     fmt::format("the release of node {} cannot recover while it runs. S{}",
-                                 node.value, kStopped))
-             : Error(Code::kUnavailable,
-                     fmt::format("node {} does not take part: {}. Try again, or s{}", node.value,
-                                 error.message(), kStopped));
+  return Error(Code::kUnavailable,
+               fmt::format("node {} does not take part: {}. Try again, or stop all survivors, and "
+                           "use `quorate recover summary`, `plan` and `apply`",
+                           node.value, error.message()));
 }
 
 Status ChooseAll(const std::vector<HistoryChoice>& choices, Survivors& survivors) {

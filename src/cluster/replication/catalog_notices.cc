@@ -118,19 +118,10 @@ std::vector<NodeId> CatalogNotices::ShareCatalog() {
 }
 
 bool CatalogNotices::WaitUntilApplied(NodeId node) {
-  const auto call = [&](std::string_view method, const std::string& request) {
-    internal::Answers answers =
-        internal::CallAll(deps_.links, {node}, method, request, kFoundTimeout);
-    return internal::AwaitAnswer(answers.at(node), [&] { return deps_.health.Of(node).hung_disk; });
-  };
-  const Result<std::string> applied = call(internal::kWaitApplied, "");
-  if (!internal::IsUnknownCall(applied)) {
-    return applied.has_value();
-  }
-  // An earlier release answers a question about a repository when its catalog is current. None has this name.
-  const Result<std::string> found =
-      call(internal::kBootstrap, EncodeFields(internal::BootstrapRequest{.repository = ""}));
-  return !found && found.error().code() == Code::kNotFound;
+  internal::Answers answers =
+      internal::CallAll(deps_.links, {node}, internal::kWaitApplied, "", kFoundTimeout);
+  return internal::AwaitAnswer(answers.at(node), [&] { return deps_.health.Of(node).hung_disk; })
+      .has_value();
 }
 
 // The catalog's entry was committed before the call. This node may have to wait for it.

@@ -73,15 +73,13 @@ Status LfsHandover::HandOver(PartitionId number, const std::vector<NodeId>& vote
 
 Status LfsHandover::OfferToAny(const std::vector<NodeId>& voters, PartitionId number,
                                const Ids& ids) {
-  Status result = voters.empty() ? Status(Error(Code::kUnavailable, "no voter is known")) : Ok();
+  Status result = Error(Code::kUnavailable, "no voter is known");
   for (const NodeId voter : voters) {
     const Result<std::string> answer = Offer(voter, number, ids);
     if (answer) {
       return Ok();
     }
-    if (!internal::IsUnknownCall(answer)) {
-      result = answer.error();
-    }
+    result = answer.error();
   }
   return result;
 }
@@ -97,7 +95,7 @@ Result<std::string> LfsHandover::Offer(NodeId voter, PartitionId number, const I
                                request.SerializeAsString(), kLfsOfferTimeout);
 }
 
-// No error here is kInvalidArgument, which the caller takes for an earlier release.
+// No error here is kInvalidArgument, after which a node of 0.4.0 would delete its files.
 Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids& ids) {
   const std::shared_ptr<Partition> partition =
       deps_.registry.Find(LocalRecords::PartitionOf(number));

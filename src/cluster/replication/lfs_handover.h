@@ -37,7 +37,7 @@ class LfsHandover {
   void Register(RpcServer& rpc);
 
   // Ok: each file in the folder of `number` is intact on one of `voters`, has no record any more, or is damaged here.
-  // Also Ok if all of them run an earlier release, whose copies never lack a file. Their replicas must be open.
+  // The replicas of the voters must be open.
   Status HandOver(PartitionId number, const std::vector<NodeId>& voters);
 
  private:

@@ -25,7 +25,7 @@ struct GroupMessage {
   Lsn truncated;
   bool is_checkpoint = false;
   Position checkpoint;        // Only with `is_checkpoint`.
-  std::uint64_t durable = 0;  // Only without: RollbackDetector::durable(). Earlier releases say 0.
+  std::uint64_t durable = 0;  // Only without: RollbackDetector::durable().
   std::string bytes;
 };
 
@@ -40,7 +40,7 @@ struct JoinRequest {
   std::string peer_address;
   std::string http_address;
 };
-// From a read replica, with its NodeOptions::hold. An earlier release cannot read it, and so gives it no vote.
+// From a read replica, with its NodeOptions::hold.
 using ReadReplicaJoinRequest = std::pair<JoinRequest, std::vector<std::string>>;
 struct JoinResponse {
   std::string cluster;
@@ -88,7 +88,8 @@ inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The
 // Afterwards. Answer: RecoveryReport.
 inline constexpr std::string_view kDescribeRecovery = "describe-recovery/1";
 
-// To the other first members of a new group. Answered with nothing, once the replica exists.
+// To the other first members of a fork, and to all nodes after a deletion. Answered with nothing, once the replica exists.
+// Below cluster version 4, a node of 0.4.0 makes this call for every new group.
 inline constexpr std::string_view kBootstrap = "found/1";
 struct BootstrapRequest {
   std::string repository;
@@ -223,7 +224,7 @@ inline constexpr std::string_view kAmIRemoved = "am-i-removed/1";
 inline constexpr std::string_view kReplicaIsGone = "replica-is-gone/1";
 
 // To the leader of a group, from a node that has no room for the replica that it should copy. The request is a
-// DropReplicaRequest; answered with nothing. Releases up to 0.3.0 do not know it.
+// DropReplicaRequest; answered with nothing.
 inline constexpr std::string_view kNoRoomForReplica = "no-room-for-replica/1";
 
 // To any node: a list of partitions. Answer: a SurveyedGroup (group_survey.h) for each one that the node knows.
@@ -255,7 +256,7 @@ struct MoveLeaderRequest {
 // Asks a node for the newest cluster version that it understands. Answer: a decimal number.
 inline constexpr std::string_view kVersion = "version/1";
 
-// Asks a node for the bytes of its replicas that have a quota. From cluster version 4 on. Answer: proto::UsageReport.
+// Asks a node for the bytes of its replicas that have a quota. Answer: proto::UsageReport.
 inline constexpr std::string_view kReportUsage = "report-usage/1";
 
 // To a node that leaves: of how many groups it is still a member. Answer: a decimal number.

@@ -9,7 +9,7 @@
 
 namespace quorate::cluster::internal {
 
-// To any node: the number of nodes that must be waiting. Answer: InitResponse. Releases up to 0.3.0 close the connection.
+// To any node: the number of nodes that must be waiting. Answer: InitResponse.
 inline constexpr std::string_view kInit = peer::kInitMethod;
 struct InitResponse {
   bool founded = false;     // By this call.

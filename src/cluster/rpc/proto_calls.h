@@ -8,7 +8,7 @@
 
 namespace quorate::cluster::internal {
 
-// Releases before cluster version 3 know none of these calls.
+// Returns whether the other node may lack the call. Only calls that 0.4.0 does not know need this check.
 inline bool IsUnknownCall(const Result<std::string>& answer) {
   return !answer && answer.error().code() == Code::kInvalidArgument;
 }
@@ -26,15 +26,14 @@ Result<Response> ParseResponse(const Result<std::string>& answer) {
 // Answered with nothing, once the node has applied what the meta partition had committed before the call.
 inline constexpr std::string_view kWaitApplied = "wait-applied/1";
 
-// To the other first members of a new group, from cluster version 4 on: a BootstrapGroupRequest. Answered with nothing,
+// To the other first members of a new group: a BootstrapGroupRequest. Answered with nothing,
 // once the replica is open.
 inline constexpr std::string_view kBootstrapGroup = "found/2";
 
 // To a node that has sent a damaged file: a PartitionRequest. Answered with nothing.
 inline constexpr std::string_view kSuspectReplica = "suspect-replica/1";
 
-// From a full node to the voters of a group: a PartitionRequest. Only the leader answers, with a ReplicaMeasure. Releases
-// up to 0.3.0 do not know it.
+// From a full node to the voters of a group: a PartitionRequest. Only the leader answers, with a ReplicaMeasure.
 inline constexpr std::string_view kMeasureLeader = "measure-leader/1";
 
 // From a leader to a member of its group: a ConfirmRemovalRequest. Answer: ConfirmRemovalResponse.
@@ -58,7 +57,7 @@ inline constexpr std::string_view kFindUserTraces = "find-user-traces/1";
 // From a leader, to the node of a replica that it is about to remove: a PartitionRequest. Answer: ReleaseResponse.
 inline constexpr std::string_view kReleaseReplica = "release-replica/1";
 
-// To any node: a RemovalReportRequest. Answer: RemovalReport. Releases up to 0.3.0 do not know it.
+// To any node: a RemovalReportRequest. Answer: RemovalReport.
 inline constexpr std::string_view kDescribeRemoval = "describe-removal/1";
 
 // To a node that may have a replica: a PartitionRequest. It commits the deletion in the group. Answer: DeleteResponse.

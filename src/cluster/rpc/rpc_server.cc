@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
-#include "peer/refusal.h"
 
 namespace quorate::cluster {
 
 Error MalformedCall(std::string_view method) {
-  return Error(Code::kInvalidArgument,
-               fmt::format("the call {} {}", method, peer::kUnreadableCall));
+  return Error(Code::kInvalidArgument, fmt::format("the call {} cannot be read", method));
 }
 
 Result<std::string> EmptyResponse(const Status& done) {

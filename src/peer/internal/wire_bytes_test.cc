@@ -103,7 +103,6 @@ TEST(WireBytesTest, RefusalsOnWhichANodeActs) {
   EXPECT_EQ(kStillAnswers, "still answers");
   EXPECT_TRUE(SaysNotJoined("refused: this node has not joined a cluster yet"));
   EXPECT_TRUE(SaysAskedItself("this is the asking node itself"));
-  EXPECT_TRUE(SaysUnreadableCall("the call join cannot be read"));
 }
 
 // A recovery takes this as proof that another survivor has continued, and cannot be undone.

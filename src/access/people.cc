@@ -73,7 +73,7 @@ class PersonStager {
     return former.empty() ? NoteClientOfOthers() : Ok();
   }
 
-  // An earlier release recorded no client. One subject that still matches shows which client it used.
+  // Records from before cluster version 5 have no client id. One subject that still matches shows which client they used.
   Status NoteClientOfOthers() {
     constexpr std::size_t kUsersAtOnce = 1000;  // A sign-in of one of the rest continues.
     std::vector<std::pair<std::string, User>> others;

@@ -41,7 +41,7 @@ void SetCreation(std::int64_t unix_micros, Record& record) {
   record.set_created_unix_micros(unix_micros);
 }
 
-// What an earlier release wrote has seconds alone.
+// A record without `created_unix_micros` has only whole seconds.
 template <class Record>
 std::int64_t CreationOf(const Record& record) {
   return record.created_unix_micros() != 0 ? record.created_unix_micros()

@@ -33,8 +33,7 @@ struct Session {
   std::int64_t expires_unix = 0;
 };
 
-// Whether two times are those of one creation. Earlier releases stored whole seconds, and drop the rest when they
-// change a user.
+// Whether two times are those of one creation. One of them may come from a record that has only whole seconds.
 bool IsSameCreation(std::int64_t unix_micros, std::int64_t other);
 
 struct Token {
@@ -71,7 +70,7 @@ struct Webhook {
 };
 // The epoch of restored webhooks and scripts. Every later one has a greater epoch.
 inline constexpr std::uint64_t kFirstEpoch = 1;
-// The webhook was added through the socket or before the first user, or an earlier release has deleted its owner.
+// The webhook was added through the socket or before the first user, or release 0.4.0 has deleted its owner.
 inline constexpr std::string_view kNoOwner = "-";
 
 // A program that runs on the server with each push to some repositories (hooks/scripts.h).

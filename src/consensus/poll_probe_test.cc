@@ -84,7 +84,6 @@ TEST_F(PollProbe, ALateConfirmationDoesNotCountForTheNextRead) {
   EXPECT_EQ(net_.at(2).reads.back().context, "a");
 }
 
-// Earlier releases drop polls.
 TEST_F(PollProbe, TheLeaderSendsHeartbeatsWhilePollsStall) {
   Lose(MessageType::kCheckQuorum);
   EXPECT_FALSE(Read("a"));

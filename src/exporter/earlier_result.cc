@@ -17,7 +17,7 @@
 namespace quorate::exporter {
 namespace {
 
-// An incomplete result, and one of release 0.3.0, lists no history.
+// An incomplete result lists no history, and neither does one without a receipt.
 bool HasLfsFilesOf(const std::string& path, const std::set<Sha256Digest>& known) {
   std::error_code error;
   std::filesystem::recursive_directory_iterator file(path + "/lfs/objects", error);

@@ -52,7 +52,7 @@ struct ExportedHistory {
 };
 Status WriteHistory(const ExportedHistory& history, const std::string& repository,
                     env::FileSystem& files);
-// Nothing: there is none, as in the exports of archives and of release 0.3.0, or it is damaged.
+// Returns nullopt if the list is damaged or missing, as in the export of an archive or one without a receipt.
 std::optional<ExportedHistory> ReadHistory(const std::string& repository, env::FileSystem& files);
 
 // Covers the names and sizes of all files but the receipt, and the contents of those that are no objects or LFS files.

@@ -31,7 +31,7 @@ bool WasClockAhead(const proto::WebhookState& record, std::chrono::microseconds 
 }
 
 bool BelongsTo(const proto::WebhookState& record, const access::Webhook& webhook) {
-  // An earlier release stores no time, and gives a script a new one when `hook set` corrects it.
+  // A stored state may have the time 0, or the time that a failing script had before `hook set` corrected it.
   const bool script_failed = webhook.url.empty() && record.attempts() > 0;
   return record.created_unix_micros() == webhook.created_unix_micros ||
          record.created_unix_micros() == 0 || script_failed;

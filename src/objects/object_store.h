@@ -271,7 +271,7 @@ class ObjectStore final : public PackInstaller {
   ReplacedPacks replaced_packs() const;
   // Those that no process reads any more. Not beside Repack(). Blocks.
   Status RemoveReplacedPacks();
-  // Of earlier releases, which housekeeping moves into a pack. Blocks.
+  // Returns whether the store has loose objects, which housekeeping moves into a pack. Blocks.
   Result<bool> HasLooseObjects() const;
   // Looks at every file.
   Result<StoreFigures> Measure();

@@ -6,8 +6,8 @@
 // survives crashes and changes of leader. Consumers read the repository's history (ReadChanges()),
 // which is kept as long as the repository, so they never miss a change.
 //
-// Earlier releases cut off a consumer that was far behind, because the log could not keep all
-// entries for it. Such a consumer stays cut off until it is created again.
+// A stored consumer may be marked as cut off: it has lost entries. No code sets this mark, and it
+// stays until the consumer is created again.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +33,7 @@ struct Consumer {
   std::string name;
   Lsn acknowledged{};  // Everything up to here was taken care of.
   Lsn created{};
-  // Set if an earlier release cut the consumer off: it has lost the entries in
+  // Set if the stored consumer is cut off: it has lost the entries in
   // [lost_first, lost_last]. Otherwise 0.
   Lsn lost_first{};
   Lsn lost_last{};

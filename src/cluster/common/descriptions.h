@@ -149,7 +149,7 @@ struct NodeDescription {
   std::vector<std::string> hold{};  // NodeOptions::hold of a read replica.
   // Why it does not lead groups now, such as "its disk is almost full".
   std::vector<std::string> problems{};
-  // As it has reported them lately. Earlier releases report none.
+  // The handicaps that the node has reported lately.
   std::vector<Handicap> handicaps{};
   std::optional<std::chrono::microseconds> sync_time{};
   std::vector<LinkDescription> links{};
@@ -161,9 +161,10 @@ struct NodeDescription {
   std::vector<PartitionId> fenced{};           // Its replicas that serve nothing.
   std::optional<std::vector<NodeId>> unreachable{};  // From there.
   std::vector<NodeEvent> events{};                   // Of the last day, the oldest first.
-  std::optional<ReplicaFindings> findings{};         // Earlier releases report none.
-  std::optional<ProcessDescription> process{};       // The same.
-  std::optional<DiskDescription> disk{};             // The same.
+  std::optional<ReplicaFindings>
+      findings{};  // These three are missing if the node has not reported them.
+  std::optional<ProcessDescription> process{};
+  std::optional<DiskDescription> disk{};
   // The topics of the calls that have failed although the node is alive, such as "damage". The members above say nothing
   // about those.
   std::vector<std::string> unanswered{};

@@ -4,7 +4,7 @@
 //   bits  0 to 39   1 for the first members of a group, and for a later one the LSN at which the
 //                   group was when it was planned
 //
-// An id is thus never used twice in a group. The groups of releases without a cluster have the one
+// An id is thus never used twice in a group. A group whose catalog record lists no first members has the one
 // replica 1, which is on node 1.
 #pragma once
 

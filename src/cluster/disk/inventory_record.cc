@@ -51,7 +51,7 @@ Result<std::optional<objects::Inventory>> InventoryRecord::Load(const txn::Snaps
   const auto bytes = QUORATE_TRY(
       state.view().Get(kv::Family::kState, LocalRecords::InventoryKey(state.partition())));
   const Lsn durable = QUORATE_TRY(state.ObjectsDurable());
-  // This release saves the inventory before it calls more objects durable.
+  // A replica saves its inventory before it calls more objects durable, so an older inventory is stale.
   if (proto::ReplicaInventory message;
       bytes && message.ParseFromString(*bytes) && Lsn{message.applied()} >= durable) {
     return std::optional(InventoryOf(message));

@@ -43,7 +43,7 @@ Status LocalRecords::LoadUnchosen() {
     if (it->value().empty()) {
       return DamagedLocalRecord("the name of a replica that is set aside cannot be read");
     }
-    // An earlier release may have deleted the data.
+    // A stored record may have outlasted its data.
     if (const PartitionId number{ReadBigEndian64(it->key().substr(8 + 1))};
         set_aside_.contains(number)) {
       unchosen_.emplace(number, it->value().substr(1));

@@ -57,7 +57,7 @@ std::uint64_t LocalRecords::SizeOf(PartitionId partition) const {
   return FindSizeRecord(sizes_, partition);
 }
 
-// An earlier release may have changed the one record without the other.
+// A stored record of shared bytes may be older than the record of the size.
 std::uint64_t LocalRecords::SharedSizeOf(PartitionId partition) const {
   const MutexLock lock(mutex_);
   return std::min(FindSizeRecord(shared_sizes_, partition), FindSizeRecord(sizes_, partition));

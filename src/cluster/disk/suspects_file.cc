@@ -19,7 +19,7 @@ std::string PathOfSuspects(const std::string& data) {
   return data + "/suspects";
 }
 
-// Release 0.3.0 reads up to the first word that is no number, so the verdicts come last.
+// The file has the numbers first, and then the verdicts (docs/formats/data_directory.md).
 std::string EncodeSuspects(const DamageVerdicts& suspects) {
   std::string numbers;
   std::string verdicts;

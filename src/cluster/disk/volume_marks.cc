@@ -179,7 +179,7 @@ VolumeMarks::Finding VolumeMarks::Compare(const MarkedStore& store) const {
   if (std::optional<DiskFault> foreign = FindForeign(*identity, record)) {
     return foreign;
   }
-  // An earlier release may have rejoined after it lost writes, and has then left the marks as they were.
+  // The marks may be older than the identity, if the node has lost writes and rejoined without updating them.
   if (const NodeMark known = Known(); known.identity.incarnation == identity->incarnation &&
                                       store.writes.newest() < known.written) {
     return OlderVolume(FaultKind::kOlderStore, data_.database());

@@ -23,7 +23,7 @@ struct CatalogRecord {
   PartitionId partition{};
   std::string default_branch{};
   // The replicas with which the group began: its first voters. Each of them creates the group with
-  // exactly these. Empty for a group of an earlier release, whose one replica is 1.
+  // exactly these. If the stored record lists none, the one replica is 1.
   std::vector<ReplicaId> first_members{};
   // Only of a fork that is not finished, which no client finds: its origin, and the node that makes it.
   PartitionId origin{};

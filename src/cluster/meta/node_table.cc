@@ -36,7 +36,7 @@ std::optional<NodeRecord> RecordIn(const NodeTable::Nodes& nodes, NodeId id) {
   return found == nodes.end() ? std::nullopt : std::optional(found->second);
 }
 
-// These bytes precede a record of an earlier version.
+// These bytes precede the format of a record without a role.
 std::string EncodeRole(const NodeRecord& record) {
   std::string bytes = {kWithRole, static_cast<char>(record.role)};
   for (const std::string& scope : record.hold) {

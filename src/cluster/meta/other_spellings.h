@@ -1,7 +1,7 @@
 // Finds the names of repositories that differ from a given one only in letter case.
 //
 // The search walks the sorted keys of the meta partition like a trie, with about two seeks for each letter. It needs no
-// index, so it also finds what an earlier release has created. Both functions block, and fail with kResourceExhausted if
+// index. Both functions block, and fail with kResourceExhausted if
 // thousands of names begin with different spellings of this one.
 #pragma once
 

@@ -522,7 +522,7 @@ Status Placement::MoveLeader(PartitionId id, NodeId to) {
                             deps_.roles.self())) {  // The balancer's node may have restarted since.
     return Error(Code::kUnavailable, "this node was chosen to lead the group");
   }
-  // The balancer of an earlier release knows no handicaps.
+  // The balancer's node may not know of a new handicap yet.
   if (deps_.roles.FitnessOf(to) > Fitness::kUnproven || !deps_.health.Of(to).handicaps.empty()) {
     return Error(Code::kUnavailable, "the other node would hand the group back");
   }

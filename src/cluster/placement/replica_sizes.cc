@@ -84,8 +84,8 @@ void ReplicaSizes::MeasureOpen(std::vector<std::shared_ptr<Partition>> open) {
   std::erase_if(seen_, [&present](const auto& item) { return !present.contains(item.first); });
 }
 
-// A replica may be removed while it is measured, and its record is written after that. An earlier release has not recorded
-// what a replica shares.
+// A replica may be removed while it is measured, and its record is written after that. A stored size may also lack
+// its record of shared bytes.
 void ReplicaSizes::ReviewRecords() {
   LocalRecords& records = deps_.records;
   for (int looks = 0; looks < kPollsMax; ++looks) {

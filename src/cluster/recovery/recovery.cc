@@ -376,7 +376,7 @@ Status NoteDamagedReplicas(kv::Store& store, const log::LogStore& logs, env::Fil
 
 Status Recover(const RecoveryPlan& plan, const std::string& cluster, kv::Store& store,
                const log::LogStore& logs) {
-  // A coordinator of an earlier release decides without a choice, and all must follow.
+  // A plan with a summary that is not `compared` was decided without a choice, and all survivors must follow it.
   QUORATE_TRY(plan.uncompared.empty() ? plan.CheckDecided() : Ok());
   LocalRecords records(store);
   QUORATE_TRY(records.Load());

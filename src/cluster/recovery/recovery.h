@@ -83,13 +83,14 @@ struct NodeSummary {
   // Both empty if its copy of the catalog is damaged. Without nodes that were removed.
   std::vector<ListedNode> nodes;
   std::vector<ListedRepository> repositories;
-  // False from earlier releases. All survivors must make the same plan, so they then make it as those do.
+  // A summary in the file `recovery` may lack `detailed`, `compared` or `knows_damage`. All survivors must make the same
+  // plan, so the planner uses each of them only if all summaries have it.
   bool detailed = false;
-  // The same for releases up to 0.2.0, which know no histories. With it, `repositories` are those at the end of the log.
+  // The summary has the histories of its replicas, and its `repositories` are those at the end of the log.
   bool compared = false;
   std::vector<ListedRepository> unfinished{};  // Forks and deletions.
   PartitionId next_partition{};  // Its catalog has not assigned this id, or later ones.
-  // False from releases up to 0.3.0. A plan with one of them takes all known damage for a fence.
+  // If a summary lacks this member, the plan takes all known damage for a fence.
   bool knows_damage = false;
 
   friend bool operator==(const NodeSummary&, const NodeSummary&) = default;
@@ -159,7 +160,7 @@ struct RecoveryPlan {
   std::vector<Fork> forks;  // In the same order.
   std::vector<SetAside> set_aside;
   PartitionId next_partition{};  // No survivor has used this id, or later ones.
-  // Their releases know no histories. If there are any, the plan goes by terms and LSNs, as theirs does.
+  // The survivors whose summaries are not `compared`. If there are any, the plan goes by terms and LSNs.
   std::vector<NodeId> uncompared;
 };
 

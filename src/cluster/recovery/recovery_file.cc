@@ -219,7 +219,7 @@ std::string Survivors::cluster() const {
   for (const std::string& text : sorted) {
     hasher.Update(text);
   }
-  // An earlier release would make another plan of these summaries, so it must not find the same cluster.
+  // These members change the plan, so they change the id of the new cluster too.
   if (std::ranges::all_of(nodes_, &NodeSummary::compared)) {
     hasher.Update("compared" + chosen_);
   }

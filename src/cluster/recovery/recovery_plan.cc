@@ -304,7 +304,7 @@ class RecoveryPlanner {
   }
 
  private:
-  // Without what some survivor's release does not know.
+  // Leaves out the members that some survivor's summary lacks.
   std::vector<Candidate> ListReplicas(PartitionId partition) const {
     std::vector<Candidate> replicas;
     for (const PlannedNode& node : nodes_) {
@@ -492,7 +492,7 @@ class RecoveryPlanner {
   }
 
   // The replicas that no name leads to. The group of an unfinished fork or deletion continues, so that this can end. So does
-  // any group in the plan of an earlier release, which does not know what the end of the catalog's log creates.
+  // any group if a summary is not `compared`, because that lacks what the end of the catalog's log creates.
   void AddUnlisted(const PlannedNode& directory) {
     std::set<PartitionId> planned;
     for (const RecoveryPlan::Group& group : plan_.groups) {
@@ -549,7 +549,7 @@ class RecoveryPlanner {
   RecoveryPlan plan_;
 };
 
-// The plan of an earlier release cannot follow a choice. But the others may already prove that one is needed.
+// A plan with a summary that is not `compared` cannot follow a choice. The other summaries may still prove that one is needed.
 void AddForksOfCompared(std::vector<NodeSummary> survivors, RecoveryPlan& plan) {
   for (const NodeSummary& survivor : survivors) {
     if (!survivor.compared) {

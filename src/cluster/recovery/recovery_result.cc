@@ -29,7 +29,7 @@ Status RaiseNextPartition(txn::TransactionManager& meta, PartitionId at_least) {
   }));
 }
 
-// The plan has not named folders without records, nor what an earlier release has summarized.
+// The plan has not named folders without records, nor what a summary without `compared` omits.
 Status SetStraysAside(const txn::Snapshot& meta, const DataDirectory& data,
                       const log::LogStore& logs, LocalRecords& records) {
   std::set<PartitionId> named = {kMetaPartition};
@@ -73,7 +73,7 @@ std::string JoinSome(std::vector<std::string> items) {
 
 Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
                             const log::LogStore& logs, LocalRecords& records) {
-  // Without the other record, an earlier release has made the first start.
+  // Without the record of the recovery, the first start is over already.
   if (const auto next = QUORATE_TRY(records.ReadFirstStart()); next && records.recovery()) {
     // That also applies the end of the log. Any other survivor has just copied the catalog.
     QUORATE_TRY(*next == PartitionId{} ? Ok() : RaiseNextPartition(meta, *next));

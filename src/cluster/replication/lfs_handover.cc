@@ -95,7 +95,7 @@ Result<std::string> LfsHandover::Offer(NodeId voter, PartitionId number, const I
                                request.SerializeAsString(), kLfsOfferTimeout);
 }
 
-// No error here is kInvalidArgument, after which a node of 0.4.0 would delete its files.
+// This function never fails with kInvalidArgument, because a node of 0.4.0 would then delete the files that it offers.
 Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids& ids) {
   const std::shared_ptr<Partition> partition =
       deps_.registry.Find(LocalRecords::PartitionOf(number));

@@ -145,7 +145,7 @@ void SetAsideReplicas::ReportUnchosen(PartitionId number, const std::string& nam
     deps_.env.logger.Warn("replica set aside: Git cannot read its folder",
                           {{"path", root}, {"reason", made.error().ToString()}});
   }
-  // Also for a folder that release 0.3.0 has made a repository.
+  // A folder that is a repository already may still lack its LFS files.
   if (const Status offered = OfferLfsFilesToGit(root, deps_.env.files); !offered) {
     deps_.env.logger.Warn("replica set aside: git-lfs cannot read its folder",
                           {{"path", root}, {"reason", offered.error().ToString()}});

@@ -16,7 +16,7 @@ namespace quorate::git {
 
 // Whether a variable may be set to these values. `name` is canonical. The message of
 // kInvalidArgument is for the user who typed the value. An empty list removes the variable. That is
-// always possible, because earlier versions stored any variable.
+// always possible, because the state may have variables that are unknown.
 Status CheckConfigValues(std::string_view name, const std::vector<std::string>& values);
 
 // After CheckConfigValues(): whether the patterns of a rule compile within their limits of time and
@@ -26,7 +26,7 @@ Status CheckConfigPatterns(std::string_view name, const std::vector<std::string>
 // Returns the value that `git upload-pack` gets, in Git's simplest spelling: "true" or "false", a
 // decimal number, a reference. Returns nullopt if it does not read the variable, or if the variable
 // could make it run a program, open a file or reach another host. Also if the value has the wrong
-// type, because Git would exit on it (61f4426 and earlier versions stored any value).
+// type, because Git would exit on it. The state may have values that were never checked.
 std::optional<std::string> ValueForUploadPack(std::string_view name, const std::string& value);
 
 // Whether scripts see the variable: Git does not know its section, so it only stores it for other programs.

@@ -93,7 +93,7 @@ void ReadFsckSeverities(const std::vector<ConfigEntry>& entries, RepositorySetti
 
 void ReadProtections(const std::vector<ConfigEntry>& entries, RepositorySettings& settings) {
   for (const ConfigEntry& entry : entries) {
-    // An earlier release stored any name.
+    // The state may have names that were never checked.
     if (entry.name.starts_with(kProtectSection) && CheckProtectionName(entry.name)) {
       ReadProtection(entry.name, entry.values, settings.protections);
     }

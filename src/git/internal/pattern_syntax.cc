@@ -76,7 +76,7 @@ bool TakeRange(std::string_view& rest, CharacterRanges& ranges) {
   const std::optional<char32_t> first = TakeRangeEnd(rest);
   const bool has_last = !rest.starts_with("-]") && TakePrefix(rest, "-");
   const std::optional<char32_t> last = has_last ? TakeRangeEnd(rest) : first;
-  // Earlier releases compared bytes, and so accepted [а-Я], which is reversed.
+  // A stored pattern may have a range such as [а-Я], which is reversed in letters but not in bytes.
   if (!first || !last || (*last < *first && *last < 0x80)) {
     return false;
   }

@@ -81,7 +81,7 @@ FsckLevels FsckLevels::Of(const std::vector<FsckChange>& server, const FsckRules
 
 void FsckLevels::ApplyAll(const std::vector<FsckChange>& changes) {
   for (const FsckChange& change : changes) {
-    // Only an older version can have stored an invalid change. Skip it.
+    // The state may have an invalid change that was never checked. Skip it.
     static_cast<void>(Apply(change));
   }
 }

@@ -144,7 +144,7 @@ Result<std::string> ValidateProtection(
     const std::vector<RefProtection>& protections, const RefAct& act,
     const std::function<bool(const RefProtection::Holders&)>& is_among) {
   const auto may = [&is_among](RefProtection::Holders holders) {
-    // An earlier release could create a user with this name.
+    // A stored user may have this name, although a new one cannot.
     std::erase_if(holders, [](const auto& holder) { return holder.name == kNobody; });
     return std::ranges::find(holders, kWriters, &RefProtection::Holder::name) != holders.end() ||
            is_among(holders);

@@ -5,8 +5,7 @@
 //     force = nobody
 //
 // Names can be given to others later. A rule therefore also keeps when its users and groups were created, as one more
-// value: "created:" and the times in the order of the names, with 0 for a name that stands for itself. Releases that do
-// not know this value see a name that nobody has.
+// value: "created:" and the times in the order of the names, with 0 for a name that stands for itself.
 #pragma once
 
 #include <cstdint>

@@ -280,7 +280,7 @@ Result<Json> AddKey(Request& request) {
   const std::string name = QUORATE_TRY(NameIn(json));
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
   QUORATE_TRY(AboutField("key", access::ParsePublicKey(key)));
-  // An earlier release would ignore the expiry.
+  // A node of 0.4.0 would ignore the expiry.
   const bool may_expire = request.node().version_in_use() >= cluster::kVersionOfSuspensions;
   std::int64_t expires = 0;
   const auto make = [&](AccessChanges& changes) {

@@ -20,7 +20,7 @@ namespace {
 
 using Values = std::vector<std::string>;
 
-// Those in a rule that are no longer there, or never were: an earlier release did not check.
+// Returns the users and groups in a rule that were deleted, or never existed.
 Values UnknownHolders(const access::AccessTable& access, const git::ConfigEntry& entry) {
   Values unknown;
   if (entry.name.starts_with(git::kProtectSection)) {

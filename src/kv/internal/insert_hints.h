@@ -6,7 +6,7 @@
 // stores them in two lists. A hint of one list corrupts memory when it is used in the other.
 // Therefore keys that end with a zero byte have no hint, and every range delete begins at such a
 // key (DeleteRange() below). No key has a hint before Start(), because the log that is replayed at
-// an opening may come from an earlier release.
+// an opening may have range deletes that begin at other keys.
 //
 // A hint takes about 250 bytes for each prefix in each memtable. Safe from any thread.
 #pragma once

@@ -2,8 +2,7 @@
 //
 // After a power cut it shows whether a sync had confirmed the records that are missing before a
 // good one. RocksDB keeps the marker in the log only (WriteBatch::PutLogData) and ignores it when
-// it replays the log, so releases without markers open such a log too. Bytes:
-// docs/formats/data_directory.md.
+// it replays the log. Bytes: docs/formats/data_directory.md.
 #pragma once
 
 #include <cstdint>

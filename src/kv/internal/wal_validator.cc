@@ -93,8 +93,7 @@ WalVerdict WalValidator::Finish() {
     // Without a record before the bad place, the number of the first missing change is unknown. It
     // is below that of the first good record.
     const std::uint64_t missing = verdict_.next_sequence.value_or(*first_behind_);
-    // An earlier release wrote no markers, so a sync may have confirmed a record after the bad
-    // place.
+    // In a log without markers, a sync may have confirmed a record after the bad place.
     const bool confirmed = !marked_ || synced_ >= missing;
     verdict_.end = confirmed ? WalEnd::kLost : WalEnd::kTorn;
   }

@@ -173,7 +173,7 @@ Status Fsck::CheckPack(const std::string& name) {
           Tell(line);
         }
       }));
-  if (status == 0) {  // Releases up to 0.3.0 took entries that only `git index-pack` can read.
+  if (status == 0) {  // A stored pack may have entries that only `git index-pack` can read.
     const Result<std::uint64_t> read = ReadEntryHeads(
         context_.format,
         {.pack = path + std::string(kPackSuffix), .index = path + std::string(kIndexSuffix)},

@@ -2,7 +2,7 @@
 //
 //   pack-<digest>            came as a pack; <digest> is the one by which the log names it
 //   pack-<lsn>-<checksum>    written by this node from small packs; <lsn> is the newest entry in it
-//   pack-<checksum>          written by `git pack-objects`, or by older releases
+//   pack-<checksum>          written by `git pack-objects`, or stored before packs had these names
 //
 // Git does not mind how a pack is named. The second kind is not synced when it is written. At the
 // next start the log has every entry whose objects may be torn, and <lsn> says which packs to drop.

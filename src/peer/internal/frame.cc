@@ -13,7 +13,7 @@
 namespace quorate::peer::internal {
 namespace {
 
-// In place of the code's name, so that the caller takes no file for damaged. Earlier releases read any unknown name as kInternal.
+// In place of the code's name, so that the caller takes no file for damaged.
 constexpr std::string_view kShortage = "shortage";
 
 constexpr std::array kCodes = {

@@ -86,7 +86,7 @@ Status BeginRestore(const std::string& data, const std::string& what, const arch
   if (const bool emptied = QUORATE_TRY(EmptyIfUnused(data)); was_bootstrapped && !emptied) {
     return Error(Code::kAlreadyExists, fmt::format("a server has begun to use {}", data));
   }
-  CloseToOthers(data);  // An earlier release may have left the unused directory open.
+  CloseToOthers(data);  // An unused directory may exist already, with wider permissions.
   // Not by a temporary file, which a kill would leave behind.
   const std::unique_ptr<env::WritableFile> mark = QUORATE_TRY(files.NewFile(MarkOf(data)));
   QUORATE_TRY(mark->Append(fmt::format("{}\n{} {} {}\n", what, until.unix_micros, until.lsn.value,

@@ -20,7 +20,7 @@ Result<bool> IsHeadRecentGuess(const txn::Snapshot& snapshot, RepositoryId repos
   if (QUORATE_TRY(snapshot.FindKey(cluster::kHeadChoiceKey)) != cluster::kHeadIsOpen) {
     return false;
   }
-  // Imports, restores and nodes of an earlier release move HEAD and leave the key, so the history decides.
+  // Imports and restores move HEAD and leave the key, so the history decides.
   std::optional<Lsn> last_move;
   Lsn first_branch;
   bool is_recent = true;

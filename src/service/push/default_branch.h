@@ -20,7 +20,7 @@ Status StageHeadIsChosen(txn::Transaction& transaction);
 // Blocks.
 Result<bool> IsHeadChosen(const txn::Snapshot& snapshot);
 // Whether only the first push of branches has moved HEAD, and the whole history lies within a day of `now`. False for a
-// repository of a release that recorded no choices. Blocks.
+// repository whose state does not record whether its HEAD was chosen. Blocks.
 Result<bool> IsHeadRecentGuess(const txn::Snapshot& snapshot, RepositoryId repository,
                                std::chrono::microseconds now);
 

@@ -153,7 +153,7 @@ Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context) {
           {.name = std::string(record), .size = QUORATE_TRY(context.files.FileSize(path))});
     }
   }
-  // Loose objects of earlier releases.
+  // A store may still have loose objects.
   Result<std::vector<std::string>> folders = context.files.List(context.objects());
   if (!folders && folders.error().code() == Code::kNotFound) {
     return found;

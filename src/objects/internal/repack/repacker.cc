@@ -271,7 +271,7 @@ Status Repacker::RemoveLeftovers() {
   return Ok();
 }
 
-// Earlier releases stored each object of a small push in a file of its own.
+// No push writes loose objects, but a store may still have some (docs/formats/objects.md).
 Result<std::uint64_t> Repacker::PackLooseObjects(const RepackRequest& request) {
   std::uint64_t packed = 0;
   while (true) {

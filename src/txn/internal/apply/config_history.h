@@ -1,8 +1,8 @@
 // The history of a repository's configuration. Apply writes an event for each change. Consumers read
 // it, as they read the history of references.
 //
-// Earlier releases kept the changes of the configuration in the log only. When this release opens a
-// partition of theirs for the first time, it copies from the log what a consumer has yet to read.
+// A state without the record `H` (docs/formats/state.md) has the changes of the configuration in the log only.
+// The first opening of such a partition copies from the log what a consumer has yet to read.
 #pragma once
 
 #include "base/ids.h"
@@ -16,7 +16,7 @@ namespace quorate::txn::internal {
 // The event that an entry causes.
 ConfigEvent EventOf(const LogRecord& record, Lsn lsn, const ConfigChange& change);
 
-// Completes the history of a partition that an earlier release left, in one unsynced batch. Does
+// Completes the history of such a partition, in one unsynced batch. Does
 // nothing if that was done. Blocks. After a crash that loses the batch, the log still has its
 // entries, because truncations are written later. Leaves out damaged entries, and logs them.
 Status CompleteConfigHistory(const TransactionManagerDeps& deps);

@@ -57,7 +57,7 @@ std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
 bool IsRetryDue(const access::Mirror& mirror, const MissingFiles& missing, const RunStatus& before,
                 std::int64_t now_unix) {
   if (missing.count == 0) {
-    return !before.outcome.warning.empty();  // A node of 0.2.0 warns, but stores nothing.
+    return false;
   }
   if (const bool were_left_out = missing.cause == MissingFiles::Cause::kLeftOut;
       were_left_out || mirror.skips_lfs) {

@@ -37,9 +37,8 @@ TEST(MissingFilesTest, AClockThatWasAheadStopsNoRetry) {
   EXPECT_EQ(RetriesInDays({.count = 1, .since_unix = 2 * kLossTime}, 10), 10);
 }
 
-TEST(MissingFilesTest, ARestartAndTheWarningOfAFormerReleaseCauseARetry) {
+TEST(MissingFilesTest, ARestartCausesARetry) {
   EXPECT_TRUE(IsRetryDue({}, {.count = 1, .since_unix = kLossTime}, {}, kLossTime));
-  EXPECT_TRUE(IsRetryDue({}, {}, {.outcome = {.warning = "lacks 1"}}, kLossTime));
 }
 
 }  // namespace

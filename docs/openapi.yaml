@@ -636,6 +636,19 @@ paths:
           headers: {Quorate-Commit: {schema: {type: string}}}
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: renewInArchive
+      tags: [repositories]
+      summary: Write a new base to the backup archive
+      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
+      responses:
+        '200':
+          description: One line for each step. The last has the result or an error.
+          content:
+            application/x-ndjson:
+              schema:
+                allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {lsn: {type: integer}}}}}]
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories:
     get:
       operationId: listRepositories
@@ -667,7 +680,7 @@ paths:
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Repository'}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}:
+  /api/v1/repositories/{repository}.git:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
       operationId: showRepository
@@ -697,7 +710,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}, reserved_by: {type: array, items: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/log:
+  /api/v1/repositories/{repository}.git/log:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
       operationId: showLog
@@ -715,7 +728,7 @@ paths:
           description: OK
           content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {events: {type: array, items: {$ref: '#/components/schemas/Event'}}}}]}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/transactions/{id}:
+  /api/v1/repositories/{repository}.git/transactions/{id}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/id'}]
     get:
       operationId: showTransaction
@@ -724,7 +737,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Outcome'}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/config:
+  /api/v1/repositories/{repository}.git/config:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
       operationId: listConfig
@@ -762,7 +775,7 @@ paths:
                   config: {$ref: '#/components/schemas/Variables'}
                   warning: {type: string}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/config/{variable}:
+  /api/v1/repositories/{repository}.git/config/{variable}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/variable'}]
     put:
       operationId: setConfig
@@ -783,7 +796,7 @@ paths:
           content:
             application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/fork:
+  /api/v1/repositories/{repository}.git/fork:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: fork
@@ -793,7 +806,7 @@ paths:
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/rename:
+  /api/v1/repositories/{repository}.git/rename:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: rename
@@ -821,7 +834,7 @@ paths:
                   rules_ended: {type: array, items: {type: string}}
                   nodes_not_told: {type: array, items: {type: integer}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/gc:
+  /api/v1/repositories/{repository}.git/gc:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: repack
@@ -837,7 +850,7 @@ paths:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RepackResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/fsck:
+  /api/v1/repositories/{repository}.git/fsck:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: check
@@ -884,7 +897,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/purge:
+  /api/v1/repositories/{repository}.git/purge:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: purge
@@ -900,7 +913,7 @@ paths:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/PurgeResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/restore:
+  /api/v1/repositories/{repository}.git/restore:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
       operationId: restore
@@ -921,22 +934,7 @@ paths:
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RestoreResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/archive:
-    parameters: [{$ref: '#/components/parameters/repository'}]
-    post:
-      operationId: renewInArchive
-      tags: [repositories]
-      summary: Write a new base to the backup archive
-      requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
-      responses:
-        '200':
-          description: One line for each step. The last has the result or an error.
-          content:
-            application/x-ndjson:
-              schema:
-                allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {lsn: {type: integer}}}}}]
-        default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/consumers:
+  /api/v1/repositories/{repository}.git/consumers:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
       operationId: listConsumers
@@ -955,7 +953,7 @@ paths:
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/consumers/{consumer}:
+  /api/v1/repositories/{repository}.git/consumers/{consumer}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/consumer'}]
     delete:
       operationId: removeConsumer
@@ -964,7 +962,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {removed: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/consumers/{consumer}/ack:
+  /api/v1/repositories/{repository}.git/consumers/{consumer}/ack:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/consumer'}]
     post:
       operationId: acknowledge
@@ -974,7 +972,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
         default: {$ref: '#/components/responses/Error'}
-  /api/v1/repositories/{repository}/changes:
+  /api/v1/repositories/{repository}.git/changes:
     parameters: [{$ref: '#/components/parameters/repository'}]
     get:
       operationId: showChanges
@@ -1833,7 +1831,7 @@ paths:
 components:
   securitySchemes: {bearer: {type: http, scheme: bearer}, basic: {type: http, scheme: basic, description: The password is a token}}
   parameters:
-    repository: {name: repository, in: path, required: true, description: 'Its slashes may be plain or escaped as %2F. Where a path below /api/v1/repositories has no .git after it, one may be added', schema: {type: string}}
+    repository: {name: repository, in: path, required: true, description: 'Its slashes may be plain or escaped as %2F', schema: {type: string}}
     variable: {name: variable, in: path, required: true, schema: {type: string}}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}}
     user: {name: user, in: path, required: true, schema: {type: string}}
@@ -2481,15 +2479,6 @@ components:
         behind: {type: integer, nullable: true}
         copy: {type: object, properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
     UpgradeFinalizer:
-      type: object
-      nullable: true
-      properties:
-        to: {type: integer}
-        time_unix_micros: {type: integer, nullable: true}
-        waiting: {type: array, items: {type: string}}
-        held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
-    # The earlier name. It is a copy, because generators make no type for a mere reference.
-    VersionRise:
       type: object
       nullable: true
       properties:

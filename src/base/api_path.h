@@ -1,7 +1,6 @@
 // The paths of a repository in the JSON API.
 //
 // A path names a repository as NAME.git, with plain slashes, because proxies refuse or decode %2F.
-// Release 0.3.0 knows some routes only in the former spelling: without ".git", and with escaped slashes.
 #pragma once
 
 #include <string>
@@ -15,9 +14,5 @@ std::string EncodePathSegments(std::string_view text);
 // "/api/v1/repositories/team/tool.git/log" for "team/tool" and "log". `resource` is encoded already, and may
 // have a query. If it is empty or only a query, the path names the repository itself.
 std::string RepositoryApiPath(std::string_view name, std::string_view resource = "");
-
-// "/api/v1/repositories/team%2Ftool/log" for the path above. Keeps the query. Returns every other target
-// unchanged, also those of the routes that always had ".git".
-std::string InFormerSpelling(std::string_view method, std::string_view target);
 
 }  // namespace quorate

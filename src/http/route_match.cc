@@ -5,11 +5,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include "base/api_path.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/percent.h"
@@ -21,6 +21,15 @@ namespace {
 constexpr std::string_view kRepository = "{repository}";
 constexpr std::string_view kGitPrefix = "/{repository}/";
 constexpr std::string_view kLfsPrefix = "/{repository}/info/lfs/";
+constexpr std::string_view kApiRepositories = "/api/v1/repositories/";
+constexpr std::string_view kNameSuffix = ".git";
+
+// These resources also follow a name without ".git". The first one that fits counts, so "a/consumers/log" is the log of
+// "a/consumers". A new route does not belong here, because it would hide the repositories whose names end like it.
+constexpr auto kResourcesWithoutSuffix = std::to_array<std::string_view>(
+    {"/log", "/changes", "/config", "/consumers", "POST /gc", "POST /fsck", "POST /purge",
+     "POST /fork", "POST /rename", "POST /restore", "POST /archive", "/config/{name}",
+     "/consumers/{name}/ack", "/consumers/{name}", "/transactions/{name}", ""});
 
 struct Parameter {
   std::string_view name;  // With its braces.
@@ -37,7 +46,12 @@ bool QueriesRepository(const Route& route) {
 
 // The length of the value of a parameter at the beginning of `path`. `rest` follows it in the pattern.
 std::size_t LengthOf(std::string_view parameter, std::string_view rest, std::string_view path) {
-  if (parameter != kRepository && parameter != "{webhook}") {
+  if (rest.starts_with(kNameSuffix)) {
+    // No component of a name ends with ".git", so the first one that does ends the name.
+    const std::size_t end = std::min(path.find(".git/"), path.rfind(kNameSuffix));
+    return end == std::string_view::npos ? 0 : end;
+  }
+  if (parameter != kRepository && parameter != "{webhook}" && parameter != "{variable}") {
     return std::min(path.find('/'), path.size());
   }
   std::size_t end = path.size();
@@ -47,8 +61,7 @@ std::size_t LengthOf(std::string_view parameter, std::string_view rest, std::str
       return 0;
     }
   }
-  const std::size_t suffix = std::min(rest.find('/'), rest.size());
-  return end - std::min(end, suffix);
+  return end;
 }
 
 std::optional<std::vector<Parameter>> Fit(std::string_view pattern, std::string_view path) {
@@ -71,10 +84,40 @@ std::optional<std::vector<Parameter>> Fit(std::string_view pattern, std::string_
   return pattern == path ? std::optional(std::move(parameters)) : std::nullopt;
 }
 
-// "a/gc" can only be posted to. So GET and DELETE of a repository with that name need no escape.
-bool IsVerbOfRepository(const Route& route) {
-  return route.method == "POST" &&
-         route.path.substr(0, route.path.rfind('/')).ends_with(kRepository);
+// Returns the length of NAME if `path` is "/api/v1/repositories/NAME" followed by `resource`, and otherwise 0.
+std::size_t LengthOfNameBefore(std::string_view resource, std::string_view path) {
+  const auto parameters = Fit(fmt::format("{}{}{}", kApiRepositories, kRepository, resource), path);
+  return parameters ? parameters->front().text.size() : 0;
+}
+
+// Inserts ".git" after the name of the repository, if the resource may follow a name without it.
+std::string WithNameSuffix(std::string_view method, std::string_view path) {
+  constexpr std::string_view kPost = "POST ";
+  for (std::string_view resource : kResourcesWithoutSuffix) {
+    // For any other method than POST, "a/gc" is the name of a repository.
+    resource.remove_prefix(method == "POST" && resource.starts_with(kPost) ? kPost.size() : 0);
+    const std::size_t length = resource.starts_with(kPost) ? 0 : LengthOfNameBefore(resource, path);
+    if (length > 0) {
+      return std::string(path).insert(kApiRepositories.size() + length, kNameSuffix);
+    }
+  }
+  return std::string(path);
+}
+
+// Whether a ".git" at the end of `path` would be part of the name of a variable or a consumer.
+bool EndsWithArgument(std::string_view method, std::string_view path) {
+  return path.find(".git/") == std::string_view::npos &&
+         ((method == "PUT" && LengthOfNameBefore("/config/{name}", path) > 0) ||
+          (method == "DELETE" && LengthOfNameBefore("/consumers/{name}", path) > 0));
+}
+
+// Any other final slash stays: clients turn "a.git/consumers/.." into "a.git/", which must not delete "a".
+std::string_view WithoutOptionalSlash(std::string_view path) {
+  const bool is_optional =
+      path.ends_with("/config/") || path.ends_with("/consumers/") ||
+      (path.ends_with(".git/") && (LengthOfNameBefore("/consumers/{name}/", path) > 0 ||
+                                   LengthOfNameBefore("/transactions/{name}/", path) > 0));
+  return path.substr(0, path.size() - (is_optional ? 1 : 0));
 }
 
 RouteMatch ChooseMethod(std::string_view pattern, std::string_view method, bool has_repository) {
@@ -135,21 +178,9 @@ Status CheckQuery(const Route& route, std::string_view query) {
   return Ok();
 }
 
-}  // namespace
-
-Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
-                              std::string_view query) {
-  // A malformed value would count as a missing one, whose default may be the whole server.
-  if (path.starts_with("/api/") && !PercentDecode(query)) {
-    return Error(Code::kInvalidArgument, "the query has a malformed escape");
-  }
-  const std::string spelled = InFormerSpelling(method, path);  // As the table has it.
-  path = spelled;
-  if (path.ends_with("/config/") || path.ends_with("/consumers/")) {
-    path.remove_suffix(1);
-  }
+Result<RouteMatch> FindRow(std::string_view method, std::string_view path, std::string_view query) {
   for (const Route& route : Routes()) {
-    if (route.path.starts_with(kGitPrefix) || (method != "POST" && IsVerbOfRepository(route))) {
+    if (route.path.starts_with(kGitPrefix)) {
       continue;
     }
     const std::optional<std::vector<Parameter>> parameters = Fit(PathOf(route), path);
@@ -171,8 +202,26 @@ Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
   return Error(Code::kNotFound, "no such resource");
 }
 
+}  // namespace
+
+Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,
+                              std::string_view query) {
+  // A malformed value would count as a missing one, whose default may be the whole server.
+  if (path.starts_with("/api/") && !PercentDecode(query)) {
+    return Error(Code::kInvalidArgument, "the query has a malformed escape");
+  }
+  const bool lacks_suffix = EndsWithArgument(method, path);
+  path = WithoutOptionalSlash(path);
+  if (!lacks_suffix) {
+    Result<RouteMatch> match = FindRow(method, path, query);
+    if (match || match.error().code() != Code::kNotFound) {
+      return match;
+    }
+  }
+  return FindRow(method, WithNameSuffix(method, path), query);
+}
+
 Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path) {
-  constexpr std::string_view kSuffix = ".git";
   for (const Route& route : Routes()) {
     std::optional<std::vector<Parameter>> parameters =
         route.path.starts_with(kLfsPrefix) ? Fit(route.path, path) : std::nullopt;
@@ -180,8 +229,8 @@ Result<RouteMatch> MatchLfsRoute(std::string_view method, std::string_view path)
       continue;
     }
     if (std::string_view& name = parameters->front().text;
-        name.size() > kSuffix.size() && name.ends_with(kSuffix)) {
-      name.remove_suffix(kSuffix.size());
+        name.size() > kNameSuffix.size() && name.ends_with(kNameSuffix)) {
+      name.remove_suffix(kNameSuffix.size());
     }
     RouteMatch match = ChooseMethod(route.path, method, /*has_repository=*/false);
     QUORATE_TRY(Decode(*parameters, match));

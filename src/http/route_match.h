@@ -19,8 +19,8 @@ struct RouteMatch {
   std::vector<std::string> arguments{};
 };
 
-// For all but Git's requests. If the name of a repository ends like one of its resources, clients
-// must write "a/log.git" or "a%2Flog" (base/api_path.h).
+// Matches every request except those of Git, LFS and downloads. The routes of the API that release 0.4.0 documents
+// without ".git" match in that spelling too.
 //   kNotFound         no row has this path
 //   kInvalidArgument  an escape is malformed, or no repository can have this name
 Result<RouteMatch> MatchRoute(std::string_view method, std::string_view path,

@@ -26,8 +26,8 @@ std::string Matched(std::string_view method, const std::string& rest, std::strin
 
 TEST(RouteMatchTest, AResourceComesBeforeARepositoryOfThatName) {
   EXPECT_EQ(Matched("GET", "repositories/a/b/log"), "log [a/b] []");
-  EXPECT_EQ(Matched("GET", "repositories/a%2Flog"), "{repository} [a/log] []");
-  EXPECT_EQ(Matched("GET", "repositories/log"), "{repository} [log] []");
+  EXPECT_EQ(Matched("GET", "repositories/a%2Flog"), "{repository}.git [a/log] []");
+  EXPECT_EQ(Matched("GET", "repositories/log"), "{repository}.git [log] []");
   EXPECT_EQ(Matched("GET", "repositories/a/config/log"), "log [a/config] []");
   EXPECT_EQ(Matched("DELETE", "repositories/a/log"), "only GET");
 }
@@ -52,9 +52,34 @@ TEST(RouteMatchTest, EveryRouteOfARepositoryTakesPlainSlashesAndTheSuffix) {
   EXPECT_EQ(Matched("DELETE", "repositories/a/consumers/b.git"), "{consumer} [a] [b.git]");
 }
 
+TEST(RouteMatchTest, TheRoutesOfRelease04AlsoTakeANameWithoutTheSuffix) {
+  for (const std::string row :
+       {"GET ", "PATCH ", "DELETE ", "GET /log", "GET /changes", "GET /config", "PATCH /config",
+        "GET /consumers", "POST /consumers", "POST /gc", "POST /fsck", "POST /purge", "POST /fork",
+        "POST /rename", "POST /restore", "POST /archive", "PUT /config/x.git",
+        "POST /consumers/c.git/ack", "DELETE /consumers/c.git", "DELETE /consumers/%6Cog",
+        "GET /transactions/1", "GET /config/", "GET /consumers/"}) {
+    const std::string method = row.substr(0, row.find(' '));
+    const std::string resource = row.substr(method.size() + 1);
+    const std::string expected = Matched(method, "repositories/a/b.git" + resource);
+    EXPECT_NE(expected.find(" [a/b] "), std::string::npos) << row;
+    EXPECT_EQ(Matched(method, "repositories/a/b" + resource), expected) << row;
+    EXPECT_EQ(Matched(method, "repositories/a%2Fb" + resource), expected) << row;
+  }
+  EXPECT_EQ(Matched("GET", "repositories/a/refs"), "{repository}.git [a/refs] []");
+  EXPECT_EQ(Matched("GET", "repositories/a/archive"), "{repository}.git [a/archive] []");
+}
+
+TEST(RouteMatchTest, OnlyANameThatLooksLikeAResourceTakesAFinalSlash) {
+  EXPECT_EQ(Matched("GET", "repositories/a/transactions/b.git/"),
+            "{repository}.git [a/transactions/b] []");
+  EXPECT_EQ(Matched("DELETE", "repositories/a.git/"), "not_found");
+  EXPECT_EQ(Matched("DELETE", "repositories/a.git/gc"), "only POST");
+}
+
 TEST(RouteMatchTest, AJobIsOnlyBegun) {
   EXPECT_EQ(Matched("POST", "repositories/a/gc"), "gc [a] []");
-  EXPECT_EQ(Matched("DELETE", "repositories/a/gc"), "{repository} [a/gc] []");
+  EXPECT_EQ(Matched("DELETE", "repositories/a/gc"), "{repository}.git [a/gc] []");
   EXPECT_EQ(Matched("DELETE", "repositories/a/consumers"), "only GET, POST");
   EXPECT_EQ(Matched("DELETE", "repositories/a/consumers/c/ack"), "only POST");
 }

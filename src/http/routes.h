@@ -33,7 +33,7 @@ struct Route {
   using Serving = Awaitable<Status> (*)(Request& request, Exchange& exchange);
 
   std::string_view method;
-  // `{repository}` and `{webhook}` may contain slashes. Other parameters are one segment.
+  // `{repository}`, `{variable}` and `{webhook}` may contain slashes. Other parameters are one segment.
   std::string_view path;
   // The scope is `{repository}`, or `{user}` for credentials. If the action needs one that only the
   // body has, the route admits every user, and the operation authorizes.

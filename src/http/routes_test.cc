@@ -49,7 +49,7 @@ std::map<std::string, Expectation> Expectations() {
     }
   };
   const std::string api = "/api/v1/";
-  const std::string one = api + "repositories/{repository}";
+  const std::string one = api + "repositories/{repository}.git";
   add(Need::kNothing, "/",
       {"GET ", "GET -/page.css", "GET -/page.js", "GET -/browse.js", "GET -/account.js",
        "GET -/highlight.js", "GET readyz", "GET livez", "GET api/v1/server",
@@ -71,29 +71,29 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kWrite, lfs_files, {"PUT objects/{oid}"});
   add(Need::kRead, one,
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
-       "GET /transactions/{id}", "GET .git/refs", "GET .git/tree", "GET .git/file",
-       "GET .git/commits", "GET .git/diff", "GET .git/blame", "GET .git/archive"});
-  add(Need::kRead, one, {"GET .git/text", "GET .git/markdown", "GET .git/search"});
+       "GET /transactions/{id}", "GET /refs", "GET /tree", "GET /file",
+       "GET /commits", "GET /diff", "GET /blame", "GET /archive"});
+  add(Need::kRead, one, {"GET /text", "GET /markdown", "GET /search"});
   add(Need::kRead, one,
-      {"GET .git/lfs/files", "GET .git/lfs/locks", "GET .git/lfs/without-pointers"});
-  add(Need::kWrite, one, {"DELETE .git/lfs/locks"});
+      {"GET /lfs/files", "GET /lfs/locks", "GET /lfs/without-pointers"});
+  add(Need::kWrite, one, {"DELETE /lfs/locks"});
   add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});
   add(Need::kWrite, "/{repository}/info/lfs/",
       {"POST locks", "POST locks/verify", "POST locks/{id}/unlock"});
   add(Need::kWrite, one,
       {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}",
-       "POST .git/commits", "POST .git/merges", "POST .git/refs"});
-  add(Need::kWrite, one, {"GET .git/import", "PUT .git/import"});
+       "POST /commits", "POST /merges", "POST /refs"});
+  add(Need::kWrite, one, {"GET /import", "PUT /import"});
   add(Need::kWrite, api,
-      {"POST imports", "POST repositories", "POST repositories/{repository}/fork"},
+      {"POST imports", "POST repositories", "POST repositories/{repository}.git/fork"},
       R"({"name":"team/tool"})");
   add(Need::kAdmin, one,
       {"PATCH ", "DELETE ", "PATCH /config", "PUT /config/{variable}", "POST /gc", "POST /fsck",
        "POST /purge", "POST /rename"},
       R"({"unknown":0})");
-  add(Need::kRead, one, {"POST .git/purge/check"}, R"({"unknown":0})");
-  add(Need::kAdmin, one, {"GET .git/purged"});
-  add(Need::kAdmin, one, {"POST .git/purged/lift"}, R"({"unknown":0})");
+  add(Need::kRead, one, {"POST /purge/check"}, R"({"unknown":0})");
+  add(Need::kAdmin, one, {"GET /purged"});
+  add(Need::kAdmin, one, {"POST /purged/lift"}, R"({"unknown":0})");
   add(Need::kAdmin, api, {"GET webhooks?repository={repository}"});
   add(Need::kAdminButNoJob, api, {"PUT grants"},
       R"({"subject":"reader","level":"read","scope":"team/"})");
@@ -112,7 +112,7 @@ std::map<std::string, Expectation> Expectations() {
       {"GET users", "POST users", "PATCH users/{user}", "DELETE users/{user}", "GET groups",
        "POST groups", "DELETE groups/{group}", "PUT groups/{group}/members/{user}",
        "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}",
-       "POST repositories/{repository}/restore", "POST repositories/{repository}/archive"});
+       "POST repositories/{repository}.git/restore", "POST repositories/{repository}.git/archive"});
   add(Need::kServer, api + "cluster",
       {"GET ", "POST /leader", "POST /move", "PUT /replicas", "POST /finalize", "GET /recovery",
        "POST /recovery", "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
@@ -399,23 +399,6 @@ TEST(OpenApiTest, DescribesExactlyTheRowsOfTheTable) {
     }
   }
   EXPECT_THAT(described, testing::ContainerEq(rows));
-}
-
-// Generated clients have a type of each schema's name.
-TEST(OpenApiTest, ARenamedSchemaKeepsItsEarlierName) {
-  const auto schema = [](std::string_view name) {
-    std::ifstream file("docs/openapi.yaml");
-    std::string text;
-    bool is_inside = false;
-    for (std::string line; std::getline(file, line);) {
-      const bool continues = is_inside && line.starts_with("      ");
-      text += continues ? line : "";
-      is_inside = continues || line == fmt::format("    {}:", name);
-    }
-    return text;
-  };
-  EXPECT_NE(schema("VersionRise"), "");
-  EXPECT_EQ(schema("VersionRise"), schema("UpgradeFinalizer"));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ REASONS = {
 }
 
 API = "/api/v1"
-REPOSITORY = API + "/repositories/{repository}"
+REPOSITORY = API + "/repositories/{repository}.git"
 LFS = "/{repository}/info/lfs"
 USER = API + "/users/{user}"
 NODE = API + "/cluster/nodes/{node}"
@@ -85,7 +85,7 @@ def remember(name, request, *path):
 
 
 def move_ref(ref, old, new, **parameters):
-    return route(f"POST {REPOSITORY}.git/refs", {"refs": [{"ref": ref, "old": old, "new": new}]}, **parameters)
+    return route(f"POST {REPOSITORY}/refs", {"refs": [{"ref": ref, "old": old, "new": new}]}, **parameters)
 
 
 def add_key(case, node):
@@ -194,23 +194,23 @@ GIT = [
 ]
 
 CONTENTS = [
-    read(f"GET {REPOSITORY}.git/refs", "$main"),
-    read(f"GET {REPOSITORY}.git/tree", "$readme"),
-    *(read(f"GET {REPOSITORY}.git/{view}", "second", query="path=README.md") for view in ("file", "blame", "text", "markdown")),
-    read(f"GET {REPOSITORY}.git/commits", "Add main"),
-    read(f"GET {REPOSITORY}.git/diff", "second"),
-    read(f"GET {REPOSITORY}.git/search", "README.md", query="q=second"),
-    read(f"GET {REPOSITORY}.git/archive", "README.md", query="format=zip", prepare=[UPLOAD]),
-    write(f"POST {REPOSITORY}.git/commits", MOVES_MAIN, {"branch": "main", "message": "m", "files": [{"path": "a", "content": "a"}]}, **ON_THE_TIP),
-    write(f"POST {REPOSITORY}.git/merges", MOVES_MAIN, {"branch": "main", "source": "side"}, **ON_THE_TIP),
-    write(f"POST {REPOSITORY}.git/refs", ["+write refs/tags/v2"], send=ADD_TAG),
-    read(f"GET {REPOSITORY}.git/lfs/files", "$lfs_id", prepare=[UPLOAD]),
-    read(f"GET {REPOSITORY}.git/lfs/without-pointers", "bytes", prepare=[UPLOAD]),
-    read(f"GET {REPOSITORY}.git/lfs/locks", "large", prepare=[LOCK]),
-    write(f"DELETE {REPOSITORY}.git/lfs/locks", ["-lock"], query="path=large", prepare=[LOCK], observe=[facts.lfs], **AGREES),
-    read(f"GET {REPOSITORY}.git/import", "$main"),
+    read(f"GET {REPOSITORY}/refs", "$main"),
+    read(f"GET {REPOSITORY}/tree", "$readme"),
+    *(read(f"GET {REPOSITORY}/{view}", "second", query="path=README.md") for view in ("file", "blame", "text", "markdown")),
+    read(f"GET {REPOSITORY}/commits", "Add main"),
+    read(f"GET {REPOSITORY}/diff", "second"),
+    read(f"GET {REPOSITORY}/search", "README.md", query="q=second"),
+    read(f"GET {REPOSITORY}/archive", "README.md", query="format=zip", prepare=[UPLOAD]),
+    write(f"POST {REPOSITORY}/commits", MOVES_MAIN, {"branch": "main", "message": "m", "files": [{"path": "a", "content": "a"}]}, **ON_THE_TIP),
+    write(f"POST {REPOSITORY}/merges", MOVES_MAIN, {"branch": "main", "source": "side"}, **ON_THE_TIP),
+    write(f"POST {REPOSITORY}/refs", ["+write refs/tags/v2"], send=ADD_TAG),
+    read(f"GET {REPOSITORY}/lfs/files", "$lfs_id", prepare=[UPLOAD]),
+    read(f"GET {REPOSITORY}/lfs/without-pointers", "bytes", prepare=[UPLOAD]),
+    read(f"GET {REPOSITORY}/lfs/locks", "large", prepare=[LOCK]),
+    write(f"DELETE {REPOSITORY}/lfs/locks", ["-lock"], query="path=large", prepare=[LOCK], observe=[facts.lfs], **AGREES),
+    read(f"GET {REPOSITORY}/import", "$main"),
     write(
-        f"PUT {REPOSITORY}.git/import",
+        f"PUT {REPOSITORY}/import",
         ["+write HEAD", "+config quorate.import", "+config quorate.importhead"],
         {"state": "finished", "head": "ref: refs/heads/side"},
         **AGREES,
@@ -246,9 +246,9 @@ REPOSITORIES = [
     write(f"DELETE {REPOSITORY}/consumers/{{consumer}}", ["-consumer"], prepare=[ADD_CONSUMER], observe=[facts.consumers]),
     write(f"POST {REPOSITORY}/gc", ["-side commit"], {"prune_seconds": 0, "without_archive": True}, **REMOVES_SIDE),
     write(f"POST {REPOSITORY}/purge", ["-side commit"], {"objects": ["$side_file"]}, **REMOVES_SIDE),
-    read(f"POST {REPOSITORY}.git/purge/check", "$readme", {"objects": ["$readme"]}),
-    read(f"GET {REPOSITORY}.git/purged", ABSENT_ID, early=[PURGE_ABSENT]),
-    write(f"POST {REPOSITORY}.git/purged/lift", ["-purged id"], {"objects": [ABSENT_ID]}, early=[PURGE_ABSENT], observe=[facts.purged], **AGREES),
+    read(f"POST {REPOSITORY}/purge/check", "$readme", {"objects": ["$readme"]}),
+    read(f"GET {REPOSITORY}/purged", ABSENT_ID, early=[PURGE_ABSENT]),
+    write(f"POST {REPOSITORY}/purged/lift", ["-purged id"], {"objects": [ABSENT_ID]}, early=[PURGE_ABSENT], observe=[facts.purged], **AGREES),
     read(f"POST {REPOSITORY}/fsck", '"damages":0', {}, is_job=True),
     read(f"POST {REPOSITORY}/archive", '"lsn"', {}, is_job=True),
     write(f"POST {REPOSITORY}/fork", COPIES, {"name": "$new"}, at=At.CATALOG),

@@ -11,7 +11,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/api_path.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "base/shell_word.h"
@@ -186,7 +185,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
     }
   }
   last_status_ = 0;
-  Answer answer = QUORATE_TRY(SendInKnownSpelling(method, target, body, on_body));
+  Answer answer = QUORATE_TRY(Send(method, target, body, on_body));
   if (answer.status == kUnauthorized && has_empty_token) {
     return Error(BodyOf(std::move(answer)).error().code(), kEmptyToken);
   }
@@ -197,7 +196,7 @@ Result<std::string> ApiClient::Call(std::string_view method, std::string_view ta
     }
     credential_ = AskGit(wanted, /*may_prompt=*/true);
     if (credential_) {
-      answer = QUORATE_TRY(SendInKnownSpelling(method, target, body, on_body));
+      answer = QUORATE_TRY(Send(method, target, body, on_body));
       TellGit(*credential_, answer.status != kUnauthorized);
     }
   }
@@ -244,26 +243,6 @@ Result<std::string> ApiClient::BodyOf(Answer answer) {
     fmt::print(stderr, "{}", StaleWarning(*answer.stale_age));
   }
   return std::move(answer.body);
-}
-
-// Each request tries the present spelling first, because a load balancer may choose another node for it.
-Result<ApiClient::Answer> ApiClient::SendInKnownSpelling(std::string_view method,
-                                                         std::string_view target,
-                                                         std::string_view body,
-                                                         const OnBody& on_body) {
-  Answer answer = QUORATE_TRY(Send(method, target, body, on_body));
-  // Release 0.3.0 takes ".git" for a part of the name, or finds a route without this method. It has done nothing.
-  if (answer.status != 400 && answer.status != 405) {
-    return answer;
-  }
-  const std::string former = InFormerSpelling(method, target);
-  // Without its suffix, the invalid name "a.git" would name the repository "a".
-  if (former == target || InFormerSpelling(method, former) != former) {
-    return answer;
-  }
-  Answer second = QUORATE_TRY(Send(method, former, body, on_body));
-  const bool is_of_proxy = second.status == 404 && !ErrorIn(second.body);  // It refuses %2F.
-  return is_of_proxy ? std::move(answer) : std::move(second);
 }
 
 Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_view target,

@@ -2,8 +2,6 @@
 //
 // It shows the token in the environment variable QUORATE_TOKEN, or one that Git's credential helpers
 // have. If the server then wants to know who it is, Git asks the user.
-//
-// If an older server refuses the spelling of a repository's path, it repeats the request in the former one (base/api_path.h).
 #pragma once
 
 #include <chrono>
@@ -70,8 +68,6 @@ class ApiClient {
   Result<std::string> Call(std::string_view method, std::string_view target, std::string_view body,
                            const OnBody& on_body);
   using Answer = http_client::Response;
-  Result<Answer> SendInKnownSpelling(std::string_view method, std::string_view target,
-                                     std::string_view body, const OnBody& on_body);
   Result<Answer> Send(std::string_view method, std::string_view target, std::string_view body,
                       const OnBody& on_body, const Upload* upload = nullptr);
   Result<std::string> BodyOf(Answer answer);

@@ -8,7 +8,6 @@
 #include <limits>
 #include <utility>
 
-#include "base/api_path.h"
 #include "base/host_port.h"
 #include "base/percent.h"
 #include "http/common/forward.h"
@@ -89,9 +88,7 @@ Awaitable<Status> Relay::Connect(std::string address, std::string fingerprint,
 
 std::string Relay::RenderHead(const std::vector<Header>& added) const {
   const RequestHead& request = exchange_.head();
-  // Nodes of earlier releases know only the former spelling of a path.
-  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.sent_method(),
-                                 InFormerSpelling(request.sent_method(), request.target()));
+  std::string text = fmt::format("{} {} HTTP/1.1\r\n", request.sent_method(), request.target());
   for (const std::string_view name : kRequestHeaders) {
     const std::string_view value = request.Find(name);
     if (!value.empty() || name == "Host") {  // HTTP/1.1 needs one, even if it is empty.

@@ -53,28 +53,15 @@ class CommandsTest : public testing::Test {
   std::vector<std::string> requests_;
 };
 
-TEST_F(CommandsTest, TheJsonOfTheStatusIsCompleteAlsoIfAnEarlierReleaseAnswersAPage) {
+TEST_F(CommandsTest, TheJsonOfTheStatusHasThePartitionsOfAllPages) {
   const std::string whole = R"({"nodes":[],"partitions":[{"id":1},{"id":2},{"id":3}],"version":5})";
   const std::string summary = R"({"nodes":[],"partitions":[{"id":1,"count":3}],"version":5})";
   const std::string page = R"({"partitions":[{"id":1},{"id":2}],"next":2})";
-  EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {whole}}), 0);
+  const std::string last = R"({"partitions":[{"id":3}],"next":null})";
+  EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {last}}), 0);
   EXPECT_EQ(printed_, Json::parse(whole).dump(2) + "\n");
   EXPECT_THAT(requests_.back(), HasSubstr("after=2"));
   EXPECT_EQ(Call({"cluster", "status", "--json"}, {{summary}, {page}, {page}}), 1);
-}
-
-TEST_F(CommandsTest, AnEarlierReleaseGetsTheFormerSpellingOfAName) {
-  const env::HttpReply refusal = {
-      R"({"error":{"code":"invalid_argument","message":"repository name 'a/b.git' has a ..."}})",
-      400};
-  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {refusal, {"{}"}}), 0);
-  EXPECT_THAT(requests_, testing::ElementsAre(HasSubstr("DELETE /api/v1/repositories/a/b.git "),
-                                              HasSubstr("DELETE /api/v1/repositories/a%2Fb ")));
-
-  EXPECT_EQ(Call({"repo", "delete", "a/b.git"}, {refusal, {"{}"}}), 1);
-  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {{"", 404}, {"{}"}}), 1);
-  EXPECT_EQ(Call({"repo", "delete", "a/b"}, {refusal, {"Not Found", 404}}), 1);
-  EXPECT_THAT(printed_, HasSubstr("repository name"));
 }
 
 TEST_F(CommandsTest, ThePagesOfRepositoriesAreSortedByName) {
@@ -249,24 +236,6 @@ TEST_F(CommandsTest, ProtectSetsARuleInOneRequest) {
       {"name":"protect.refs/heads/main.push","values":["writers"]},
       {"name":"protect.refs/heads/main.force","values":["ann"]},
       {"name":"protect.refs/heads/main.delete","values":["nobody"]}]})"));
-}
-
-TEST_F(CommandsTest, ProtectUndoesARefusedRuleOnAnEarlierServer) {
-  const std::vector<std::string> words = {"repo", "protect", "a", "main", "--force", "anm"};
-  std::vector<env::HttpReply> replies = {
-      {"{}", 405},
-      {"{}", 405},  // In the former spelling.
-      {R"({"config":[{"name":"protect.refs/heads/main.push","values":["ann"]}]})"},
-      {"{}"},
-      {R"({"error":{"code":"not_found","message":"there is no user anm"}})", 404},
-      {"{}"}};
-  EXPECT_EQ(Call(words, replies), 1);
-  EXPECT_EQ(printed_, "quorate: there is no user anm\n");
-  EXPECT_THAT(requests_.back(),
-              testing::AllOf(HasSubstr("main.push "), HasSubstr(R"({"values":["ann"]})")));
-  replies.back().status = 503;
-  EXPECT_EQ(Call(words, replies), 1);
-  EXPECT_THAT(printed_, HasSubstr("Part of the rule has changed"));
 }
 
 TEST_F(CommandsTest, UserDeleteNamesTheWebhooksThatPause) {

@@ -49,9 +49,9 @@ test_expect_success 'small repositories move to it, and the large one is not cop
 test_expect_success 'a person moves it, and it stays there' '
   large=$(partition large) && timeout 60 "$QUORATE" cluster move-replica "$large" 3 1 --server "${url_of[4]}" >moved && grep "node 1 has the replica" moved &&
   same "$(voters large)" "1 2 4" && git clone --quiet "${url_of[1]}/large.git" copy &&
-  test_must_fail "$QUORATE" cluster replace "$large" 2 1 --server "${url_of[4]}" 2>error && grep "node 1 has a replica of partition $large already" error &&
-  test_must_fail "$QUORATE" cluster replace "$large" 3 1 --server "${url_of[4]}" 2>error && grep "node 3 has no replica" error &&
-  test_must_fail "$QUORATE" cluster replace 1 2 3 --server "${url_of[4]}" && test_must_fail "$QUORATE" cluster replace "$large" 2 9 --server "${url_of[4]}" &&
+  test_must_fail "$QUORATE" cluster move-replica "$large" 2 1 --server "${url_of[4]}" 2>error && grep "node 1 has a replica of partition $large already" error &&
+  test_must_fail "$QUORATE" cluster move-replica "$large" 3 1 --server "${url_of[4]}" 2>error && grep "node 3 has no replica" error &&
+  test_must_fail "$QUORATE" cluster move-replica 1 2 3 --server "${url_of[4]}" && test_must_fail "$QUORATE" cluster move-replica "$large" 2 9 --server "${url_of[4]}" &&
   for name in large small1 small2; do "$QUORATE" repo delete $name --server "${url_of[2]}" || return 1; done'
 
 test_expect_success 'only a node that is away is replaced, and its replicas move at once' '

@@ -38,7 +38,7 @@ def other_spellings_lead_to_the_view(page: Page) -> None:
         ("/a/config", "/a/config", "a/config"),
         ("/a/raw/b/c", "/a/raw/b/c.git", "a/raw/b/c"),
         ("/metrics/-/file?path=info/refs#L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
-        ("/#/file/metrics?path=info/refs%23L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
+        ("/#/file/metrics?path=info/refs#L2", "/metrics.git/-/file?path=info/refs#L2", "info/refs at main - metrics"),
         ("/#/account", "/-/account", "Tokens and keys"),
         ("/#/repository/%2F..%2Fteam%2Ftool", "/team/tool", "team/tool"),
         ("/#/", "/", "Repositories"),

@@ -86,8 +86,6 @@ def view_leads_with_the_verdict(page: Page) -> None:
 
 
 def unchecked_things_are_not_called_fine(page: Page) -> None:
-    answer_with(page, "delete status.health; status.nodes.forEach((node) => delete node.disk)")  # As release 0.3.0 does.
-    assert "earlier release" in page.texts(".verdict.unknown")[0] and not page.texts("meter, td .badge.good")
     answer_with(page, "Object.assign(status.health, {healthy: false, troubles: ['<img src=x> has no leader']})")
     assert page.texts(".verdict.bad li") == ["<img src=x> has no leader"]
     answer_with(page, "")

@@ -146,9 +146,6 @@ void PrintOwnGrants(const Json& grants) {
 }
 
 void PrintOwnRights(const Json& caller) {
-  if (!caller.contains("grants")) {  // The server has an earlier release.
-    return;
-  }
   const bool has_limits = caller.contains("token_limits");
   // An administrator needs no grants, and a token with limits hides that role.
   if (!caller.value("administrator", false) && (!has_limits || !caller["grants"].empty())) {

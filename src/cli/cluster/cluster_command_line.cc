@@ -73,23 +73,12 @@ void AddClusterReplicas(CommandLine& line, CLI::App& cluster, ClusterArguments& 
 void AddClusterReplace(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {
   CLI::App* replace = line.AddClientCommand(
       cluster, "replace",
-      "Re-replicate the data of an unreachable node now, without waiting ten minutes. With OLD and "
-      "NEW, the same as move-replica.",
-      [&arguments](ApiClient& c) {
-        return arguments.target == 0
-                   ? ClusterReplace(c, arguments.partition)
-                   : ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
-      });
-  replace
-      ->add_option("NUMBER", arguments.partition,
-                   "The id of the node, or with OLD and NEW of the partition.")
-      ->required();
-  CLI::Option* old = replace->add_option("OLD", arguments.node, "The node that has the replica.");
-  old->needs(replace->add_option("NEW", arguments.target, "The node that gets it.")
-                 ->check(CLI::PositiveNumber));
+      "Re-replicate the data of an unreachable node now, without waiting ten minutes.",
+      [&arguments](ApiClient& c) { return ClusterReplace(c, arguments.node); });
+  replace->add_option("NODE", arguments.node, "The id of the node.")->required();
   CLI::App* move = line.AddClientCommand(
       cluster, "move-replica", "Move one replica to another node.", [&arguments](ApiClient& c) {
-        return ClusterReplaceOne(c, arguments.partition, arguments.node, arguments.target);
+        return ClusterMoveReplica(c, arguments.partition, arguments.node, arguments.target);
       });
   move->add_option("PARTITION", arguments.partition, "Its id, as `cluster status` shows it.")
       ->required();

@@ -176,11 +176,8 @@ std::size_t AwaitFormedCluster(ApiClient& client, std::size_t expected) {
 }  // namespace
 
 Status ClusterInit(ApiClient& client) {
-  const Result<Json> answer = Ask(client, "POST", "/api/v1/cluster/init");
-  if (!answer && answer.error().code() == Code::kNotFound) {
-    return Error(Code::kUnavailable, "the node runs an earlier release, and has a cluster already");
-  }
-  const std::size_t expected = QUORATE_TRY(answer).value("nodes", std::size_t{0});
+  const Json answer = QUORATE_TRY(Ask(client, "POST", "/api/v1/cluster/init"));
+  const std::size_t expected = answer.value("nodes", std::size_t{0});
   if (expected == 0) {
     // A node that is still joining that cluster would refuse the next command.
     if (const Result<Json> status = FetchCluster(client);
@@ -203,16 +200,9 @@ Status ClusterInit(ApiClient& client) {
 }
 
 Status ClusterFinalize(ApiClient& client) {
-  const Result<Json> done = Ask(client, "POST", "/api/v1/cluster/finalize");
-  if (!done && done.error().code() == Code::kNotFound) {
-    return Error(Code::kUnavailable,
-                 "the node that was asked runs an earlier release: upgrade all nodes first");
-  }
-  if (!done) {
-    return done.error();
-  }
-  const std::string version = Text(*done, "version");
-  if (Text(*done, "before") == version) {
+  const Json done = QUORATE_TRY(Ask(client, "POST", "/api/v1/cluster/finalize"));
+  const std::string version = Text(done, "version");
+  if (Text(done, "before") == version) {
     fmt::print("the cluster version is {} already\n", version);
   } else {
     fmt::print("the cluster version is {} now; earlier releases are refused\n", version);
@@ -255,7 +245,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
 
 std::vector<std::string> DescribeWaits(const Json& load) {
   constexpr std::size_t kLinesMax = 20;
-  const Json waits = load.value("waits_for", Json::array());  // Earlier releases do not have it.
+  const Json waits = load.value("waits_for", Json::array());
   std::vector<std::string> lines;
   lines.reserve(kLinesMax + 1);
   for (std::size_t i = 0; i < std::min(waits.size(), kLinesMax); ++i) {
@@ -404,8 +394,7 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order) {
                              "node is back within a day of the command",
                              order.to, order.partition));
   }
-  const auto move = partition->find("move");  // Earlier releases do not have it.
-  if (move != partition->end() && *move != Json({{"from", order.from}, {"to", order.to}})) {
+  if (partition->value("move", Json()) != Json({{"from", order.from}, {"to", order.to}})) {
     return Error(
         Code::kConflict,
         fmt::format("the replica of partition {} does not move from node {} to node {} any "
@@ -416,8 +405,8 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order) {
   return false;
 }
 
-Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
-                         std::uint64_t to) {
+Status ClusterMoveReplica(ApiClient& client, std::uint64_t partition, std::uint64_t from,
+                          std::uint64_t to) {
   const Json request = {{"partition", partition}, {"from", from}, {"to", to}};
   QUORATE_TRY(client.Request("POST", "/api/v1/cluster/move", request.dump()));
   int stopped = 0;

@@ -44,7 +44,7 @@ struct OrderedReplica {
 // Whether an ordered move has ended, by the answer to GET /api/v1/cluster. An error: it does not continue now.
 Result<bool> HasMoved(const Json& status, const OrderedReplica& order);
 // Returns when the replica of a partition on `from` is on `to`, or an error if that will not happen.
-Status ClusterReplaceOne(ApiClient& client, std::uint64_t partition, std::uint64_t from,
-                         std::uint64_t to);
+Status ClusterMoveReplica(ApiClient& client, std::uint64_t partition, std::uint64_t from,
+                          std::uint64_t to);
 
 }  // namespace quorate::cli

@@ -27,10 +27,6 @@ TEST(ClusterCommandsTest, AMoveGoesOnUntilTheNewReplicaVotes) {
   const Json move = {{"from", 1}, {"to", 4}};
   EXPECT_EQ(Answer(StatusWith({1, 2, 3}, move)), "moves");
   EXPECT_EQ(Answer(StatusWith({2, 3, 4}, nullptr)), "moved");
-
-  Json earlier = StatusWith({1, 2, 3}, move);
-  earlier["partitions"][0].erase("move");
-  EXPECT_EQ(Answer(earlier), "moves") << "the node has an earlier release";
 }
 
 TEST(ClusterCommandsTest, AMoveThatCannotEndIsAnError) {
@@ -86,7 +82,6 @@ TEST(ClusterCommandsTest, ARemovalNamesTheRepositoriesOfEachReason) {
   EXPECT_EQ(DescribeWaits(Json::parse(R"({"waits_for":[{"reason":"one","repositories":[]},
       {"reason":"two","repositories":["a","b","c","d","e"]}]})")),
             (std::vector<std::string>{"one", "a, b, c and 2 more: two"}));
-  EXPECT_TRUE(DescribeWaits({{"id", 4}}).empty()) << "the node has an earlier release";
 }
 
 TEST(ClusterCommandsTest, ADrainWarnsIfAMajorityNeedsTheNode) {
@@ -102,8 +97,6 @@ TEST(ClusterCommandsTest, ADrainWarnsIfAMajorityNeedsTheNode) {
 TEST(ClusterCommandsTest, TheOldestCheckOfPacksIsKnownOnlyIfAllNodesReportOne) {
   const std::chrono::system_clock::time_point now(std::chrono::hours(30));
   Json status = StatusWith({1, 4}, nullptr);
-  EXPECT_EQ(DescribeScrubbing(status, now), "") << "the node has an earlier release";
-
   status["nodes"][0]["scrubbed_since_unix_micros"] =
       std::chrono::microseconds(std::chrono::hours(5)).count();
   status["nodes"][1]["scrubbed_since_unix_micros"] = nullptr;

@@ -44,15 +44,8 @@ Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
   if (replicas > 3) {
     WarnOfRoom(client, {.replicas = replicas});
   }
-  const auto answer =
-      client.Request("PUT", "/api/v1/cluster/replicas", Json{{"replicas", replicas}}.dump());
-  if (!answer && answer.error().code() == Code::kNotFound) {
-    return Error(Code::kUnavailable,
-                 "the node that was asked runs an earlier release: upgrade all nodes first");
-  }
-  if (!answer) {
-    return answer.error();
-  }
+  QUORATE_TRY(
+      client.Request("PUT", "/api/v1/cluster/replicas", Json{{"replicas", replicas}}.dump()));
   Print("each repository gets {} replicas; `quorate cluster replicas` shows the progress\n",
         replicas);
   return Ok();

@@ -41,17 +41,7 @@ std::string DescribeMissingRoom(const Json& room) {
 }  // namespace
 
 Status CheckRoom(ApiClient& client, const RoomQuestion& question) {
-  const Result<Json> answer = FetchRoom(client, question);
-  // Without a question, only a missing route is not found.
-  if (!answer && answer.error().code() == Code::kNotFound &&
-      !Ask(client, "GET", "/api/v1/cluster/room")) {
-    return Error(Code::kUnavailable,
-                 "the node that was asked runs an earlier release, which cannot estimate this");
-  }
-  if (!answer) {
-    return answer.error();
-  }
-  const Json& room = *answer;
+  const Json room = QUORATE_TRY(FetchRoom(client, question));
   if (const std::string missing = DescribeMissingRoom(room); !missing.empty()) {
     return Error(Code::kResourceExhausted, missing);
   }
@@ -72,7 +62,7 @@ Status CheckRoom(ApiClient& client, const RoomQuestion& question) {
   return Ok();
 }
 
-// The change itself reports what is wrong with the question. An earlier release has no answer.
+// The change itself reports what is wrong with the question.
 void WarnOfRoom(ApiClient& client, const RoomQuestion& question) {
   const Result<Json> room = FetchRoom(client, question);
   if (const std::string missing = room ? DescribeMissingRoom(*room) : ""; !missing.empty()) {

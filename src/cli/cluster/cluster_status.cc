@@ -196,18 +196,18 @@ void PrintTrials(const Json& archive) {
 
 std::string DescribeVersion(const Json& status) {
   std::string text = fmt::format("Cluster version {}.", Text(status, "version"));
-  const auto finalization = status.find("version_rise");  // Earlier releases do not have it.
-  if (finalization == status.end() || !finalization->is_object()) {
+  const Json finalization = status.value("version_rise", Json());
+  if (!finalization.is_object()) {
     return text + "\n";
   }
-  const std::string to = Text(*finalization, "to");
-  const Json held_back_by = finalization->value("held_back_by", Json::array());
+  const std::string to = Text(finalization, "to");
+  const Json held_back_by = finalization.value("held_back_by", Json::array());
   if (held_back_by.empty()) {
     text += fmt::format(
         " It rises to {} at {} UTC, or with `quorate cluster finalize`. Until then the nodes can "
         "go "
         "back to the former release.\n",
-        to, EventTime(*finalization));
+        to, EventTime(finalization));
   } else {
     text += fmt::format(
         " It rises to {} three days after the last node was upgraded, if all nodes run.\n", to);
@@ -216,7 +216,7 @@ std::string DescribeVersion(const Json& status) {
     text += fmt::format("Node {} {}.\n", Text(behind, "node"), Text(behind, "reason"));
   }
   text += fmt::format("These protections wait for version {}:\n", to);
-  for (const Json& protection : finalization->value("waiting", Json::array())) {
+  for (const Json& protection : finalization.value("waiting", Json::array())) {
     text += fmt::format("  {}\n", protection.get<std::string>());
   }
   return text;
@@ -226,10 +226,7 @@ std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::tim
   constexpr const char* kSince = "scrubbed_since_unix_micros";
   std::chrono::hours oldest(0);
   for (const Json& node : status.value("nodes", Json::array())) {
-    if (!node.contains(kSince)) {
-      return "";
-    }
-    if (!node.at(kSince).is_number()) {
+    if (!node.value(kSince, Json()).is_number()) {
       return fmt::format(
           "\nThe age of the oldest check of packs is unknown: node {} has not reported a complete "
           "one.\n",

@@ -14,7 +14,7 @@ namespace quorate::cli {
 Status ClusterStatus(ApiClient& client, bool json, bool all);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
 std::string DescribeVersion(const Json& status);
-// Its line about the oldest check of packs. Empty for a server of an earlier release.
+// Returns the line of `cluster status` about the oldest check of packs.
 std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::time_point now);
 // The sentence of `cluster status` about the member "archive" of the status.
 std::string DescribeArchive(const Json& archive);

@@ -43,17 +43,12 @@ void PrintBusiest(const Json& nodes, const char* list, std::string_view title,
 }  // namespace
 
 Status ClusterTop(ApiClient& client, bool json, std::size_t rows_max) {
-  const Result<Json> answer = Ask(client, "GET", "/api/v1/cluster/top");
-  if (!answer) {
-    return answer.error().code() == Code::kNotFound
-               ? Error(Code::kUnavailable, "the node that was asked runs an earlier release")
-               : answer.error();
-  }
+  const Json answer = QUORATE_TRY(Ask(client, "GET", "/api/v1/cluster/top"));
   if (json) {
-    PrintJson(*answer);
+    PrintJson(answer);
     return Ok();
   }
-  const Json nodes = answer->value("nodes", Json::array());
+  const Json nodes = answer.value("nodes", Json::array());
   for (const Json& node : nodes) {
     if (node.contains("problem")) {
       Print("node {}: unknown: {}\n", Text(node, "id"), Text(node, "problem"));

@@ -6,11 +6,11 @@
 
 namespace quorate::cli {
 
-// Asks for the summary, in which one item of "partitions" may stand for many. An earlier release lists all.
+// Asks for the summary, in which one item of "partitions" may stand for many.
 Result<Json> FetchCluster(ApiClient& client);
 // Also costs by the number of mirrors.
 Result<Json> FetchClusterAndMirrors(ApiClient& client);
-// Also has the member `health`, unless the node runs release 0.3.0 or an earlier one.
+// The answer also has the member `health`.
 Result<Json> FetchClusterAndHealth(ApiClient& client);
 
 }  // namespace quorate::cli

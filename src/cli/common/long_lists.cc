@@ -14,16 +14,13 @@ namespace {
 
 constexpr int kItemsOfPage = 5000;
 
-Status ReadPages(ApiClient& client, std::string_view path, const char* list, const char* key,
+Status ReadPages(ApiClient& client, std::string_view path, const char* list,
                  const ItemVisitor& visit) {
   for (std::uint64_t after = 0;;) {
     Json page = QUORATE_TRY(
         Ask(client, "GET", fmt::format("{}?after={}&limit={}", path, after, kItemsOfPage)));
     for (const Json& item : page[list]) {
-      // Behind a load balancer, a later page may come from an earlier release.
-      if (after == 0 || item.value(key, std::uint64_t{0}) > after) {
-        visit(item);
-      }
+      visit(item);
     }
     const Json& next = page["next"];
     if (next.is_null()) {
@@ -48,13 +45,13 @@ std::string IndentAsItem(const std::string& text) {
 }  // namespace
 
 Status ForEachPartition(ApiClient& client, const ItemVisitor& visit) {
-  return ReadPages(client, "/api/v1/cluster", "partitions", "id", visit);
+  return ReadPages(client, "/api/v1/cluster", "partitions", visit);
 }
 
 Status ForEachRepository(ApiClient& client, const ItemVisitor& visit) {
   std::multimap<std::string, std::string> by_name;  // A name may be reused between two pages.
   QUORATE_TRY(ReadPages(
-      client, "/api/v1/repositories", "repositories", "partition",
+      client, "/api/v1/repositories", "repositories",
       [&by_name](const Json& item) { by_name.emplace(Text(item, "name"), item.dump()); }));
   for (const auto& [name, text] : by_name) {
     visit(Json::parse(text));

@@ -1,5 +1,4 @@
-// Reads and prints lists that may be too long for one answer. A server of an earlier release ignores the parameters of a
-// page, and answers with the whole list.
+// Reads and prints lists that may be too long for one answer.
 #pragma once
 
 #include <functional>

@@ -49,7 +49,7 @@ void PrintAnsweredNodes(const Json& answer) {
   }
 }
 
-// A node of an earlier release names no version.
+// A node that does not answer names no version.
 void PrintKnownVersions(const Json& answer) {
   NodesByText texts;
   for (const Json& node : answer.value("nodes", Json::array())) {
@@ -95,19 +95,14 @@ std::vector<std::string> FindGitLabProblems(const Json& answer) {
 }
 
 Status GitLabCheck(ApiClient& client, bool json) {
-  Result<Json> answer = Ask(client, "GET", "/api/v1/gitlab/check");
-  if (!answer) {
-    return answer.error().code() == Code::kNotFound
-               ? Error(Code::kUnavailable, "the node that was asked runs an earlier release")
-               : answer.error();
-  }
-  const std::vector<std::string> problems = FindGitLabProblems(*answer);
+  Json answer = QUORATE_TRY(Ask(client, "GET", "/api/v1/gitlab/check"));
+  const std::vector<std::string> problems = FindGitLabProblems(answer);
   if (json) {
-    (*answer)["problems"] = problems;
-    PrintJson(*answer);
+    answer["problems"] = problems;
+    PrintJson(answer);
   } else {
-    PrintAnsweredNodes(*answer);
-    PrintKnownVersions(*answer);
+    PrintAnsweredNodes(answer);
+    PrintKnownVersions(answer);
     for (const std::string& problem : problems) {
       Print("problem: {}\n", problem);
     }

@@ -43,10 +43,7 @@ Result<std::string> ReadScript(const std::string& file) {
 
 Status HookSet(ApiClient& client, const HookArguments& arguments) {
   const auto script = QUORATE_TRY(ReadScript(arguments.file));
-  Json request = {{"script", script}};
-  if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
-    request["on_refusal"] = arguments.on_refusal;
-  }
+  const Json request = {{"script", script}, {"on_refusal", arguments.on_refusal}};
   const Json answer = QUORATE_TRY(Ask(client, "PUT", PathOf(arguments), request.dump()));
   Print("{} runs for each push to {} from now on, on {}\n", arguments.event,
         arguments.scope == "*" ? "any repository" : arguments.scope,

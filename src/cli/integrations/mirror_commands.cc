@@ -224,9 +224,7 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
     PrintMirrorWarning(answer);
   }
   const std::string trouble = MirrorTroubleOf(answer);
-  // A node of 0.2.0 has only the warning.
-  const bool warns = Text(answer, "warning").find("of the LFS files") != std::string::npos;
-  if (trouble.empty() && arguments.strict && answer.value("lacks_lfs_files", warns)) {
+  if (trouble.empty() && arguments.strict && answer.value("lacks_lfs_files", false)) {
     if (!answer.value("lfs", true)) {
       return Error(
           Code::kConflict,

@@ -145,10 +145,8 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
   Json request = {{"name", arguments.name},
                   {"url", arguments.url},
                   {"scope", arguments.scope},
-                  {"secret", arguments.secret}};
-  if (arguments.on_refusal != "retry") {  // Earlier releases refuse the member.
-    request["on_refusal"] = arguments.on_refusal;
-  }
+                  {"secret", arguments.secret},
+                  {"on_refusal", arguments.on_refusal}};
   if (!arguments.authorization_file.empty()) {
     request["authorization"] = QUORATE_TRY(ReadAuthorization(arguments.authorization_file));
   }

@@ -76,9 +76,6 @@ Status AddLfsFilesWithoutPointers(ApiClient& client, const std::string& name, Js
     count = FollowJob(client, "GET", RepositoryApiPath(name, "lfs/without-pointers"),
                       /*quiet=*/true, "");
   }
-  if (!count && count.error().code() == Code::kNotFound) {
-    return Ok();  // A node of an earlier release lacks the route.
-  }
   if (!count) {
     return std::move(count).error().Wrap("cannot count the LFS files without pointers");
   }
@@ -125,7 +122,7 @@ Result<Json> ReadLogEvents(ApiClient& client, const RepoLogArguments& arguments)
 
 Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments) {
   Json request = {{"name", arguments.name}};
-  if (arguments.replicas > 1) {  // Earlier releases refuse the member.
+  if (arguments.replicas > 0) {
     request["replicas"] = arguments.replicas;
   }
   if (arguments.reuses_name) {

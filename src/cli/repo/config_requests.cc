@@ -22,17 +22,12 @@ Result<Json> AskForVariables(ApiClient& client, std::string_view method, const s
     target += (is_prefix ? "&" : "?") + query;
   }
   Result<Json> answer = Ask(client, method, target, body);
-  if (answer || client.last_status() != kNotFound) {
+  if (answer || client.last_status() != kNotFound || is_prefix ||
+      scope.find('/') != std::string::npos) {
     return answer;
   }
-  if (is_prefix) {
-    return Error(Code::kNotFound, "this server has no rules for prefixes; they need release 0.3");
-  }
-  return scope.find('/') != std::string::npos
-             ? answer.error()
-             : Error(answer.error().code(),
-                     fmt::format("{}. For the repositories below it, write {}/",
-                                 answer.error().message(), scope));
+  return Error(answer.error().code(), fmt::format("{}. For the repositories below it, write {}/",
+                                                  answer.error().message(), scope));
 }
 
 }  // namespace

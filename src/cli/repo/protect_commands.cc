@@ -3,14 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <map>
 #include <set>
 #include <string_view>
 #include <utility>
 
 #include "access/names.h"
-#include "base/api_path.h"
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "cli/repo/config_requests.h"
@@ -31,57 +29,12 @@ std::string PrefixOf(const ProtectArguments& arguments) {
   return fmt::format("{}{}.", kSection, FullName(arguments.reference));
 }
 
-Status SetVariable(ApiClient& client, const std::string& repository, const std::string& name,
-                   const Json& values) {
-  const Json request = {{"values", values}};
-  QUORATE_TRY(
-      Ask(client, "PUT", ConfigPath(repository) + "/" + EncodePathSegments(name), request.dump()));
-  return Ok();
-}
-
-// Gives the variables of `written` the values that they have in `before`.
-Status Undo(ApiClient& client, const std::string& repository, const Rule& written,
-            const Json& before) {
-  for (auto variable = written.rbegin(); variable != written.rend(); ++variable) {
-    const auto former = std::ranges::find_if(
-        before, [&variable](const Json& one) { return one.value("name", "") == variable->first; });
-    QUORATE_TRY(SetVariable(client, repository, variable->first,
-                            former == before.end() ? Json::array() : former->at("values")));
-  }
-  return Ok();
-}
-
-// For servers that change one variable in a request.
-Status SetOneByOne(ApiClient& client, const ProtectArguments& arguments, const Rule& rule) {
-  const Json before = QUORATE_TRY(ReadVariables(client, arguments.name, PrefixOf(arguments))).own;
-  Rule written;
-  for (const auto& [name, values] : rule) {
-    if (Status set = SetVariable(client, arguments.name, name, values); !set) {
-      if (Undo(client, arguments.name, written, before)) {
-        return set;
-      }
-      return Error(
-          set.error().code(),
-          fmt::format("{}. Part of the rule has changed: check it with `quorate repo protect {}`",
-                      set.error().message(), arguments.name));
-    }
-    written.emplace_back(name, values);
-  }
-  return Ok();
-}
-
 Result<Json> SetRule(ApiClient& client, const ProtectArguments& arguments, const Rule& rule) {
-  constexpr long kMethodNotAllowed = 405;
   Json changes = Json::array();
   for (const auto& [name, values] : rule) {
     changes.push_back({{"name", name}, {"values", values}});
   }
-  Result<Json> answer = ChangeVariables(client, arguments.name, changes);
-  if (!answer && client.last_status() == kMethodNotAllowed) {
-    QUORATE_TRY(SetOneByOne(client, arguments, rule));
-    return Json::object();
-  }
-  return answer;
+  return ChangeVariables(client, arguments.name, changes);
 }
 
 Status ListRules(ApiClient& client, const std::string& name) {
@@ -102,17 +55,13 @@ Status ListRules(ApiClient& client, const std::string& name) {
       }
     }
   }
-  // Scripts of earlier releases expect four columns.
-  const auto last = [&listed](const std::string& deleters, const std::string& from) {
-    return listed.of_others.empty() ? deleters : fmt::format("{:<20} {}", deleters, from);
-  };
-  Print("{:<32} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", last("DELETE", "FROM"));
+  Print("{:<32} {:<20} {:<20} {:<20} {}\n", "REFERENCES", "PUSH", "FORCE", "DELETE", "FROM");
   for (auto& rule : rules) {
     const auto names = [&who = rule.second](const char* what, const char* otherwise) {
       return who[what].empty() ? otherwise : who[what];
     };
-    Print("{:<32} {:<20} {:<20} {}\n", rule.first.second, names("push", "writers"),
-          names("force", "nobody"), last(names("delete", "nobody"), rule.first.first));
+    Print("{:<32} {:<20} {:<20} {:<20} {}\n", rule.first.second, names("push", "writers"),
+          names("force", "nobody"), names("delete", "nobody"), rule.first.first);
   }
   if (!unknown.empty()) {
     Print("unknown users or groups: {}. Set their rules again\n", fmt::join(unknown, ", "));
@@ -126,7 +75,6 @@ Status RepoProtect(ApiClient& client, const ProtectArguments& arguments) {
   if (arguments.reference.empty()) {
     return ListRules(client, arguments.name);
   }
-  // One by one, the first variable makes a rule, which forbids the rest until the others are set.
   const std::string prefix = PrefixOf(arguments);
   const Rule rule = {{prefix + "push", arguments.push},
                      {prefix + "force", arguments.force},

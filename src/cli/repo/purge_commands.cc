@@ -75,8 +75,7 @@ void PrintArchivedCopy(const Json& result) {
                             : "never expires, because [backup] keep is not in use",
         archive->value("purged_on_restore", false) ? "A restore repeats this purge"
                                                    : "After a restore, repeat this purge");
-  // An earlier release does not send the member.
-  const Json keeps_versions = archive->value("keeps_versions", Json(false));
+  const Json keeps_versions = archive->value("keeps_versions", Json());
   if (!keeps_versions.is_boolean()) {
     Print(
         "could not find out whether the bucket keeps older versions; the server's log has the "

@@ -162,22 +162,6 @@ Status CompareWithPlan(cli::ApiClient& client, const RecoveryPlan& plan) {
   return Ok();
 }
 
-// The summary of an earlier release has less, and lists other repositories.
-bool HasRunSince(const NodeSummary& given, NodeSummary now) {
-  if (!given.knows_damage) {
-    now.knows_damage = false;
-    for (cluster::ReplicaSummary& replica : now.replicas) {
-      replica.fenced = replica.fenced && !replica.serves_damaged;
-      replica.serves_damaged = replica.suspected = false;
-    }
-  }
-  if (!given.compared) {
-    now.compared = false;
-    now.repositories = given.repositories;
-  }
-  return cluster::EncodeSummary(given) != cluster::EncodeSummary(now);
-}
-
 Result<NodeSummary> SummarizeStopped(StoppedNode& node, const std::string& data) {
   env::PosixFileSystem files;
   NodeSummary summary = QUORATE_TRY(cluster::Summarize(node.store(), node.logs()));
@@ -189,14 +173,7 @@ Result<NodeSummary> SummarizeStopped(StoppedNode& node, const std::string& data)
 
 Status RecoverCluster(cli::ApiClient& client, const RecoverArguments& arguments) {
   constexpr const char* kPath = "/api/v1/cluster/recovery";
-  Result<cli::Json> asked = cli::Ask(client, "GET", kPath);
-  if (!asked && asked.error().code() == Code::kNotFound) {
-    return Error(
-        Code::kNotFound,
-        "the release of this node cannot recover while it runs. Stop all survivors, and use "
-        "`quorate recover summary`, `plan` and `apply`");
-  }
-  const cli::Json answer = QUORATE_TRY(std::move(asked));
+  const cli::Json answer = QUORATE_TRY(cli::Ask(client, "GET", kPath));
   Survivors survivors;
   for (const cli::Json& summary : answer.value("summaries", cli::Json::array())) {
     QUORATE_TRY(survivors.Add(summary.dump()));
@@ -280,7 +257,7 @@ Status RecoverApply(const RecoverArguments& arguments) {
                     "recovered already, that was with other summaries or another --history",
                     now.node.value));
   }
-  if (HasRunSince(*given, now)) {
+  if (cluster::EncodeSummary(*given) != cluster::EncodeSummary(now)) {
     return Error(Code::kConflict, fmt::format("node {} has run since its summary was made. Create "
                                               "all summaries again, while all nodes are stopped",
                                               now.node.value));

@@ -5,9 +5,8 @@ function scopeCovers(scope, name) {
   return scope === '*' || scope === name || (scope.endsWith('/') && name.startsWith(scope));
 }
 
-// A node of 0.2 does not report them.
 function scopesToCreateIn(caller) {
-  return caller?.may_create ?? (caller?.administrator ? ['*'] : []);
+  return caller?.may_create ?? [];
 }
 
 function mayCreate(caller, name) {

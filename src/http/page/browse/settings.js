@@ -74,7 +74,7 @@ async function settingsView(asked) {
   const [repository, rules, branches, caller] = await Promise.all(
       [read(path), readRules(asked.name), read(`${path}/refs?prefix=${kBranches.prefix}`), visit.caller]);
   const place = locatedIn(asked, repository);
-  const mayChange = mayConfigure(repository);
+  const mayChange = repository.may_configure;
   return settingsFrame(place, repository, caller, {section: 'General', title: 'Settings'}, [
     sectionHead('General'),
     mayChange ? [descriptionForm(repository), defaultBranchForm(place, branches)] :

@@ -4,7 +4,7 @@
 //   /NAME  /NAME.git                 the top of a repository
 //   /NAME.git/-/VIEW?QUERY#FRAGMENT  its other views
 //   /-/VIEW                          views of the server
-//   /#/VIEW/NAME?QUERY#FRAGMENT      any of them as a fragment: links of 0.2, and the way back from a provider
+//   /#/VIEW/NAME?QUERY#FRAGMENT      any of them as a fragment: the way back from a provider
 'use strict';
 
 // A proxy may serve the page below a path. Only the page's own links begin with this; those in content have a scheme.
@@ -64,8 +64,7 @@ function fragmentLink(fragment) {
 
 function addressAsFragment() {
   const {view, name} = currentAddress();
-  // A name that ends like a link to a line must not be taken for one.
-  return `/${view}/${encodeURIComponent(name)}${location.search}`.replaceAll('%23L', '%23%4C') + location.hash;
+  return `/${view}/${encodeURIComponent(name)}${location.search}` + location.hash;
 }
 
 // Returns the link that an address in the form of a fragment stands for, or null for any other address.
@@ -73,9 +72,7 @@ function linkInFragment() {
   if (currentAddress().view !== '' || !location.hash.startsWith('#/')) {
     return null;
   }
-  // Some chat programs escape the second "#" of a link.
-  const hash = location.hash.replace(/%23(L\d+(-L?\d+)?)$/, '#$1');
-  const [, view, name, rest = ''] = hash.match(/^#\/([^/?#]*)\/?([^?#]*?)\/?([?#].*)?$/);
+  const [, view, name, rest = ''] = location.hash.match(/^#\/([^/?#]*)\/?([^?#]*?)\/?([?#].*)?$/);
   if (kServerViews.has(view)) {
     return serverLink(view) + rest;
   }

@@ -27,13 +27,9 @@ function allowedHostsHelp(caller) {
   return caller.administrator ? '' : ' An administrator of the server must have allowed its host.';
 }
 
-function mayConfigure(repository) {
-  return repository.may_configure ?? true;  // A node of 0.2 does not report it.
-}
-
 // Returns a view. `repository` is the answer that describes it.
 function settingsFrame(place, repository, caller, {section, title = section}, ...content) {
-  const [administers, creates] = [mayConfigure(repository), scopesToCreateIn(caller).length > 0];
+  const [administers, creates] = [repository.may_configure, scopesToCreateIn(caller).length > 0];
   const sections =
       [
         ['General', 'settings', true],
@@ -55,7 +51,7 @@ async function repositorySection(asked, {needsAdmin = true, ...names}, build) {
     return signInView();
   }
   const place = locatedIn(asked, repository);
-  const content = needsAdmin && !mayConfigure(repository) ?
+  const content = needsAdmin && !repository.may_configure ?
       [sectionHead(names.section), lackingAdmin(caller, place.name)] :
       await build(place, caller);
   return settingsFrame(place, repository, caller, names, content);

@@ -37,10 +37,6 @@ function unknownVerdict(...reason) {
 
 function healthVerdict({health, advice}) {
   const advised = advice.map((text) => warning(withCode(text)));
-  if (!health) {
-    const reason = ['The node that answered runs an earlier release. Run ', code('quorate cluster health'), '.'];
-    return [unknownVerdict(reason), advised];
-  }
   return [
     verdictBox(
         health.healthy ? 'good' : 'bad',
@@ -53,7 +49,7 @@ function healthVerdict({health, advice}) {
 }
 
 function partitionsInTrouble({partitions, health}) {
-  const troubles = new Map(health?.partitions.map(({id, trouble}) => [id, trouble]));
+  const troubles = new Map(health.partitions.map(({id, trouble}) => [id, trouble]));
   const found = partitions.filter(({id}) => troubles.has(id));
   const row = (one) => [partitionName(one), one.id, troubles.get(one.id), one.voters.join(', ')];
   return found.length > 0 &&
@@ -167,7 +163,7 @@ class ClusterParts {
     ];
     contents.forEach((content, i) => updatePart(this.#parts[i], content));
     fill(this.#mirrorsChecked, this.#mirrors && checkedAt(this.#mirrorsReadAt)).hidden = !this.#mirrors;
-    const isAtRest = transfers.length === 0 && cluster.health?.healthy !== false;
+    const isAtRest = transfers.length === 0 && cluster.health.healthy !== false;
     this.#schedule(() => this.#refreshIfSeen(), isAtRest ? kClusterAtRestMillis : kClusterRefreshMillis);
   }
 

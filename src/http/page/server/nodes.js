@@ -9,25 +9,21 @@ function roundTrip({node, round_trip_micros: micros}) {
   return div('unbroken', `${milliseconds(micros)} to node ${node}`);
 }
 
-// `verdict` is the node's item in the member `health`, which an earlier release lacks.
-function nodeAnswers(node, verdict) {
-  return verdict?.answers ?? node.alive;
-}
-
+// `verdict` is the node's item in the member `health`.
 function nodeState(node, verdict) {
-  if (!nodeAnswers(node, verdict)) {
+  if (!verdict.answers) {
     return span('badge bad', 'does not answer');
   }
   const state = node.drained ? 'drained' : node.leaving ? 'leaving' : 'running';
-  const isFine = state === 'running' && verdict?.troubles.length === 0 && node.handicaps.length === 0;
+  const isFine = state === 'running' && verdict.troubles.length === 0 && node.handicaps.length === 0;
   return [
     span(isFine ? 'badge good' : 'badge', state),
-    verdict?.troubles.length > 0 && [' ', span('badge bad', 'in trouble')],
+    verdict.troubles.length > 0 && [' ', span('badge bad', 'in trouble')],
     node.handicaps.map(({what}) => div('warning', what)),
   ];
 }
 
-// The bar is full when the node refuses pushes, so it leaves out the reserve. Releases up to 0.3.0 report no `disk`.
+// The bar is full when the node refuses pushes, so it leaves out the reserve.
 function diskBar({id, disk, spare_bytes: spare}) {
   if (spare === null) {
     return 'unknown';
@@ -51,8 +47,8 @@ function replicasBehind({id}, partitions) {
 
 // What the cluster remembers of a node that does not answer may be old, such as the partitions that it led.
 function nodeRow(node, {partitions, health}) {
-  const verdict = health?.nodes.find(({id}) => id === node.id);
-  const ifAnswers = (cell) => nodeAnswers(node, verdict) ? cell : 'unknown';
+  const verdict = health.nodes.find(({id}) => id === node.id);
+  const ifAnswers = (cell) => verdict.answers ? cell : 'unknown';
   const isLed = ({repositories, leader, sleeps, available}) =>
       repositories.length > 0 && leader === node.id && available && !sleeps;
   return [

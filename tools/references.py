@@ -88,12 +88,7 @@ def keys_of_code() -> dict[str, Key]:
     rows = re.findall(r'\{"([\w.]+)",\s*&Config::(\w+)([^}]*)\}', source)
     if len(rows) != source.count("&Config::"):
         raise SourceError('src/server/config/config.cc: a key does not have the form {"table.key", &Config::member}')
-    former = source.partition("kFormerKeys")[2].partition(";")[0]
-    keys = {
-        name: Key(default_of(member, header), [number(bound) for bound in bounds.split(",")[1:]])
-        for name, member, bounds in rows
-        if f'"{name}"' not in former
-    }
+    keys = {name: Key(default_of(member, header), [number(bound) for bound in bounds.split(",")[1:]]) for name, member, bounds in rows}
     issuers = read("src/server/config/oidc_config.cc")
     names = re.findall(r'\{"(\w+)", &issuer\.', issuers) + re.findall(r'"oidc\.(robots\.\w+)', issuers)
     return keys | {f"oidc.{name}": Key() for name in names}

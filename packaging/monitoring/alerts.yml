@@ -237,7 +237,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use the files of its {{ $labels.use }} certificate, and keeps the former one. `quorate cluster health` shows why."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratecertificaterefused
-      # A short-lived certificate is due later than 14 days before its end. Earlier releases do not report when.
+      # A short-lived certificate is due later than 14 days before its end.
       - alert: QuorateCertificateExpiresSoon
         expr: (quorate_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400) unless quorate_certificate_renewal_timestamp_seconds > time()
         for: 10m
@@ -252,9 +252,8 @@ groups:
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has expired."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratecertificateexpired
-      # Earlier releases lack quorate_build_info. Together they count as one release.
       - alert: QuorateReleasesDiffer
-        expr: count by (job, cluster) (count by (job, cluster, version) (quorate_build_info or on (job, instance) up{job="quorate"} == 1)) > 1
+        expr: count by (job, cluster) (count by (job, cluster, version) (quorate_build_info)) > 1
         for: 1d
         labels: {severity: warning}
         annotations:

@@ -145,20 +145,17 @@ TEST_F(ViewTest, GitSeesOfTheRepositorysConfigurationOnlyWhatIsHarmless) {
 
 TEST_F(ViewTest, HiddenReferencesAndOtherRefusalsAreLeftToGit) {
   MakeOrigin("sha1");
-  WriteView(ObjectFormat::kSha1, {{"transfer.hiderefs", {"refs/tags", "!refs/tags/v1\"x"}},
-                                  {"uploadpack.allowanysha1inwant", {"no"}},
-                                  {"uploadpack.allowfilter", {"off"}},
-                                  {"uploadpack.allowrefinwant", {"1"}}});
+  WriteView(ObjectFormat::kSha1,
+            {{"transfer.hiderefs", {"refs/tags", "!refs/tags/v1\"x"}},
+             {"uploadpack.allowanysha1inwant", {"no"}},
+             {"uploadpack.allowfilter", {"off"}},
+             {"uploadpack.allowrefinwant", {"1"}}});  // As release 0.4.0 stored it.
 
   const std::string v0 = UploadPack({.advertise = true}, "");
   EXPECT_EQ(v0.find("refs/tags/v1"), std::string::npos) << v0;
   EXPECT_EQ(v0.find("sha1-in-want"), std::string::npos) << v0;
   const std::string v2 = UploadPack({.version = ProtocolVersion::kV2, .advertise = true}, "");
-  EXPECT_NE(v2.find("fetch=shallow wait-for-done ref-in-want\n"), std::string::npos) << v2;
-  const std::string fetch = Pkt("command=fetch") + Pkt("object-format=sha1") + "0001" +
-                            Pkt("want-ref refs/tags/v1\n") + Pkt("done\n") + "0000";
-  const std::string answer = UploadPack({.version = ProtocolVersion::kV2}, fetch);
-  EXPECT_NE(answer.find("ERR unknown ref refs/tags/v1"), std::string::npos) << answer;
+  EXPECT_NE(v2.find("fetch=shallow wait-for-done\n"), std::string::npos) << v2;
 }
 
 TEST_F(ViewTest, FilesAreWhatGitWouldHaveWritten) {

@@ -67,7 +67,6 @@ struct HttpOptions {
   std::string peer_address;  // For the cluster status. Empty: not configured for peers.
   std::string advertised;  // The same: HOST:PORT of this server. Empty: `public_host` and the port.
   std::string url;         // For absolute links, without a final slash. Empty: the request says it.
-  std::string lfs_url;     // The same for the links of Git LFS.
   // Where other machines reach this one, if `host` is a wildcard. For links that go to clients of SSH.
   std::string public_host;
 };

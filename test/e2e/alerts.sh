@@ -206,9 +206,6 @@ test_expect_success 'a certificate for one day is due, has expired, which ends t
   check valid expired rejected --after 30 --fire QuorateCertificateExpired QuorateDown --silent QuorateCertificateExpiresSoon &&
   check valid expired renewed --after 1 --silent ".+"'
 
-test_expect_success 'derived: an earlier release does not report when a certificate is due' '
-  derive expiring undated https "/^quorate_certificate_renewal/d" && check valid undated --after 10 --fire QuorateCertificateExpiresSoon'
-
 test_expect_success 'the files of a certificate are refused' '
   check valid unusable --after 4 --silent ".+" && check valid unusable --after 5 --fire QuorateCertificateRefused'
 
@@ -239,10 +236,10 @@ test_expect_success 'derived: a node is slow, has lost contact three times, and 
 test_expect_success 'derived: the second witness has refused a removal' '
   derive used disputed a "s/^(quorate_removals_disputed) .*/\1 1/" && check healthy disputed --after 1 --fire QuorateRemovalDisputed'
 
-test_expect_success 'derived: one node names another release, or none' '
-  derive healthy newer a "s/^(quorate_build_info.version=\")/\1new-/" && derive healthy older a "/^quorate_build_info/d" &&
+test_expect_success 'derived: one node names another release' '
+  derive healthy newer a "s/^(quorate_build_info.version=\")/\1new-/" &&
   check healthy newer --after 60 --silent ".+" &&
-  check healthy newer --after 1450 --fire QuorateReleasesDiffer && check healthy older --after 1450 --fire QuorateReleasesDiffer'
+  check healthy newer --after 1450 --fire QuorateReleasesDiffer'
 
 test_expect_success 'the job has another name' '
   check healthy --job git --after 10 --fire QuorateNotScraped'

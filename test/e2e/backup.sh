@@ -7,7 +7,7 @@ source "$(dirname "$0")/lib.sh"
 
 archive=$work/archive
 mkdir "$archive"
-printf '[backup]\nfolder = "%s"\n' "$archive" >"$work/config"
+printf '[backup]\ntarget = "%s"\n' "$archive" >"$work/config"
 quorate() { "$QUORATE" "$@" --server "$url"; }
 refs() { git ls-remote "$1"; }
 secret=none

@@ -67,10 +67,8 @@ for version in 0 1 2; do
     $g -C a fetch --quiet "$url/r.git" refs/secret/x'
 done
 
-test_expect_success 'uploadpack.allowRefInWant is accepted, and shows no hidden reference' '
-  config set uploadpack.allowRefInWant true && config set uploadpack.hideRefs refs/secret &&
-  git -C a fetch --quiet "$url/r.git" refs/heads/main && test_must_fail git -C a fetch "$url/r.git" refs/secret/x &&
-  config unset uploadpack.hideRefs && config unset uploadpack.allowRefInWant'
+test_expect_success 'uploadpack.allowRefInWant is refused, and a stored one can be removed' '
+  test_must_fail config set uploadpack.allowRefInWant true 2>err && grep "shallow clones" err && config unset uploadpack.allowRefInWant'
 
 test_expect_success 'objects that no reference shows can be refused' '
   git -C a commit --quiet --allow-empty --message lost && lost=$(git -C a rev-parse HEAD) &&

@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 
 nodes=${1:-1} repositories=${2:-20} branch=one port=$(free_port)
 mkdir "$work/archive"
-printf '[limits]\nopen_partitions = 8\n[webhooks]\nallow = "127.0.0.1"\n[backup]\nfolder = "%s"\n' "$work/archive" >"$work/config"
+printf '[limits]\nopen_partitions = 8\n[webhooks]\nallow = "127.0.0.1"\n[backup]\ntarget = "%s"\n' "$work/archive" >"$work/config"
 python3 - "$port" >>"$work/events" 2>/dev/null <<'PYTHON' &
 import http.server, json, sys
 

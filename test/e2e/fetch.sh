@@ -113,12 +113,9 @@ test_expect_success 'a hidden commit can be cloned and deepened by its id' '
 test_expect_success 'Git gets the references that a request names' '
   echo /year >src/patterns && git -C src add patterns && git -C src commit --quiet --message sparse && git -C src push --quiet origin main &&
   git clone --quiet --no-checkout --filter=sparse:oid=main:patterns "$url/p.git" sparse &&
-  git -C src push --quiet "$url/named.git" main && "$QUORATE" repo config set named uploadpack.allowRefInWant true --server "$url" &&
+  git -C src push --quiet "$url/named.git" main &&
   "$QUORATE" repo config set named uploadpack.hideRefs refs/heads/main --server "$url" && git clone --quiet "$url/named.git" named 2>/dev/null &&
   same "$(git -C named rev-parse HEAD)" "$(git -C src rev-parse HEAD)"'
-
-test_expect_success 'uploadpack.allowRefInWant does not break shallow clones' '
-  "$QUORATE" repo config set p uploadpack.allowRefInWant true --server "$url" && in_process git clone --quiet --depth=1 "$url/p.git" by-name'
 
 test_expect_success 'a repository that is too small for bitmaps is cloned without a process' '
   git init --quiet small && cp src/noise src/many1?? small && git -C small add . && git -C small commit --quiet --message all &&

@@ -12,8 +12,7 @@ for line in sys.stdin:
 has_acknowledged() { prints_nothing curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=$1"; }
 push() { test_commit a "$1" && git -C a push --quiet "$url/r.git" "HEAD:refs/heads/$1"; }
 
-printf '[limits]\nconsumer_entries = 20\n' >"$work/config.toml"
-start_server --config "$work/config.toml" || exit 1
+start_server || exit 1
 
 test_expect_success 'a consumer reads what is committed after it was made, once it is acknowledged never again' '
   git init --quiet a && push before && repo consumer create r mirror && push one && push two &&
@@ -23,8 +22,8 @@ test_expect_success 'a consumer reads what is committed after it was made, once 
 
 test_expect_success 'what was not acknowledged is read again after kill -9' '
   push three && curl --silent --fail "$url/api/v1/repositories/r/changes?consumer=mirror" | refs >names &&
-  same "$(cat names)" refs/heads/three && kill_server && start_server --config "$work/config.toml" &&
-  same "$(follow mirror | refs)" refs/heads/three && kill_server && start_server --config "$work/config.toml" &&
+  same "$(cat names)" refs/heads/three && kill_server && start_server &&
+  same "$(follow mirror | refs)" refs/heads/three && kill_server && start_server &&
   prints_nothing follow mirror'
 
 test_expect_success 'follow waits for what comes' '
@@ -47,7 +46,7 @@ test_expect_success 'removing the consumer .. does not delete its repository' '
 test_on_one_node 'one that is far behind reads everything, although the log is gone' '
   repo consumer create r slow && for i in $(seq 25); do git -C a push --quiet "$url/r.git" "HEAD:refs/heads/s$i" || return 1; done &&
   repo config set r uploadpack.allowfilter false && stop_server && "$QUORATE" inspect "$data" log >out && grep "no entries" out && test_must_fail grep refs/heads/s1 out &&
-  start_server --config "$work/config.toml" && repo consumer list r | grep "^slow .* follows" && follow slow >out &&
+  start_server && repo consumer list r | grep "^slow .* follows" && follow slow >out &&
   refs <out >names && seq --format "refs/heads/s%g" 25 | cmp - names && tail -n 1 out | grep "\"config\":\[{\"name\":\"uploadpack.allowfilter\""'
 
 test_expect_success 'inspect shows the marks, the consumers and the remembered ids' '

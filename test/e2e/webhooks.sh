@@ -56,7 +56,7 @@ failed_once() { quorate webhook list team/tool | grep "failed .*127.0.0.1"; }
 all_delivered() { quorate webhook list team/tool | grep "everything delivered"; }
 lists() { quorate webhook list "$1" | grep "$2"; }
 
-printf '[webhooks]\nallow = "127.0.0.1"\nurl = "https://git.example.org"\n' >"$work/config"
+printf '[webhooks]\nallow = "127.0.0.1"\n[server]\nurl = "https://git.example.org"\n' >"$work/config"
 start_server --create-on-push true --config "$work/config" || exit 1
 touch "$work/events"
 start_receiver

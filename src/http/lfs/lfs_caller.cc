@@ -30,8 +30,8 @@ constexpr std::string_view kLfsOperationHeader = "Quorate-Forwarded-Lfs-Operatio
 
 std::string LfsServerUrl(const Frontend& frontend, const Exchange& exchange) {
   const HttpOptions& options = frontend.options;
-  if (!options.lfs_url.empty()) {
-    return options.lfs_url;
+  if (!options.url.empty()) {
+    return options.url;
   }
   if (!exchange.peer().is_ssh && !exchange.head().Find("host").empty()) {
     return RequestedUrl(options, exchange.head());

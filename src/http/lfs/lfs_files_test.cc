@@ -190,7 +190,7 @@ TEST_F(LfsFilesTest, LinksFollowTheSettingOrElseTheRequest) {
   EXPECT_THAT(Batch(proxy, BatchOf("upload", "x")),
               HasSubstr("\"https://h/a.git/info/lfs/objects/"));
 
-  options_.lfs_url = "http://example.org/git";
+  options_.url = "http://example.org/git";
   StartServer();
   EXPECT_THAT(Batch(proxy, BatchOf("upload", "x")),
               HasSubstr("\"http://example.org/git/a.git/info/lfs/objects/"));

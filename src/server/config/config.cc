@@ -36,10 +36,6 @@ struct Key {
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
 };
 
-// Accepted, but not in the shipped file (docs/operating/upgrading.md).
-constexpr auto kFormerKeys = std::to_array<std::string_view>(
-    {"webhooks.url", "backup.folder", "limits.consumer_entries", "limits.consumer_bytes"});
-
 constexpr std::int64_t kGibibyte = 1LL << 30;
 constexpr std::int64_t kDayMs = 86'400'000;
 // Their values are a string with commas, or a list.
@@ -100,12 +96,10 @@ const std::vector<Key>& Keys() {
       {"gitlab.committer_name", &Config::gitlab_committer_name},
       {"gitlab.committer_email", &Config::gitlab_committer_email},
       {"gitlab.custom_hooks", &Config::gitlab_custom_hooks},
-      {"webhooks.url", &Config::webhook_url},
       {"webhooks.allow", &Config::webhook_hosts},
       {"webhooks.proxy", &Config::webhook_proxy},
       {"webhooks.no_proxy", &Config::webhook_no_proxy},
       {"backup.target", &Config::backup_target},
-      {"backup.folder", &Config::backup_folder},
       {"backup.key_file", &Config::backup_key_file},
       {"backup.s3_endpoint", &Config::backup_s3_endpoint},
       {"backup.s3_region", &Config::backup_s3_region},
@@ -142,8 +136,6 @@ const std::vector<Key>& Keys() {
       {"limits.lfs_transfers", &Config::lfs_transfers, 1, 4096},
       {"limits.in_process_fetch_objects", &Config::in_process_fetch_objects, 0, 4'000'000'000},
       {"limits.open_partitions", &Config::open_partitions, 1, 1'000'000},
-      {"limits.consumer_entries", &Config::consumer_entries, 1, 100'000'000},
-      {"limits.consumer_bytes", &Config::consumer_bytes, 1, 1LL << 40},
       {"timeouts.header_ms", &Config::header_ms, 1, kDayMs},
       {"timeouts.idle_ms", &Config::idle_ms, 1, kDayMs},
       {"timeouts.body_ms", &Config::body_ms, 1, kDayMs},
@@ -444,10 +436,6 @@ Status CheckConfig(const Config& config) {
                          {"debug", "info", "warning", "warn", "error"}));
   QUORATE_TRY(CheckOneOf("observability.log_format", config.log_format, {"text", "json"}));
   QUORATE_TRY(CheckPlacement(config));
-  if (!config.backup_target.empty() && !config.backup_folder.empty()) {
-    return Error(Code::kInvalidArgument,
-                 "backup.folder is the older name of backup.target: give one of them");
-  }
   if (Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep); !keep) {
     return std::move(keep).error().Wrap("backup.keep");
   }
@@ -533,10 +521,9 @@ std::vector<std::string> SplitList(const std::string& list) {
 
 std::vector<std::string> ConfigKeys() {
   std::vector<std::string> names;
+  names.reserve(Keys().size());
   for (const Key& key : Keys()) {
-    if (std::ranges::count(kFormerKeys, key.name) == 0) {
-      names.emplace_back(key.name);
-    }
+    names.emplace_back(key.name);
   }
   return names;
 }

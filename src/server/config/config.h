@@ -87,12 +87,10 @@ struct Config {
   bool gitlab_custom_hooks = false;
 
   // [webhooks]
-  std::string webhook_url;    // The older name of `url`, for webhooks alone.
   std::string webhook_hosts;  // HOST[,...]
   std::string webhook_proxy;
   std::string webhook_no_proxy;  // HOST[,...]
-  std::string backup_target;  // A folder or a bucket. Empty, like the next: no archive is written.
-  std::string backup_folder;  // The older name of the same.
+  std::string backup_target;     // A folder or a bucket. Empty: no archive is written.
   std::string backup_key_file;
   std::string backup_s3_endpoint;
   std::string backup_s3_region;
@@ -146,9 +144,6 @@ struct Config {
   std::int64_t lfs_transfers = 128;
   std::int64_t in_process_fetch_objects = 4'000'000'000;
   std::int64_t open_partitions = 1024;
-
-  std::int64_t consumer_entries = 100'000;  // Accepted without effect, like the next one.
-  std::int64_t consumer_bytes = 1 << 30;
 
   // [timeouts], milliseconds
   std::int64_t header_ms = 20'000;

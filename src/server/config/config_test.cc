@@ -75,6 +75,7 @@ TEST(ConfigTest, UnknownKeysNameTheNearestKnownOne) {
             "'limits.connections'");
   EXPECT_EQ(Complaint("htp = \"127.0.0.1:1\"\n"),
             "test.toml:1: unknown key 'htp'; the nearest known one is 'server.http'");
+  EXPECT_TRUE(Complaint("[backup]\nfolder = \"a\"\n").starts_with("test.toml:2: unknown key"));
 }
 
 TEST(ConfigTest, WrongTypesAndRangesSayWhere) {

@@ -99,7 +99,7 @@ cluster::MakeLinks LinksOf(Config& config, const LinkEvents& events, const peer:
 }
 
 archive::ArchivePlace ArchivePlaceOf(const Config& config) {
-  return {.target = config.backup_target.empty() ? config.backup_folder : config.backup_target,
+  return {.target = config.backup_target,
           .key_file = config.backup_key_file,
           .bucket = {.endpoint = config.backup_s3_endpoint,
                      .region = config.backup_s3_region,
@@ -166,8 +166,6 @@ Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logge
   options.slow_client_grace = milliseconds(config.slow_client_ms);
   options.advertised = config.advertise_http;
   options.url = config.url.substr(0, config.url.find_last_not_of('/') + 1);
-  const std::string& lfs_url = config.url.empty() ? config.webhook_url : config.url;
-  options.lfs_url = lfs_url.substr(0, lfs_url.find_last_not_of('/') + 1);
   options.public_host = HostForOthers(config, options.host);
   return options;
 }

@@ -441,10 +441,9 @@ void Server::ReadCertificate() {
 }
 
 void Server::StartWebhooks() {
-  const std::string& url = http_options_.url.empty() ? url_ : http_options_.url;
   webhooks_.emplace(
       hooks::WebhooksOptions{
-          .url = config_.webhook_url.empty() ? url : config_.webhook_url,
+          .url = http_options_.url.empty() ? url_ : http_options_.url,
           .allowed = SplitList(config_.webhook_hosts),
           .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)}},
       hooks::Webhooks::Deps{.node = *node_,

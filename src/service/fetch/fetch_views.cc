@@ -60,11 +60,8 @@ Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository&
           kAll;  // The refusal must not be shared with a request that comes after the push of the object.
     }
   }
-  // A word in another place, such as the client's agent, only makes the view larger.
-  const auto mentions = [&fetch](std::string_view word) {
-    return fetch->find(word) != std::string_view::npos;
-  };
-  if (!mentions("want-ref") && !mentions("deepen-relative")) {
+  // The word in another place, such as the client's agent, only makes the view larger.
+  if (fetch->find("deepen-relative") == std::string_view::npos) {
     return ViewScope::kTags;
   }
   // Git deepens only the histories that references reach.

@@ -14,9 +14,6 @@ constexpr const char* kLagGauge = "quorate_consumer_lag_entries";
 
 ConsumerGauges::ConsumerGauges(PartitionId partition, env::Metrics& metrics)
     : partition_(partition), metrics_(metrics) {
-  // Dashboards of earlier releases read it.
-  metrics_.GetCounter("quorate_consumers_cut_off_total",
-                      "Always 0: no consumer is cut off any more.", {});
 }
 
 ConsumerGauges::~ConsumerGauges() {

@@ -1,15 +1,14 @@
 #include "gitlab/rails_route.h"
 
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "base/bytes.h"
 #include "base/hmac.h"
 #include "base/percent.h"
 #include "git/object/parsed_object.h"
@@ -17,16 +16,7 @@
 #include "query/common/repo.h"
 
 namespace quorate::gitlab {
-namespace {
-
-std::string Base64Url(std::string_view bytes) {
-  std::string text = Base64Encode(bytes);
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text.substr(0, text.find('='));
-}
-
-}  // namespace
+namespace {}  // namespace
 
 Result<RailsRoute> RouteTo(const RailsOptions& options) {
   RailsRoute route{
@@ -48,10 +38,12 @@ Result<RailsRoute> RouteTo(const RailsOptions& options) {
 
 std::string SignatureHeader(std::string_view secret, std::int64_t now_unix) {
   constexpr std::int64_t kSeconds = 60;
-  const std::string text = Base64Url(R"({"alg":"HS256","typ":"JWT"})") + "." +
-                           Base64Url(fmt::format(R"({{"iss":"gitlab-shell","exp":{},"iat":{}}})",
-                                                 now_unix + kSeconds, now_unix));
-  return fmt::format("Gitlab-Shell-Api-Request: {}.{}", text, Base64Url(HmacSha256(secret, text)));
+  const std::string text =
+      absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})") + "." +
+      absl::WebSafeBase64Escape(fmt::format(R"({{"iss":"gitlab-shell","exp":{},"iat":{}}})",
+                                            now_unix + kSeconds, now_unix));
+  return fmt::format("Gitlab-Shell-Api-Request: {}.{}", text,
+                     absl::WebSafeBase64Escape(HmacSha256(secret, text)));
 }
 
 }  // namespace quorate::gitlab

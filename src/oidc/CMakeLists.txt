@@ -1,6 +1,9 @@
+find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
+# Its file for pkg-config needs libjansson-dev, which Debian does not install with it.
+find_library(CJOSE_LIBRARY cjose REQUIRED)
 
 quorate_module(oidc COLD
   HEADERS fetch.h issuer.h issuers.h person_claims.h provider.h provider_options.h refusal_log.h signed_token.h
@@ -9,7 +12,7 @@ quorate_module(oidc COLD
   TEST_DEPS env_testing
   DEPS base env http_client access
   EXTERNAL OpenSSL::Crypto nlohmann_json::nlohmann_json
-  PRIVATE_EXTERNAL fmt::fmt)
+  PRIVATE_EXTERNAL absl::strings ${CJOSE_LIBRARY} fmt::fmt)
 
 quorate_fuzzer(oidc signed_token_fuzz.cc CORPUS signed_token
-  ONLY issuer.cc signed_token.cc LINK OpenSSL::Crypto nlohmann_json::nlohmann_json)
+  ONLY issuer.cc signed_token.cc LINK absl::strings ${CJOSE_LIBRARY} OpenSSL::Crypto nlohmann_json::nlohmann_json)

@@ -1,16 +1,12 @@
 #include "oidc/signed_token.h"
 
+#include <absl/strings/escaping.h>
+#include <cjose/cjose.h>
 #include <fmt/format.h>
-#include <openssl/core_names.h>
-#include <openssl/ec.h>
-#include <openssl/ecdsa.h>
-#include <openssl/param_build.h>
 
 #include <algorithm>
 #include <optional>
 #include <utility>
-
-#include "base/bytes.h"
 
 namespace quorate::oidc {
 namespace {
@@ -18,22 +14,16 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::size_t kKeysMax = 100;
-constexpr int kRsaBitsMin = 2048;             // RFC 7518, 3.3.
-constexpr std::size_t kCoordinateBytes = 32;  // Of P-256.
+constexpr std::size_t kRsaBitsMin = 2048;      // RFC 7518, 3.3.
+constexpr std::size_t kEcSignatureBytes = 64;  // RFC 7518, 3.4.
 
-const unsigned char* Raw(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-
-// Without padding, and with two other digits than Base64Decode().
+// Abseil would accept both of these characters as padding, which a token must not have.
 std::optional<std::string> Base64UrlDecode(std::string_view text) {
-  if (text.find_first_of("+/=") != std::string_view::npos) {
-    return std::nullopt;
-  }
-  std::string usual(text);
-  std::ranges::replace(usual, '-', '+');
-  std::ranges::replace(usual, '_', '/');
-  return Base64Decode(usual);
+  std::string bytes;
+  return text.find_first_of("=.") == std::string_view::npos &&
+                 absl::WebSafeBase64Unescape({text.data(), text.size()}, &bytes)
+             ? std::optional(std::move(bytes))
+             : std::nullopt;
 }
 
 // An object; nothing: it is none.
@@ -49,76 +39,20 @@ std::optional<Algorithm> AlgorithmOf(std::string_view name) {
   return name == "ES256" ? std::optional(Algorithm::kEs256) : std::nullopt;
 }
 
-struct Free {
-  void operator()(OSSL_PARAM_BLD* builder) const { OSSL_PARAM_BLD_free(builder); }
-  void operator()(OSSL_PARAM* parameters) const { OSSL_PARAM_free(parameters); }
-  void operator()(EVP_PKEY_CTX* context) const { EVP_PKEY_CTX_free(context); }
-  void operator()(EVP_MD_CTX* context) const { EVP_MD_CTX_free(context); }
-  void operator()(BIGNUM* number) const { BN_free(number); }
-  void operator()(ECDSA_SIG* signature) const { ECDSA_SIG_free(signature); }
-};
-template <class T>
-using Owned = std::unique_ptr<T, Free>;
-
-Owned<BIGNUM> Number(std::string_view bytes) {
-  return Owned<BIGNUM>(BN_bin2bn(Raw(bytes), static_cast<int>(bytes.size()), nullptr));
-}
-
-// Null: OpenSSL does not accept the key.
-std::shared_ptr<EVP_PKEY> MakeKey(const char* type, OSSL_PARAM_BLD* builder) {
-  const Owned<OSSL_PARAM> parameters(OSSL_PARAM_BLD_to_param(builder));
-  const Owned<EVP_PKEY_CTX> context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
-  EVP_PKEY* key = nullptr;
-  if (parameters == nullptr || context == nullptr || EVP_PKEY_fromdata_init(context.get()) != 1 ||
-      EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_PUBLIC_KEY, parameters.get()) != 1) {
-    return nullptr;
+// Returns null unless `jwk` is a public key for RS256 or ES256.
+std::shared_ptr<cjose_jwk_t> ImportKey(const Json& jwk) {
+  // Only these texts are passed on, because dump() recurses once for each level of the input.
+  Json flat;
+  for (const char* member : {"kty", "n", "e", "crv", "x", "y"}) {
+    flat[member] = TextOf(jwk, member);
   }
-  return {key, EVP_PKEY_free};
-}
-
-std::shared_ptr<EVP_PKEY> RsaKey(const Json& json) {
-  const auto n = Base64UrlDecode(TextOf(json, "n"));
-  const auto e = Base64UrlDecode(TextOf(json, "e"));
-  if (!n || !e || n->empty() || e->empty()) {
-    return nullptr;
-  }
-  const Owned<BIGNUM> modulus = Number(*n);
-  const Owned<BIGNUM> exponent = Number(*e);
-  const Owned<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
-  OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, modulus.get());
-  OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, exponent.get());
-  std::shared_ptr<EVP_PKEY> key = MakeKey("RSA", builder.get());
-  return key != nullptr && EVP_PKEY_get_bits(key.get()) >= kRsaBitsMin ? key : nullptr;
-}
-
-std::shared_ptr<EVP_PKEY> EcKey(const Json& json) {
-  const auto x = Base64UrlDecode(TextOf(json, "x"));
-  const auto y = Base64UrlDecode(TextOf(json, "y"));
-  if (TextOf(json, "crv") != "P-256" || !x || !y || x->size() != kCoordinateBytes ||
-      y->size() != kCoordinateBytes) {
-    return nullptr;
-  }
-  const std::string point = "\x04" + *x + *y;  // Uncompressed.
-  const Owned<OSSL_PARAM_BLD> builder(OSSL_PARAM_BLD_new());
-  OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0);
-  OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(),
-                                   point.size());
-  return MakeKey("EC", builder.get());
-}
-
-// A JSON Web Signature has the two numbers side by side; OpenSSL wants them in ASN.1. Empty: they are something else.
-std::string EcSignature(std::string_view raw) {
-  if (raw.size() != 2 * kCoordinateBytes) {
-    return "";
-  }
-  const Owned<ECDSA_SIG> signature(ECDSA_SIG_new());
-  ECDSA_SIG_set0(signature.get(), Number(raw.substr(0, kCoordinateBytes)).release(),
-                 Number(raw.substr(kCoordinateBytes)).release());
-  unsigned char* bytes = nullptr;
-  const int size = i2d_ECDSA_SIG(signature.get(), &bytes);
-  std::string encoded(reinterpret_cast<char*>(bytes), static_cast<std::size_t>(std::max(size, 0)));
-  OPENSSL_free(bytes);
-  return encoded;
+  const std::string text = flat.dump();
+  const std::shared_ptr<cjose_jwk_t> key(cjose_jwk_import(text.data(), text.size(), nullptr),
+                                         cjose_jwk_release);
+  const bool fits = flat["kty"] == "RSA"
+                        ? key != nullptr && cjose_jwk_get_keysize(key.get(), nullptr) >= kRsaBitsMin
+                        : flat["kty"] == "EC" && flat["crv"] == "P-256";
+  return fits ? key : nullptr;
 }
 
 Error Malformed(std::string_view why) {
@@ -138,10 +72,7 @@ bool IsSignedToken(std::string_view text) {
 }
 
 std::string Base64Url(std::string_view bytes) {
-  std::string text = Base64Encode(bytes);
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text.substr(0, text.find('='));
+  return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
 }
 
 Result<SignedToken> ParseSignedToken(std::string_view text, std::size_t bytes_max) {
@@ -192,9 +123,7 @@ Result<KeySet> KeySet::Parse(std::string_view json) {
     const std::string algorithm = TextOf(json_key, "alg");
     Key key{.id = TextOf(json_key, "kid"),
             .algorithm = type == "RSA" ? Algorithm::kRs256 : Algorithm::kEs256,
-            .key = type == "RSA"  ? RsaKey(json_key)
-                   : type == "EC" ? EcKey(json_key)
-                                  : nullptr};
+            .key = ImportKey(json_key)};
     if (key.key != nullptr && (use.empty() || use == "sig") &&
         (algorithm.empty() || AlgorithmOf(algorithm) == key.algorithm)) {
       result.keys_.push_back(std::move(key));
@@ -219,16 +148,15 @@ const KeySet::Key* KeySet::Find(const SignedToken& token) const {
 
 bool KeySet::Verify(const SignedToken& token) const {
   const Key* const key = Find(token);
-  if (key == nullptr) {
+  // cjose ignores the last byte of an ECDSA signature of odd length.
+  if (key == nullptr ||
+      (token.algorithm == Algorithm::kEs256 && token.signature.size() != kEcSignatureBytes)) {
     return false;
   }
-  const std::string signature =
-      token.algorithm == Algorithm::kEs256 ? EcSignature(token.signature) : token.signature;
-  const Owned<EVP_MD_CTX> context(EVP_MD_CTX_new());
-  return !signature.empty() &&
-         EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr, key->key.get()) == 1 &&
-         EVP_DigestVerify(context.get(), Raw(signature), signature.size(), Raw(token.text),
-                          token.text.size()) == 1;
+  const std::string text = token.text + "." + Base64Url(token.signature);
+  const std::unique_ptr<cjose_jws_t, void (*)(cjose_jws_t*)> signature(
+      cjose_jws_import(text.data(), text.size(), nullptr), cjose_jws_release);
+  return signature != nullptr && cjose_jws_verify(signature.get(), key->key.get(), nullptr);
 }
 
 }  // namespace quorate::oidc

@@ -4,7 +4,7 @@
 // were a shared secret.
 #pragma once
 
-#include <openssl/evp.h>
+#include <cjose/jwk.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -57,7 +57,7 @@ class KeySet {
   struct Key {
     std::string id;
     Algorithm algorithm;
-    std::shared_ptr<EVP_PKEY> key;
+    std::shared_ptr<cjose_jwk_t> key;
   };
   // Null: there is none. A token that names no key means the only one.
   const Key* Find(const SignedToken& token) const;

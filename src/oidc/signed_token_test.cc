@@ -36,6 +36,7 @@ TEST_F(SignedTokenTest, BothAlgorithmsAreVerified) {
     const std::size_t claims_end = token.rfind('.');
     EXPECT_FALSE(Verify(token.substr(0, claims_end) + other.substr(other.rfind('.')), keys_));
     EXPECT_FALSE(Verify(token.substr(0, claims_end + 1), keys_)) << "no signature";
+    EXPECT_FALSE(Verify(token + "A", keys_)) << "a byte after the signature";
   }
   EXPECT_FALSE(Verify(TestKey::Rsa("r").Token(claims_), keys_)) << "another key of this name";
   EXPECT_FALSE(Verify(TestKey::Rsa("unknown").Token(claims_), keys_));
@@ -91,6 +92,8 @@ TEST_F(SignedTokenTest, ADeeplyNestedKeySetIsRefused) {
   constexpr std::size_t kDepth = 500'000;  // An issuer may send a megabyte.
   EXPECT_FALSE(
       KeySet::Parse(R"({"keys":)" + std::string(kDepth, '[') + std::string(kDepth, ']') + "}"));
+  EXPECT_FALSE(KeySet::Parse(R"({"keys":[{"kty":"RSA","n":)" + std::string(kDepth, '[') +
+                             std::string(kDepth, ']') + "}]}"));
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ test_expect_success 'the program, the package and the changelog name one release
   same "$("$QUORATE" --version | cut -d + -f 1)" "quorate ${version%+*}" && grep --line-regexp "## ${version%+*}" "$pages/../CHANGELOG.md"'
 
 test_expect_success 'the package has the licences of what it contains, and depends on its shared libraries' '
-  has_licenses "$root/usr" && dpkg-deb --field "$package" Depends | grep libarchive | grep libcmark-gfm-extensions | grep libgumbo | grep libuchardet'
+  has_licenses "$root/usr" && dpkg-deb --field "$package" Depends | grep libarchive | grep libcmark-gfm-extensions | grep libcjose | grep libgumbo | grep libuchardet'
 
 test_expect_success 'the unit lets the server write to the backup folder of the manual' '
   folder=$(sed -n "s/^ *target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&

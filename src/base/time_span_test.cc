@@ -32,7 +32,8 @@ TEST(TimeSpanTest, AMomentIsADateOrASpanAgo) {
   EXPECT_EQ(ParseMoment("2026-12-31T23:59:59Z", 0).value(), 1'798'761'599);
   EXPECT_EQ(ParseMoment("2h", 10'000).value(), 2'800);
   for (const char* bad : {"", "now", "2026-13-01 00:00", "2026-02-30 00:00", "2026-01-01",
-                          "2026-01-01 24:00", "2026/01/01 00:00"}) {
+                          "2026-01-01 24:00", "2026/01/01 00:00", "26-01-01 00:00",
+                          "2026-01-01 00:5", "2026-01-01 23:59:60", "2026-01-01 00:00+02"}) {
     EXPECT_FALSE(ParseMoment(bad, 0)) << bad;
   }
 }

@@ -1,12 +1,12 @@
 #include "archive/storage/bucket_credentials.h"
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <ctime>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <pugixml.hpp>
@@ -45,12 +45,11 @@ std::string WithoutTrailingComment(std::string_view value, std::size_t word_byte
   return std::string(is_comment ? word : value);
 }
 
-// "2026-01-31T12:00:00Z". Credentials with another text are renewed for each request.
+// Credentials whose expiry is not in the format of RFC 3339 are renewed for each request.
 SystemTime ParseExpiration(const std::string& text) {
-  std::tm parts{};
-  return ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &parts) == nullptr
-             ? SystemTime()
-             : std::chrono::system_clock::from_time_t(::timegm(&parts));
+  absl::Time time;
+  return absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) ? absl::ToChronoTime(time)
+                                                                   : SystemTime();
 }
 
 // The token for the endpoint must not cross a network in the clear.

@@ -251,6 +251,15 @@ TEST_F(BucketTest, AMarkBlanksAndCommentsAreNoPartOfAKey) {
   EXPECT_EQ(read("password #1\n"), "id:password #1");
 }
 
+TEST_F(BucketTest, AnExpiryKeepsItsZone) {
+  Answer({{.body = R"({"AccessKeyId":"id","SecretAccessKey":"s",
+                       "Expiration":"1970-01-01T03:00:00.000+02:00"})"}});
+  BucketCredentials credentials(With({{"AWS_CONTAINER_CREDENTIALS_FULL_URI", service_.url()}}),
+                                files_);
+  EXPECT_EQ(credentials.Find().value().expires,
+            std::chrono::system_clock::time_point(std::chrono::hours(1)));
+}
+
 TEST_F(BucketTest, AWebIdentityIsExchangedAgainWhenItsCredentialsExpire) {
   const auto assumed = [](const char* id, int year) -> Reply {
     return {

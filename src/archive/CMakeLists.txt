@@ -1,4 +1,5 @@
 find_package(absl REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -159,7 +160,7 @@ quorate_module(archive COLD
     write/tenure_test.cc
   TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client git objects txn access cluster hooks
-  PRIVATE_EXTERNAL absl::time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
+  PRIVATE_EXTERNAL absl::time Boost::headers fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
 
 quorate_fuzzer(archive format/archive_files_fuzz.cc CORPUS archive_files
   ONLY format/archive_files.cc storage/bucket_failure.cc storage/cipher.cc format/segment.cc format/segment_chain.cc format/manifest_times.cc format/server_records.cc format/words.cc ../git/object/object_id.cc ../access/mirrors.cc ../access/records.cc

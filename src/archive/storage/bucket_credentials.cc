@@ -6,12 +6,12 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/property_tree/ini_parser.hpp>
 #include <cstdlib>
-#include <map>
 #include <nlohmann/json.hpp>
 #include <pugixml.hpp>
+#include <sstream>
 
-#include "archive/format/words.h"
 #include "base/bytes.h"
 #include "base/percent.h"
 #include "base/secret_text.h"
@@ -20,8 +20,10 @@
 namespace quorate::archive {
 namespace {
 
+using Ini = boost::property_tree::ptree;
 using SystemTime = std::chrono::system_clock::time_point;
 
+constexpr const char* kKeyId = "aws_access_key_id";
 constexpr std::chrono::minutes kRenewBefore(5);
 constexpr std::string_view kEcsAgent = "169.254.170.2";
 // They come with the status 400.
@@ -36,13 +38,16 @@ std::string_view Trimmed(std::string_view text) {
   return end == std::string_view::npos ? "" : text.substr(begin, end + 1 - begin);
 }
 
-// Removes a comment that follows one word of at least `word_bytes_min`.
-std::string WithoutTrailingComment(std::string_view value, std::size_t word_bytes_min) {
-  const std::string_view before = value.substr(0, value.find_first_of("#;"));
-  const std::string_view word = Trimmed(before);
-  const bool is_comment = TrimSecret(before) != before && word.size() >= word_bytes_min &&
-                          word.find(' ') == std::string_view::npos;
-  return std::string(is_comment ? word : value);
+// Prefers the profile `named`, then "default", then the first one. Lines before any heading form a profile too.
+const Ini& ChooseProfile(const Ini& file, const std::string& named) {
+  const auto has_key = [](const Ini::value_type& entry) { return entry.second.count(kKeyId) > 0; };
+  for (const std::string& name : {named, std::string("default")}) {
+    if (const auto found = file.find(name); found != file.not_found() && has_key(*found)) {
+      return found->second;
+    }
+  }
+  const auto first = std::find_if(file.begin(), file.end(), has_key);
+  return file.count(kKeyId) > 0 || first == file.end() ? file : first->second;
 }
 
 // Credentials whose expiry is not in the format of RFC 3339 are renewed for each request.
@@ -102,31 +107,21 @@ void BucketCredentials::Forget() {
 }
 
 Result<Credentials> BucketCredentials::ReadFile() const {
-  const std::string text = QUORATE_TRY(ReadToken(options_.file));
-  std::map<std::string, Credentials> profiles;
-  std::optional<std::string> first;
-  std::string profile;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = Trimmed(TakeLine(rest));
-    const std::size_t equals = std::min(line.find('='), line.size());
-    const std::string_view key = Trimmed(line.substr(0, equals));
-    const std::string value(Trimmed(line.substr(std::min(equals + 1, line.size()))));
-    if (line.starts_with('[')) {
-      profile = Trimmed(line.substr(1, line.find(']') - 1));
-    } else if (key == "aws_access_key_id") {
-      profiles[profile].id = WithoutTrailingComment(value, 1);
-      first = first.value_or(profile);
-    } else if (key == "aws_secret_access_key") {
-      constexpr std::size_t kGeneratedBytesMin = 30;  // A chosen password may contain " #".
-      profiles[profile].secret = WithoutTrailingComment(value, kGeneratedBytesMin);
-    } else if (key == "aws_session_token") {
-      profiles[profile].token = WithoutTrailingComment(value, 1);
-    }
+  std::istringstream text(QUORATE_TRY(ReadToken(options_.file)));
+  Ini file;
+  try {
+    boost::property_tree::read_ini(text, file);
+  } catch (const boost::property_tree::ini_parser_error& error) {
+    return Error(Code::kInvalidArgument, fmt::format("{} is no credentials file of AWS: {}",
+                                                     options_.file, error.message()));
   }
-  const std::string named = options_.environment("AWS_PROFILE");
-  const Credentials& found = profiles[profiles.contains(named) && !named.empty() ? named
-                                      : profiles.contains("default")             ? "default"
-                                                                     : first.value_or("")];
+  const Ini& profile = ChooseProfile(file, options_.environment("AWS_PROFILE"));
+  const auto value = [&profile](const char* key) {
+    return std::string(Trimmed(profile.get(key, "")));
+  };
+  Credentials found{.id = value(kKeyId),
+                    .secret = value("aws_secret_access_key"),
+                    .token = value("aws_session_token")};
   if (found.id.empty() || found.secret.empty()) {
     return Error(
         Code::kInvalidArgument,

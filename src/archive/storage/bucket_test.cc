@@ -238,17 +238,34 @@ TEST_F(BucketTest, TheDefaultProfileCountsUnlessAnotherIsNamed) {
   EXPECT_EQ(BucketCredentials(With({{"AWS_PROFILE", "other"}}, file), files_).Find()->id, "o");
 }
 
-TEST_F(BucketTest, AMarkBlanksAndCommentsAreNoPartOfAKey) {
+TEST_F(BucketTest, AMarkAndBlanksAreNoPartOfAKey) {
   const auto read = [this](const std::string& secret) {
-    const std::string file = Put(
-        "edited", "\ufeffaws_access_key_id =\u00a0id ; ours\naws_secret_access_key = " + secret);
+    const std::string file =
+        Put("edited",
+            "\ufeffaws_access_key_id =\u00a0id\n; ours\n# since May\naws_secret_access_key = " +
+                secret);
     const Credentials found = BucketCredentials(With({}, file), files_).Find().value();
     return found.id + ":" + found.secret;
   };
   const std::string generated(40, 'k');
-  EXPECT_EQ(read(generated + "  # since May\n"), "id:" + generated);
   EXPECT_EQ(read(generated + "#1\u00a0\n"), "id:" + generated + "#1");
   EXPECT_EQ(read("password #1\n"), "id:password #1");
+}
+
+TEST_F(BucketTest, TheOnlyProfileMayHaveAnyNameAndALongToken) {
+  const std::string token(2000, 't');
+  const std::string file = Put("session",
+                               "[default]\nregion = eu\n[ci.prod]\naws_access_key_id = id\n"
+                               "aws_secret_access_key = s\naws_session_token = " +
+                                   token + "==\n");
+  EXPECT_EQ(BucketCredentials(With({}, file), files_).Find().value().token, token + "==");
+}
+
+TEST_F(BucketTest, AMalformedFileOfCredentialsIsRefusedAndNotQuoted) {
+  const auto found = BucketCredentials(With({}, Put("bare", "sesame\n")), files_).Find();
+  ASSERT_FALSE(found);
+  EXPECT_THAT(found.error().message(), testing::HasSubstr("no credentials file"));
+  EXPECT_THAT(found.error().message(), testing::Not(testing::HasSubstr("sesame")));
 }
 
 TEST_F(BucketTest, AnExpiryKeepsItsZone) {

@@ -13,16 +13,12 @@
 namespace quorate {
 namespace {
 
-// Empty unless the file is in UTF-16. Without a mark, its first character must be ASCII.
+// Returns "" unless the file has a byte order mark of UTF-16. A chosen secret may begin like one, but has no NUL.
 std::string_view WideEncodingOf(std::string_view file) {
-  if (file.size() < 2 || file.find('\0') == std::string_view::npos) {
+  if (file.find('\0') == std::string_view::npos) {
     return "";
   }
-  if (file.starts_with("\xfe\xff") || file[0] == '\0') {
-    return "UTF-16BE";
-  }
-  const bool begins_with_ascii = static_cast<unsigned char>(file[0]) < 0x80 && file[1] == '\0';
-  return file.starts_with("\xff\xfe") || begins_with_ascii ? "UTF-16LE" : "";
+  return file.starts_with("\xfe\xff") ? "UTF-16BE" : file.starts_with("\xff\xfe") ? "UTF-16LE" : "";
 }
 
 std::string DecodeSecretFile(std::string_view file) {
@@ -31,14 +27,13 @@ std::string DecodeSecretFile(std::string_view file) {
   return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
 }
 
-// A byte that is not UTF-8 counts as Latin-1.
+// A byte that is not UTF-8 counts as the replacement character, so it is never trimmed.
 char32_t TakeSecretCharacter(std::string_view& text) {
   if (const std::optional<char32_t> point = TakeCodePoint(text)) {
     return *point;
   }
-  const auto byte = static_cast<unsigned char>(text.front());
   text.remove_prefix(1);
-  return byte;
+  return U'\ufffd';
 }
 
 bool IsAmongBlanks(char32_t point, Blanks blanks) {

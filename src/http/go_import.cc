@@ -8,6 +8,7 @@
 #include "http/common/identity.h"
 #include "http/common/server_url.h"
 #include "http/common/text_answers.h"
+#include "http_client/url.h"
 #include "service/authorize.h"
 
 namespace quorate::http {
@@ -44,7 +45,8 @@ Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::
   const std::string url = frontend.options.url.empty()
                               ? RequestedUrl(frontend.options, exchange.head())
                               : frontend.options.url;
-  if (!IsImportText(url) || !IsImportText(path)) {
+  const http_client::HttpUrl server = http_client::SplitHttpUrl(url);
+  if (server.authority.empty() || !IsImportText(url) || !IsImportText(path)) {
     co_return co_await SendText(exchange, 400, "this is not a Go import path");
   }
   const std::string no_repository;
@@ -57,7 +59,7 @@ Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::
   const std::string page = fmt::format(
       R"(<!doctype html><html><head><meta name="go-import" content="{0}/{2} git {1}/{2}.git"></head></html>)"
       "\n",
-      url.substr(url.find("://") + 3), url, root);
+      server.authority + server.path, url, root);
   ResponseHead head;
   head.content_type = "text/html; charset=utf-8";
   head.headers.emplace_back("Cache-Control", "no-store");

@@ -60,6 +60,18 @@ Result<HostPort> EndpointOf(const std::string& url) {
                fmt::format("'{}' is not an http:// or https:// URL{}", shown, advice));
 }
 
+HttpUrl SplitHttpUrl(const std::string& url) {
+  const ParsedUrl parsed = ParseUrl(url);
+  if (!parsed) {
+    return {};
+  }
+  const std::string port = PartOf(parsed.get(), CURLUPART_PORT, 0);
+  const std::string path = PartOf(parsed.get(), CURLUPART_PATH);
+  return {.scheme = PartOf(parsed.get(), CURLUPART_SCHEME),
+          .authority = PartOf(parsed.get(), CURLUPART_HOST) + (port.empty() ? "" : ":") + port,
+          .path = path.substr(0, path.find_last_not_of('/') + 1)};
+}
+
 bool HaveOneOrigin(const std::string& url, const std::string& other) {
   const Result<HostPort> a = EndpointOf(url);
   const Result<HostPort> b = EndpointOf(other);

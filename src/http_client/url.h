@@ -14,6 +14,14 @@ namespace quorate::http_client {
 // URL spells it. kInvalidArgument: it is no http:// or https:// URL.
 Result<HostPort> EndpointOf(const std::string& url);
 
+struct HttpUrl {
+  std::string scheme;
+  std::string authority;  // The host, with the port if the URL names one.
+  std::string path;       // The path has no final slash, so it may be empty.
+};
+// Returns empty parts if `url` is no http:// or https:// URL.
+HttpUrl SplitHttpUrl(const std::string& url);
+
 // Whether both have the same protocol, host and port.
 bool HaveOneOrigin(const std::string& url, const std::string& other);
 

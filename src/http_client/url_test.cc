@@ -45,6 +45,14 @@ TEST(UrlTest, AnOriginIsProtocolHostAndPort) {
   }
 }
 
+TEST(UrlTest, TheAuthorityHasOnlyAPortThatTheUrlNames) {
+  const HttpUrl url = SplitHttpUrl("https://u:p@[::1]:443/git/?a=/b");
+  EXPECT_EQ(url.scheme + " " + url.authority + " " + url.path, "https [::1]:443 /git");
+  EXPECT_EQ(SplitHttpUrl("http://ci.example").authority, "ci.example");
+  EXPECT_EQ(SplitHttpUrl("http://ci.example").path, "");
+  EXPECT_EQ(SplitHttpUrl("null").authority, "");
+}
+
 TEST(UrlTest, AUserOrAPasswordIsACredential) {
   EXPECT_TRUE(HasCredential("https://user@ci.example/"));
   EXPECT_TRUE(HasCredential("https://:password@ci.example/"));

@@ -12,7 +12,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/host_port.h"
 #include "base/shell_word.h"
 #include "base/stale_answer.h"
 #include "cli/common/authorities.h"
@@ -121,22 +120,18 @@ Result<ApiClient> ApiClient::Make(std::string_view url, std::chrono::seconds tim
   if (url.starts_with(kSocket) && url.size() > kSocket.size()) {
     return ApiClient("http://localhost", std::string(url.substr(kSocket.size())), timeout);
   }
-  std::string_view rest = url;
-  if (rest.ends_with('/')) {
-    rest.remove_suffix(1);
+  if (!url.starts_with("http://") && !url.starts_with("https://")) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("'{}' does not begin with http://, https:// or unix:", url));
   }
-  const std::string whole(rest);
-  for (const std::string_view scheme : {"http://", "https://"}) {
-    if (rest.starts_with(scheme)) {
-      rest.remove_prefix(scheme.size());
-      rest = rest.substr(0, rest.find('/'));
-      const bool has_port = rest.find(':') != std::string_view::npos && !rest.ends_with(']');
-      QUORATE_TRY(ParseHostPort(has_port ? std::string(rest) : std::string(rest) + ":443"));
-      return ApiClient(whole, "", timeout);
-    }
+  const std::string whole(url.substr(0, url.size() - (url.ends_with('/') ? 1 : 0)));
+  QUORATE_TRY(http_client::EndpointOf(whole));
+  // Messages quote the URL.
+  if (http_client::HasCredential(whole)) {
+    return Error(Code::kInvalidArgument,
+                 "the server's URL must have no user or password; put a token into QUORATE_TOKEN");
   }
-  return Error(Code::kInvalidArgument,
-               fmt::format("'{}' does not begin with http://, https:// or unix:", url));
+  return ApiClient(whole, "", timeout);
 }
 
 Result<std::string> ApiClient::Request(std::string_view method, std::string_view target,
@@ -166,9 +161,8 @@ Status ApiClient::ReadLines(std::string_view method, std::string_view target, st
 Result<std::string> ApiClient::Call(std::string_view method, std::string_view target,
                                     std::string_view body, const OnBody& on_body) {
   constexpr long kUnauthorized = 401;
-  const std::size_t host = url_.find("://") + 3;
-  const Credential wanted{.protocol = url_.substr(0, host - 3),
-                          .host = url_.substr(host, url_.find('/', host) - host)};
+  const http_client::HttpUrl server = http_client::SplitHttpUrl(url_);
+  const Credential wanted{.protocol = server.scheme, .host = server.authority};
   // Git's credential and the socket may have more rights than the token that a script meant to pass.
   const bool has_empty_token =
       IsVariableSet("QUORATE_TOKEN") && QUORATE_TRY(TokenOfEnvironment()).empty();

@@ -1,23 +1,18 @@
 #include "http/common/browser_site.h"
 
-#include <cstddef>
+#include <string>
 #include <string_view>
 
 #include "http/common/server_url.h"
 #include "http/transport/uri.h"
+#include "http_client/url.h"
 
 namespace quorate::http {
 namespace {
 
-// "host:port", or "" if it is no URL.
-std::string_view AuthorityOfUrl(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  const std::string_view rest = scheme == std::string_view::npos ? "" : url.substr(scheme + 3);
-  return rest.substr(0, rest.find('/'));
-}
-
 bool HasAuthority(std::string_view url, std::string_view authority) {
-  return !authority.empty() && EqualsIgnoringCase(AuthorityOfUrl(url), authority);
+  return !authority.empty() &&
+         EqualsIgnoringCase(http_client::SplitHttpUrl(std::string(url)).authority, authority);
 }
 
 // A page cannot change this header for another origin without a permission that this server never gives.
@@ -29,7 +24,8 @@ bool IsOwnUrl(const HttpOptions& options, const RequestHead& head, std::string_v
   if (!url.starts_with("https://") && UsesHttps(options, head)) {
     return false;
   }
-  return HasAuthority(url, head.Find("Host")) || HasAuthority(url, AuthorityOfUrl(options.url));
+  return HasAuthority(url, head.Find("Host")) ||
+         HasAuthority(url, http_client::SplitHttpUrl(options.url).authority);
 }
 
 }  // namespace

@@ -77,6 +77,7 @@ quorate_module(git
     protocol/push_request.h
     default_branch.h
     ref_name.h
+    remote_url.h
     repository_name.h
     rules/held_refs.h
     rules/hidden_refs.h
@@ -145,6 +146,7 @@ quorate_module(git
     protocol/push_request.cc
     default_branch.cc
     ref_name.cc
+    remote_url.cc
     repository_name.cc
     rules/hidden_refs.cc
     rules/pattern_process.cc

@@ -1,29 +1,13 @@
 #include "cli/import/address.h"
 
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/percent.h"
+#include "git/remote_url.h"
 
 namespace quorate::cli {
-
-namespace {
-
-// Where the '@' after the credential is. People paste passwords with a slash: what precedes that is no HOST:PORT.
-std::size_t FindEndOfCredential(std::string_view url, std::size_t begin) {
-  const std::string_view authority = url.substr(0, url.find('/', begin));
-  const std::size_t at = authority.rfind('@');
-  const std::size_t colon = authority.find(':', begin);
-  const bool is_cut =
-      at == std::string_view::npos && colon != std::string_view::npos && authority[begin] != '[' &&
-      (colon + 1 == authority.size() ||
-       authority.find_first_not_of("0123456789", colon + 1) != std::string_view::npos);
-  return is_cut ? url.rfind('@') : at;
-}
-
-}  // namespace
 
 SourceAddress SourceAddress::Parse(std::string_view given) {
   constexpr std::string_view kFile = "file://";
@@ -36,8 +20,12 @@ SourceAddress SourceAddress::Parse(std::string_view given) {
     return address;
   }
   const std::size_t begin = scheme + 3;
-  const std::size_t at = FindEndOfCredential(given, begin);
-  if (at == std::string_view::npos) {
+  const git::RemoteUrl url = git::ParseRemoteUrl(given);
+  // People paste passwords with a slash. The text before that slash is no HOST:PORT, and the last '@' ends the password.
+  const bool is_cut = url.user_info.empty() && !url.port && !url.authority.starts_with('[') &&
+                      url.authority.find(':') != std::string_view::npos;
+  const std::size_t at = is_cut ? given.rfind('@') : begin + url.user_info.size();
+  if (at == std::string_view::npos || at <= begin) {
     return address;
   }
   const std::string_view credential = given.substr(begin, at - begin);

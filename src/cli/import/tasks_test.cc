@@ -23,7 +23,8 @@ TEST(ImportTasksTest, APasswordMayHaveASlash) {
     EXPECT_EQ(task.source.text, "https://old/tool");
     EXPECT_EQ(task.source.password, password);
   }
-  for (const char* url : {"http://old:80/x@y", "http://[::1]/x@y", "http://old/x:y@z"}) {
+  for (const char* url :
+       {"http://old:80/x@y", "http://[::1]/x@y", "http://old/x:y@z", "http://bücher/x@y"}) {
     EXPECT_EQ(TasksOfSource(url, "").at(0).source.text, url);
   }
 }

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -13,12 +12,13 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "base/network_range.h"
 #include "base/percent.h"
-#include "git/object/parsed_object.h"
+#include "git/remote_url.h"
 
 namespace quorate::service {
 namespace {
+
+using git::RemoteUrl;
 
 constexpr std::uint16_t kSshPort = 22;
 
@@ -26,29 +26,21 @@ std::string Bracketed(std::string_view host) {
   return host.find(':') == std::string_view::npos ? std::string(host) : fmt::format("[{}]", host);
 }
 
-struct UrlParts {
-  std::string scheme{};  // Empty for HOST:PATH.
-  std::string_view user_info{};
-  std::string_view host{};  // Without brackets.
-  std::optional<std::uint16_t> port{};
-  std::string_view path{};  // With the character that separates it from the host.
+HostPort EndpointOfRemote(const RemoteUrl& parts) {
+  const std::uint16_t usual = parts.scheme == "http"    ? 80
+                              : parts.scheme == "https" ? 443
+                              : parts.scheme == "git"   ? 9418
+                                                        : kSshPort;
+  return {.host = std::string(parts.host), .port = parts.port.value_or(usual)};
+}
 
-  bool is_ssh() const { return scheme.empty() || scheme == "ssh"; }
-  HostPort Endpoint() const {
-    const std::uint16_t usual = scheme == "http"    ? 80
-                                : scheme == "https" ? 443
-                                : scheme == "git"   ? 9418
-                                                    : kSshPort;
-    return {.host = std::string(host), .port = port.value_or(usual)};
+std::string HostAndPort(const RemoteUrl& parts, std::string_view name) {
+  if (!parts.port) {
+    return Bracketed(name);
   }
-  std::string HostAndPort(std::string_view name) const {
-    if (!port) {
-      return Bracketed(name);
-    }
-    return scheme.empty() ? fmt::format("[{}:{}]", name, *port)
-                          : fmt::format("{}:{}", Bracketed(name), *port);
-  }
-};
+  return parts.scheme.empty() ? fmt::format("[{}:{}]", name, *parts.port)
+                              : fmt::format("{}:{}", Bracketed(name), *parts.port);
+}
 
 Error BadRemote(std::string_view what) {
   return Error(Code::kInvalidArgument, fmt::format("the remote's {}", what));
@@ -58,86 +50,9 @@ bool HasControlByte(std::string_view text) {
   return std::ranges::any_of(text, [](unsigned char c) { return std::iscntrl(c) != 0; });
 }
 
-bool IsIpAddress(std::string_view text) {
-  return text.find_first_not_of("0123456789abcdefABCDEF.:") == std::string_view::npos &&
-         NetworkRange::Parse(text).has_value();
-}
-
-// No program takes it for an option, and every parser of URLs sees the same text in it.
-bool IsPlainWord(std::string_view text) {
-  return !text.empty() && !text.starts_with('-') && std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_';
-  });
-}
-
-// Takes "", ":" and ":PORT".
-bool ParsePort(std::string_view text, UrlParts& parts) {
-  if (text.empty() || text == ":") {
-    return true;
-  }
-  const char* const end = text.data() + text.size();
-  return text.starts_with(':') &&
-         std::from_chars(text.data() + 1, end, parts.port.emplace()).ptr == end && parts.port != 0;
-}
-
-// Takes [USER_INFO@]HOST[:PORT]. For SSH, Git also allows brackets around the user and the port, and IPv6 without them.
-bool ParseAuthority(std::string_view text, UrlParts& parts) {
-  const auto take_bracket = [&text] { return git::TakePrefix(text, "["); };
-  bool has_brackets = parts.is_ssh() && take_bracket();
-  if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
-    parts.user_info = text.substr(0, at);
-    text.remove_prefix(at + 1);
-  }
-  has_brackets = has_brackets || take_bracket();
-  const std::size_t close = text.find(']');
-  if (has_brackets != (close != std::string_view::npos)) {
-    return false;
-  }
-  const std::string_view inner = text.substr(0, close);
-  const std::string_view after = has_brackets ? text.substr(close + 1) : "";
-  if ((has_brackets || parts.is_ssh()) && IsIpAddress(inner)) {
-    parts.host = inner;
-    return ParsePort(after, parts);
-  }
-  parts.host = inner.substr(0, inner.find(':'));
-  const std::string_view port = inner.substr(parts.host.size());
-  return IsPlainWord(parts.host) && (parts.is_ssh() || !has_brackets) &&
-         (port.empty() || after.empty()) && ParsePort(port.empty() ? after : port, parts);
-}
-
-// Of HOST:PATH. A colon within brackets belongs to the host.
-std::size_t FindColonAfterHost(std::string_view url) {
-  const std::size_t first = url.find_first_of("[:");
-  return first != std::string_view::npos && url[first] == '[' ? url.find(':', url.find(']'))
-                                                              : first;
-}
-
-Result<UrlParts> SplitUrl(std::string_view rest) {
-  UrlParts parts;
-  const std::size_t mark = rest.find("://");
-  const bool has_scheme = mark != std::string_view::npos;
-  if (has_scheme) {
-    for (const char c : rest.substr(0, mark)) {
-      parts.scheme += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    }
-    parts.scheme = parts.scheme == "git+ssh" || parts.scheme == "ssh+git" ? "ssh" : parts.scheme;
-    rest.remove_prefix(mark + 3);
-  }
-  const std::string_view authority =
-      rest.substr(0, has_scheme ? rest.find('/') : FindColonAfterHost(rest));
-  parts.path = rest.substr(authority.size());
-  // NAME::ADDRESS would start a helper program.
-  const bool is_remote = has_scheme ? !parts.scheme.empty()
-                                    : parts.path.starts_with(':') && !parts.path.starts_with("::");
-  if (!is_remote || !ParseAuthority(authority, parts) || HasControlByte(parts.path)) {
-    return BadRemote("URL is malformed, or is not one of http, https, git and ssh");
-  }
-  return parts;
-}
-
-RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
+RemoteAccess OverHttp(const Remote& remote, const RemoteUrl& parts) {
   RemoteAccess access{
-      .url = fmt::format("{}://{}{}", parts.scheme, parts.HostAndPort(parts.host), parts.path),
+      .url = fmt::format("{}://{}{}", parts.scheme, HostAndPort(parts, parts.host), parts.path),
       .config = {{"http.followRedirects", "false"}}};
   std::string authorization = remote.authorization;
   if (!parts.user_info.empty()) {
@@ -162,21 +77,21 @@ RemoteAccess OverHttp(const Remote& remote, const UrlParts& parts) {
     // The wildcard also holds for a host that libcurl spells differently.
     access.config.emplace_back(
         "http.curloptResolve",
-        fmt::format("*:{}:{}", parts.Endpoint().port, Bracketed(remote.resolved_address)));
+        fmt::format("*:{}:{}", EndpointOfRemote(parts).port, Bracketed(remote.resolved_address)));
   }
   return access;
 }
 
-RemoteAccess OverGit(const Remote& remote, const UrlParts& parts) {
+RemoteAccess OverGit(const Remote& remote, const RemoteUrl& parts) {
   const std::string_view host =
       remote.resolved_address.empty() ? parts.host : remote.resolved_address;
-  return {.url = fmt::format("git://{}{}", parts.HostAndPort(host), parts.path),
-          .environment = {"GIT_OVERRIDE_VIRTUAL_HOST=" + parts.HostAndPort(parts.host)}};
+  return {.url = fmt::format("git://{}{}", HostAndPort(parts, host), parts.path),
+          .environment = {"GIT_OVERRIDE_VIRTUAL_HOST=" + HostAndPort(parts, parts.host)}};
 }
 
 // The name under which known_hosts lists the server.
-std::string HostKeyName(const UrlParts& parts) {
-  const auto [name, port] = parts.Endpoint();
+std::string HostKeyName(const RemoteUrl& parts) {
+  const auto [name, port] = EndpointOfRemote(parts);
   return port == kSshPort ? name : fmt::format("[{}]:{}", name, port);
 }
 
@@ -189,7 +104,7 @@ bool IsSshUser(std::string_view name) {
 }
 
 // It offers only the given key, and never one of the node's own account.
-Result<RemoteAccess> OverSsh(const Remote& remote, const UrlParts& parts) {
+Result<RemoteAccess> OverSsh(const Remote& remote, const RemoteUrl& parts) {
   const std::string_view user = parts.user_info.substr(0, parts.user_info.find(':'));
   // Git decodes a URL before it splits it, but leaves HOST:PATH as it is.
   const auto decoded = [&parts](std::string_view text) {
@@ -217,18 +132,18 @@ Result<RemoteAccess> OverSsh(const Remote& remote, const UrlParts& parts) {
   }
   return RemoteAccess{
       .url = fmt::format("{}{}{}{}{}", parts.scheme.empty() ? "" : "ssh://", user,
-                         user.empty() ? "" : "@", parts.HostAndPort(parts.host), parts.path),
+                         user.empty() ? "" : "@", HostAndPort(parts, parts.host), parts.path),
       .environment = {"GIT_SSH_COMMAND=" + command, "GIT_SSH_VARIANT=ssh"},
       .path = path,
       .ssh_command = command,
       .ssh_user = decoded(user)};
 }
 
-Result<RemoteAccess> OverItsProtocol(const Remote& remote, const UrlParts& parts) {
+Result<RemoteAccess> OverItsProtocol(const Remote& remote, const RemoteUrl& parts) {
   if (HasControlByte(remote.authorization)) {
     return BadRemote("authorization has a control character");
   }
-  if (!remote.resolved_address.empty() && !IsIpAddress(remote.resolved_address)) {
+  if (!remote.resolved_address.empty() && !git::IsIpAddress(remote.resolved_address)) {
     return BadRemote("resolved address is not an IP address");
   }
   if (parts.scheme == "http" || parts.scheme == "https") {
@@ -246,10 +161,13 @@ Result<RemoteAccess> OverItsProtocol(const Remote& remote, const UrlParts& parts
 }  // namespace
 
 Result<RemoteAccess> AccessOf(const Remote& remote) {
-  const UrlParts parts = QUORATE_TRY(SplitUrl(remote.url));
+  const RemoteUrl parts = git::ParseRemoteUrl(remote.url);
+  if (parts.host.empty() || HasControlByte(parts.path)) {
+    return BadRemote("URL is malformed, or is not one of http, https, git and ssh");
+  }
   RemoteAccess access = QUORATE_TRY(OverItsProtocol(remote, parts));
   access.scheme = parts.scheme.empty() ? "ssh" : parts.scheme;
-  access.endpoint = parts.Endpoint();
+  access.endpoint = EndpointOfRemote(parts);
   access.user_info = parts.user_info;
   if (!parts.is_ssh()) {
     access.path = parts.path;

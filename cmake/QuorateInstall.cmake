@@ -33,10 +33,10 @@ set(installed_config ${made}/quorate.toml)
 include(QuorateInstalledConfig)
 install(CODE "quorate_install_setting(\"${made}/quorate.toml\" quorate/quorate.toml)" COMPONENT server)
 
-install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs/operating\" \"${made}/operating\")" COMPONENT server)
-install(DIRECTORY ${made}/operating DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+install(CODE "quorate_copy_pages(\"${PROJECT_SOURCE_DIR}/docs\" \"${made}/docs\")" COMPONENT server)
+install(DIRECTORY ${made}/docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 install(CODE "quorate_copy_changelog(\"${PROJECT_SOURCE_DIR}/CHANGELOG.md\" \"${made}/CHANGELOG.md\")" COMPONENT server)
-install(FILES ${made}/CHANGELOG.md ${PROJECT_SOURCE_DIR}/docs/openapi.yaml DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
+install(FILES ${made}/CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT server)
 # The examples have the layout of packaging/, because the pages link to them.
 install(DIRECTORY ${packaging}/container ${packaging}/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES ${packaging}/haproxy.cfg ${packaging}/nginx.conf ${packaging}/quorate.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)

@@ -28,27 +28,27 @@ function(quorate_name_sources variable)
   set(${variable} "${named}" PARENT_SCOPE)
 endfunction()
 
-# Copies the operator's pages and adapts the links that leave their folder. A link into packaging/ leads to the installed
-# examples. Any other target is not installed, so its link becomes text.
+# Copies docs/ and adapts the links that leave it. A link into packaging/ leads to the installed examples, and one to the
+# changelog to its installed copy. Any other target is not installed, so its link becomes text.
 function(quorate_copy_pages from to)
   file(REMOVE_RECURSE ${to})
-  file(GLOB pages RELATIVE ${from} ${from}/*.md)
+  file(COPY ${from}/ DESTINATION ${to} NO_SOURCE_PERMISSIONS)
+  file(GLOB_RECURSE pages RELATIVE ${to} ${to}/*.md)
   foreach(page IN LISTS pages)
-    file(READ ${from}/${page} text)
-    string(REPLACE "](../../packaging/" "](EXAMPLES/" text "${text}")
-    string(REPLACE "](../" "](SOURCE/docs/" text "${text}")
-    string(REPLACE "](SOURCE/docs/../" "](SOURCE/" text "${text}")
+    cmake_path(GET page PARENT_PATH folder)
+    string(REGEX REPLACE "[^/]+/?" "../" top "${folder}")
+    file(READ ${to}/${page} text)
+    string(REPLACE "](${top}../packaging/" "](${top}examples/" text "${text}")
+    string(REPLACE "](${top}../CHANGELOG.md" "](${top}CHANGELOG.md" text "${text}")
+    string(REPLACE "](${top}../" "](SOURCE/" text "${text}")
     quorate_name_sources(text)
-    string(REPLACE "](EXAMPLES/" "](../examples/" text "${text}")
     file(WRITE ${to}/${page} "${text}")
   endforeach()
 endfunction()
 
-# The installed changelog lies beside the folder of the operator's pages.
+# The installed changelog lies in the copy of docs/.
 function(quorate_copy_changelog from to)
   file(READ ${from} text)
-  string(REPLACE "](docs/operating/" "](operating/" text "${text}")
-  string(REPLACE "](docs/" "](SOURCE/docs/" text "${text}")
-  quorate_name_sources(text)
+  string(REPLACE "](docs/" "](" text "${text}")
   file(WRITE ${to} "${text}")
 endfunction()

@@ -4,7 +4,7 @@ info:
   title: Quorate
   version: v1
   description: >-
-    The HTTP API of a Quorate node. docs/operating/api.md, browsing.md and writing.md explain it.
+    The HTTP API of a Quorate node. docs/using/api.md explains it.
     A server without users needs no token, but serves only local clients. A JSON body has at most 64 KiB, except those of scripts and writes.
   license: {name: Apache-2.0}
 servers:
@@ -1853,7 +1853,7 @@ components:
     gitProtocol: {name: Git-Protocol, in: header, schema: {type: string, example: 'version=2'}}
   responses:
     Error:
-      description: 'An error. docs/operating/api.md lists the codes, their statuses and what each promises'
+      description: 'An error. docs/using/api.md lists the codes, their statuses and what each promises'
       content: {application/json: {schema: {type: object, properties: {error: {$ref: '#/components/schemas/Error'}}}}}
     LfsError: {description: An error, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {message: {type: string}}}}}}
     Text: {description: An error, content: {text/plain: {schema: {type: string}}}}
@@ -2132,7 +2132,7 @@ components:
       properties:
         path: {type: string, nullable: true, description: The file that is shown}
         path_escaped: {type: string, nullable: true}
-        html: {type: string, nullable: true, description: 'Safe as the content of a div: nothing in it runs or loads. See docs/operating/browsing.md'}
+        html: {type: string, nullable: true, description: 'Safe as the content of a div: nothing in it runs or loads. See docs/reference/browsing.md'}
         problem: {type: string, nullable: true, description: Why Markdown has text in place of html}
     FoundFiles:
       type: object

@@ -280,7 +280,8 @@ def findings_in_page(page: str) -> Iterator[tuple[int, str]]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", type=Path, metavar="FILE", help="default: every *.sh below test/, the README and the manual")
-    files = parser.parse_args().files or sorted([*ROOT.glob("test/**/*.sh"), ROOT / "README.md", *ROOT.glob("docs/operating/*.md")])
+    pages = [page for page in ROOT.glob("docs/*/*.md") if page.parent.name not in ("internals", "formats", "decisions")]
+    files = parser.parse_args().files or sorted([*ROOT.glob("test/**/*.sh"), ROOT / "README.md", *pages])
     findings = [
         f"{file}:{line}: {message}\n"
         for file in files

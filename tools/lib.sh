@@ -93,7 +93,7 @@ require_apt() {
 1. Install your distribution's equivalents of these Debian packages:
    ${entries[*]}
 2. Repeat the command with SKIP_PACKAGES=1 in the environment.
-You may also need CMAKE_OPTIONS: see docs/operating/install.md#other-distributions"
+You may also need CMAKE_OPTIONS: see docs/start/install.md#other-distributions"
 }
 
 # install_packages GROUP...: whatever of tools/dependencies.txt is missing on this machine.

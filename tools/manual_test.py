@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
 SHIPPED = "packaging/quorate.toml"
-METRICS = "docs/operating/metrics.md"
+METRICS = "docs/reference/metrics.md"
 
 
 class ManualTest(unittest.TestCase):
@@ -24,7 +24,7 @@ class ManualTest(unittest.TestCase):
         return done.stderr
 
     def generate(self) -> None:
-        for folder in ("packaging", "src/server/config", "docs/operating"):
+        for folder in ("packaging", "src/server/config", "docs/reference"):
             (self.tree / folder).mkdir(parents=True)
         for name in (SHIPPED, "src/server/config/config.cc", "src/server/config/config.h", "src/server/config/oidc_config.cc"):
             shutil.copyfile(ROOT / name, self.tree / name)

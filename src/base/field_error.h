@@ -1,7 +1,7 @@
 // Errors about one field of a request: a member of its body, or a parameter of its query.
 //
 // The API reports the field beside the message. A message names a field in double quotes, as in "host_key" or
-// "lfs": false, and never names a flag. Each client replaces that by its own word (docs/operating/api.md#errors).
+// "lfs": false, and never names a flag. Each client replaces that by its own word (docs/using/api.md#errors).
 #pragma once
 
 #include <string>

@@ -308,7 +308,7 @@ void ClusterServices::RegisterCalls() {
   });
 }
 
-// docs/operating/metrics.md lists the names.
+// docs/reference/metrics.md lists the names.
 void ClusterServices::AddTasks() {
   using namespace std::chrono_literals;
   const PeriodicTasks::Schedule round{.period = base_.options.sync_interval};

@@ -46,7 +46,7 @@ bool Node::Impl::MayRemove() const {
   return version_.in_use() >= kVersionOfRemovals || env_.clock.Monotonic() - begun_ > kMayGoBackFor;
 }
 
-// docs/operating/metrics.md lists the names.
+// docs/reference/metrics.md lists the names.
 void Node::Impl::StartTasks() {
   constexpr int kRoundsPerForgetting = 12;
   const PeriodicTasks::Schedule round{.period = options_.sync_interval};

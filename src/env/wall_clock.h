@@ -1,5 +1,5 @@
 // WallClock is the one rule for the time of day. Code that dates or schedules asks it, and never reads
-// Clock::WallUnix() itself (tools/check_layers.py). docs/operating/clocks.md describes the rule for operators.
+// Clock::WallUnix() itself (tools/check_layers.py). docs/runbooks/clocks.md describes the rule for operators.
 //
 // The time of day may be wrong, so it never decides a removal. Data ages by cluster::RunningTime.
 // All times count from 1970.

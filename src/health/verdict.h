@@ -1,4 +1,4 @@
-// The verdict on a cluster: the member `health` of GET /api/v1/cluster (docs/operating/api.md).
+// The verdict on a cluster: the member `health` of GET /api/v1/cluster (docs/openapi.yaml).
 #pragma once
 
 #include <functional>

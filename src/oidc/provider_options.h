@@ -1,4 +1,4 @@
-// The settings for the OpenID Connect provider through which people sign in (docs/operating/sign_in.md).
+// The settings for the OpenID Connect provider through which people sign in (docs/using/sign_in.md).
 #pragma once
 
 #include <chrono>

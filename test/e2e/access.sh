@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Users, tokens and grants, with stock Git and the commands of docs/operating/users.md.
+# Users, tokens and grants, with stock Git and the commands of docs/using/users.md.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 

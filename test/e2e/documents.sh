@@ -59,7 +59,7 @@ test_expect_success 'TLS' '
 
 test_expect_success 'the dashboard and the alerts use documented metrics' '
   for name in $(grep -Eho "quorate_[a-z_]+" "$source_dir"/packaging/monitoring/* | sed -E "s/_(bucket|sum|count)$//" | sort -u); do
-    grep --quiet --word-regexp "$name" "$source_dir/docs/operating/metrics.md" || { echo "unknown: $name" && return 1; }
+    grep --quiet --word-regexp "$name" "$source_dir/docs/reference/metrics.md" || { echo "unknown: $name" && return 1; }
   done'
 
 test_done

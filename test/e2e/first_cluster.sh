@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs docs/operating/first_cluster.md as it is printed, on four machines that are made of namespaces.
+# Runs docs/start/first_cluster.md as it is printed, on four machines that are made of namespaces.
 # ssh, scp, sshd, apt and systemctl are stand-ins. HAProxy, dpkg, the package's scripts, accounts and file permissions are real.
 # usage: first_cluster.sh      packs $QUORATE with the files of packaging/; $PACKAGES may name a folder with real packages
 # shellcheck source=test/e2e/namespaces.sh
@@ -20,7 +20,7 @@ isolate 'overlayfs, dpkg, systemd-sysusers, and root or subordinate user ids' '
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-page=$source_dir/docs/operating/first_cluster.md
+page=$source_dir/docs/start/first_cluster.md
 declare -A address=([git]=10.7.0.10 [git1]=10.7.0.11 [git2]=10.7.0.12 [git3]=10.7.0.13)
 
 # code_of TITLE: the code in the section of the page whose title begins so.
@@ -261,7 +261,7 @@ has_reloaded() { grep "certificates read again" "$work/$1.log"; }
 
 test_expect_success 'the commands of the page on TLS renew the certificates without a restart' '
   cp ~/cluster/git.example.org.https.pem former.crt && serves git1 former.crt &&
-  PATH=$work/clone/build/release/src/server:$PATH follow "$(page=${page%/*}/tls.md code_of Renewal)" &&
+  PATH=$work/clone/build/release/src/server:$PATH follow "$(page=$source_dir/docs/operating/tls.md code_of Renewal)" &&
   test_must_fail cmp former.crt ~/cluster/git.example.org.https.pem &&
   for machine in git1 git2 git3; do eventually serves $machine ~/cluster/git.example.org.https.pem && eventually has_reloaded $machine || return 1; done &&
   test_commit "$work/clone" two && follow "$(inline "git push")" && on git2 "$(inline "quorate cluster health")"'

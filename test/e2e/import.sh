@@ -298,7 +298,7 @@ test_expect_success 'a lost file has the answer of each LFS server' '
 
 test_expect_success 'the commands of the manual' '
   make_source page/git/tool.git && make_source page/git/web/shop.git && make_harmful_source page/old/kernel.git && mkdir page/lfs-objects && printf "srv/tool.git\tpage/listed\n" >repositories.txt &&
-  grep "^quorate " "$source_dir/docs/operating/moving_in.md" |
+  grep "^quorate " "$source_dir/docs/start/moving_in.md" |
     sed "s#/srv/#page/#g; s#https://old.example.org#$old#; s#team/#page/#" >commands && same "$(wc -l <commands)" 9 &&
   while read -r command; do eval "$command" </dev/null >>printed || return 1; done <commands &&
   grep "(import without scripts, rules and webhooks)$" printed && lfs_clones "$url/page/art.git" art && arrived page/old/kernel.git page/kernel'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A member's first day: runs docs/operating/members.md as it is printed, and follows the advice of each refusal.
+# A member's first day: runs docs/using/members.md as it is printed, and follows the advice of each refusal.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=test/e2e/documents_lib.sh

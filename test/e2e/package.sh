@@ -31,12 +31,12 @@ serve_installed() {
   sed "s#/run/quorate#$root/run/quorate#" "$root/etc/quorate/quorate.toml" >"$work/quorate.toml"
   start_server --config "$work/quorate.toml" --socket "$root/run/quorate/admin.sock"
 }
-# dead_links FOLDER: prints each relative link in the folder's pages whose file does not exist. Code has no links.
+# dead_links FOLDER: prints each relative link in the pages below the folder whose file does not exist. Code has no links.
 dead_links() {
   local page target
-  for page in "$1"/*.md; do
+  for page in "$1"/*.md "$1"/*/*.md; do
     while read -r target; do
-      [[ $target == *://* || -e $1/$target ]] || echo "${page##*/}: $target"
+      [[ $target == *://* || -e ${page%/*}/$target ]] || echo "${page##*/}: $target"
     done < <(sed '/^```/,/^```/d; s/`[^`]*`//g' "$page" | grep --only-matching --perl-regexp '\]\(\K[^)#]+')
   done
 }
@@ -60,24 +60,24 @@ test_expect_success 'an installation has what a Debian package has, and serves' 
   test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$QUORATE")'
 
 test_expect_success 'every link in the installed pages leads to an installed file' '
-  pages=$work/unpacked/usr/share/doc/quorate/operating && dpkg --extract "$package" "$work/unpacked" &&
-  test -s "$pages/install.md" && prints_nothing dead_links "$pages" && prints_nothing dead_links "$pages/.."'
+  pages=$work/unpacked/usr/share/doc/quorate && dpkg --extract "$package" "$work/unpacked" &&
+  test -s "$pages/start/install.md" && prints_nothing dead_links "$pages"'
 
 test_expect_success 'the program, the package and the changelog name one release, which sorts after 0.1' '
   version=$(dpkg-deb --field "$package" Version) && dpkg --compare-versions "$version" gt "$former_version" &&
-  same "$("$QUORATE" --version | cut -d + -f 1)" "quorate ${version%+*}" && grep --line-regexp "## ${version%+*}" "$pages/../CHANGELOG.md"'
+  same "$("$QUORATE" --version | cut -d + -f 1)" "quorate ${version%+*}" && grep --line-regexp "## ${version%+*}" "$pages/CHANGELOG.md"'
 
 test_expect_success 'the package has the licences of what it contains, and depends on its shared libraries' '
   has_licenses "$root/usr" && dpkg-deb --field "$package" Depends | grep libarchive | grep libcmark-gfm-extensions | grep libcjose | grep libgumbo | grep libuchardet'
 
 test_expect_success 'the unit lets the server write to the backup folder of the manual' '
-  folder=$(sed -n "s/^ *target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/backup.md" | head -n 1) &&
+  folder=$(sed -n "s/^ *target = \"\(\/[^\"]*\)\".*/\1/p" "$pages/operating/backup.md" | head -n 1) &&
   grep --line-regexp "ReadWritePaths=-$folder" "$root/usr/lib/systemd/system/quorate.service"'
 
 test_expect_success 'the unit suits trial restores' '
   unit=$root/usr/lib/systemd/system/quorate.service && grep --line-regexp OOMPolicy=continue "$unit" &&
   same "$(grep ^SystemCallFilter= "$unit" | tail -n 1)" SystemCallFilter=setpriority &&
-  test_must_fail grep "^ *scratch = .*/tmp/" "$pages/backup.md"'
+  test_must_fail grep "^ *scratch = .*/tmp/" "$pages/operating/backup.md"'
 
 test_expect_success 'the page on the first cluster works with these packages, where namespaces are available' '
   PACKAGES=$PACKAGES bash "$source_dir/test/e2e/first_cluster.sh" || (($? == 77))'

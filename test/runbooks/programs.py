@@ -56,7 +56,7 @@ def token_in(done):
 
 def from_manual(page, command, values):
     """Returns the command with `values` in place of its examples. The page must print exactly this command."""
-    text = re.sub(r"\|\n +", "| ", (ROOT / f"docs/operating/{page}.md").read_text())
+    text = re.sub(r"\|\n +", "| ", next(ROOT.glob(f"docs/*/{page}.md")).read_text())
     printed = re.search(rf"`{re.escape(command)}`|^ *(\$ )?{re.escape(command)}( +#.*| &&)?$", text, re.MULTILINE)
     need(printed, f"{page}.md does not print `{command}`")
     need(all(example in command for example in values), f"`{command}` lacks one of {list(values)}")

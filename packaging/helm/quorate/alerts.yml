@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect the job name `quorate`, and use the metrics of docs/operating/metrics.md.
+# Alert rules for Prometheus. They expect the job name `quorate`, and use the metrics of docs/reference/metrics.md.
 # test/e2e/alerts.sh tests each of them.
 groups:
   - name: quorate

@@ -74,7 +74,7 @@ Verdict JudgeMoment(const ModelServer& server, const ManifestTimes& times, std::
 TEST(ManifestTimesPropertyTest, NoStepBackMisleadsAReader) {
   constexpr std::int64_t kH = ModelServer::kOneHour;
   constexpr std::int64_t kD = ModelServer::kOneDay;
-  // No stop matches an error: docs/operating/restoring.md#after-a-wrong-clock names that limit.
+  // No stop matches an error: docs/runbooks/restoring.md#after-a-wrong-clock names that limit.
   constexpr std::array kErrors = {2 * kH, 8 * kH, 3 * kD, 40 * kD, 3000 * kD};
   constexpr std::array kStops = {20L, 600L, 5 * kH, 14 * kH, 4 * kD, 60 * kD};
   constexpr std::array kRuns = {10L, 1000L, kH + kH / 2, 10 * kH, 4 * kD};

@@ -7,7 +7,7 @@
 // The retention time is running time, and ends with the newest manifest (manifest_ages.h). Only the manifests show that
 // a file is obsolete. A wrong clock may have named any file, so the time in a name can only keep it longer.
 //
-// docs/fault-model.md lists the evidence for each kind of deletion.
+// docs/internals/fault-model.md lists the evidence for each kind of deletion.
 #pragma once
 
 #include <chrono>

@@ -60,7 +60,7 @@ std::string RenderManual(const CLI::App& app, std::string_view version) {
       "names it.\n.TP\n.B QUORATE_TOKEN\nThe token that they authenticate with. Without it they "
       "ask Git's credential helpers (gitcredentials(7)).\n.SH EXIT STATUS\n0: done. 1: failed, "
       "with a line on standard error. 2: the command line is wrong.\n.SH SEE ALSO\ngit(1), and the "
-      "pages in /usr/share/doc/quorate/operating\n";
+      "pages in /usr/share/doc/quorate, which README.md lists.\n";
   return page;
 }
 

@@ -83,7 +83,7 @@ constexpr std::string_view kNotImplemented = "it is not implemented";
 constexpr std::string_view kUnknown = "Git knows no such variable";
 
 // The rows of one section are together, and the first match counts.
-// docs/operating/repository_configuration.md lists the variables that work. A test compares the
+// docs/reference/repository_configuration.md lists the variables that work. A test compares the
 // two, and also checks all names that the installed git knows.
 constexpr auto kVariables = std::to_array<Variable>({
     // Variables that a server reads.

@@ -43,9 +43,9 @@ std::vector<std::string> NamesThatGitKnows() {
   return names;
 }
 
-// The variables in the first column of the tables in docs/operating/repository_configuration.md.
+// The variables in the first column of the tables in docs/reference/repository_configuration.md.
 std::set<std::string> DocumentedNames() {
-  std::ifstream page("docs/operating/repository_configuration.md");
+  std::ifstream page("docs/reference/repository_configuration.md");
   std::set<std::string> names;
   for (std::string line; std::getline(page, line);) {
     if (!line.starts_with("| `")) {

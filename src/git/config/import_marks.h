@@ -1,5 +1,5 @@
 // How `quorate repo import` marks a repository and its pushes. The command, the server and the
-// readers of the history share these words (docs/operating/moving_in.md).
+// readers of the history share these words (docs/start/moving_in.md).
 #pragma once
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 //
 // service/repository_settings.h reads them from a snapshot. A member has the default given
 // here if its variable is not set or has a value that Git would refuse.
-// docs/operating/repository_configuration.md explains defaults that differ from Git's.
+// docs/reference/repository_configuration.md explains defaults that differ from Git's.
 //
 // Immutable and shared; safe from any thread.
 #pragma once

@@ -1,5 +1,5 @@
 // The patterns of one rule: POSIX extended regular expressions that count characters of UTF-8
-// (docs/operating/rules.md).
+// (docs/using/rules.md).
 //
 // RE2 matches them in this process, in linear time. A PatternProcess takes those that RE2 cannot
 // express, such as back-references and very large counts.

@@ -1,4 +1,4 @@
-// Users, groups, grants, tokens and keys (docs/operating/api.md).
+// Users, groups, grants, tokens and keys (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

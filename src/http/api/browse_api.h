@@ -1,4 +1,4 @@
-// The routes that read references, folders, files and history (docs/operating/browsing.md).
+// The routes that read references, folders, files and history (docs/openapi.yaml).
 #pragma once
 
 #include "http/api/browser.h"

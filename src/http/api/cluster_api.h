@@ -1,4 +1,4 @@
-// The cluster: its nodes, its partitions, and their leaders (docs/operating/api.md).
+// The cluster: its nodes, its partitions, and their leaders (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// Reads and changes a repository's configuration, and the rules of a prefix (docs/operating/api.md).
+// Reads and changes a repository's configuration, and the rules of a prefix (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

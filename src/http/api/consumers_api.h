@@ -1,4 +1,4 @@
-// The consumers of a repository's changes (docs/operating/api.md).
+// The consumers of a repository's changes (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// What each node finds when it tests its connection to GitLab (docs/operating/api.md).
+// What each node finds when it tests its connection to GitLab (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// The history of a repository's references, and the outcome of a transaction (docs/operating/api.md).
+// The history of a repository's references, and the outcome of a transaction (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// The requests of `quorate repo import` (docs/operating/api.md). Names of references need not be UTF-8, so
+// The requests of `quorate repo import` (docs/openapi.yaml). Names of references need not be UTF-8, so
 // these documents have them percent-encoded.
 #pragma once
 

@@ -1,6 +1,6 @@
 // RunJob(): answers a request with the progress and the result of work that may take hours.
 //
-// The answer has status 200 and one JSON object a line, as docs/operating/api.md describes. The work
+// The answer has status 200 and one JSON object a line, as docs/openapi.yaml describes. The work
 // ends early when the client leaves, the server stops, or the repository is deleted.
 #pragma once
 

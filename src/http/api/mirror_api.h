@@ -1,4 +1,4 @@
-// The mirrors of repositories, at /api/v1/mirrors (docs/operating/api.md).
+// The mirrors of repositories, at /api/v1/mirrors (docs/openapi.yaml).
 #pragma once
 
 #include <string_view>

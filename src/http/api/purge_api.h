@@ -1,4 +1,4 @@
-// The purge list of a repository, and the check whether it needs a purge (docs/operating/api.md).
+// The purge list of a repository, and the check whether it needs a purge (docs/openapi.yaml).
 #pragma once
 
 #include <vector>

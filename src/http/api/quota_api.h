@@ -1,4 +1,4 @@
-// The quotas of the server, at /api/v1/quotas (docs/operating/api.md).
+// The quotas of the server, at /api/v1/quotas (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

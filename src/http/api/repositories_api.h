@@ -1,4 +1,4 @@
-// Lists, creates, describes, changes, forks and deletes repositories (docs/operating/api.md).
+// Lists, creates, describes, changes, forks and deletes repositories (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// The scripts of the server, below /api/v1/hooks (docs/operating/api.md).
+// The scripts of the server, below /api/v1/hooks (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// The routes with which a browser signs in and out (docs/operating/sign_in.md).
+// The routes with which a browser signs in and out (docs/using/sign_in.md).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// The jobs on the files of one repository (docs/operating/api.md).
+// The jobs on the files of one repository (docs/openapi.yaml).
 #pragma once
 
 #include "cluster/common/storage.h"

@@ -1,4 +1,4 @@
-// The routes that decode, render and search the text of files (docs/operating/browsing.md).
+// The routes that decode, render and search the text of files (docs/openapi.yaml).
 #pragma once
 
 #include "http/api/browser.h"

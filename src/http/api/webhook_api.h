@@ -1,4 +1,4 @@
-// Webhooks (docs/operating/api.md).
+// Webhooks (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/json_request.h"

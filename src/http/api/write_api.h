@@ -1,4 +1,4 @@
-// The routes that commit, merge and move references without a clone (docs/operating/writing.md).
+// The routes that commit, merge and move references without a clone (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"

@@ -1,4 +1,4 @@
-// Reads the bodies of the routes that write (docs/operating/writing.md). All errors are kInvalidArgument.
+// Reads the bodies of the routes that write (docs/openapi.yaml). All errors are kInvalidArgument.
 #pragma once
 
 #include <string>

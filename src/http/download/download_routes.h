@@ -1,4 +1,4 @@
-// The routes that send files and archives (docs/operating/downloads.md).
+// The routes that send files and archives (docs/using/downloads.md).
 #pragma once
 
 #include "http/api/browser.h"

@@ -1,4 +1,4 @@
-// The locking API of Git LFS, below NAME.git/info/lfs/locks. docs/operating/lfs.md.
+// The locking API of Git LFS, below NAME.git/info/lfs/locks. docs/using/lfs.md.
 #pragma once
 
 #include "http/common/json_answers.h"

@@ -1,4 +1,4 @@
-// Rewrites HTML from an allow-list, so that nothing in it runs or loads (docs/operating/browsing.md#markdown).
+// Rewrites HTML from an allow-list, so that nothing in it runs or loads (docs/openapi.yaml).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// DeclaredEncodings: the encodings that a repository declares for the files of one tree (docs/operating/browsing.md#text).
+// DeclaredEncodings: the encodings that a repository declares for the files of one tree (docs/openapi.yaml).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// Decodes the text of files for people, in the same way for all views (docs/operating/browsing.md#text).
+// Decodes the text of files for people, in the same way for all views (docs/openapi.yaml).
 #pragma once
 
 #include <cstddef>

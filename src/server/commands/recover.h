@@ -1,6 +1,6 @@
 // `quorate recover`: the survivors of a cluster that lost its majority for good become a cluster of
 // their own. They run (cluster/recovery/live_recovery.h), or all of them are stopped. cluster/recovery/recovery.h does the
-// work; docs/operating/recovery.md has examples.
+// work; docs/runbooks/recovery.md has examples.
 #pragma once
 
 #include <string>

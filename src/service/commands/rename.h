@@ -1,5 +1,5 @@
 // Gives a repository another name, in one transaction of the meta partition. No data moves. The former name continues
-// leading to the repository (docs/operating/renaming.md).
+// leading to the repository (docs/using/renaming.md).
 #pragma once
 
 #include <string>

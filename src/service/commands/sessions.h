@@ -1,4 +1,4 @@
-// Starts and ends the sessions of browsers (docs/operating/sign_in.md).
+// Starts and ends the sessions of browsers (docs/using/sign_in.md).
 //
 // Each call commits to the meta partition and tells the other nodes, so it blocks and needs a majority.
 #pragma once

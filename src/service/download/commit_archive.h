@@ -1,5 +1,5 @@
 // CommitArchive: what `git archive` writes, with LFS files in place of their pointers
-// (docs/operating/downloads.md).
+// (docs/using/downloads.md).
 #pragma once
 
 #include <string>

@@ -50,7 +50,7 @@ class SimulatedArchive {
   void NoteWrongClock(std::chrono::microseconds ahead);
   void NoteRightClocks();
   bool has_had_wrong_clock() const { return !wrong_clocks_.empty(); }
-  // What a restore to `moments[index]` must bring back, by the limits in docs/operating/restoring.md#after-a-wrong-clock.
+  // What a restore to `moments[index]` must bring back, by the limits in docs/runbooks/restoring.md#after-a-wrong-clock.
   // REQUIRES: the clients had stopped at the last moment.
   Moment AllowForClocks(const std::vector<Moment>& moments, std::size_t index) const;
 

@@ -1,5 +1,5 @@
 // GreyCheck judges a cluster during one grey fault: a part of it is slow, full or half connected, and nothing has died.
-// The invariants are those of docs/fault-model.md. Safe from any thread.
+// The invariants are those of docs/internals/fault-model.md. Safe from any thread.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,7 @@
 // The conflict matrix: for every pair of kinds of change, whether B may commit if A was committed
 // after B's snapshot was taken; on the same target and on different ones, in every mode of the log.
 //
-// docs/conflicts.md shows the table and gives the reasons.
+// docs/internals/conflicts.md shows the table and gives the reasons.
 #include <gtest/gtest.h>
 
 #include <fstream>

@@ -242,7 +242,7 @@ void SimulatedYear::ReturnAllFromSnapshots() {
   }
 }
 
-// As in "Nodes that cannot run" of docs/operating/recovery.md. The operator chooses either history.
+// As in "Nodes that cannot run" of docs/runbooks/recovery.md. The operator chooses either history.
 void SimulatedYear::RecoverAll(const Histories& histories) {
   Stop(place_.all_nodes());
   cluster::StoredRecovery recovery{.coordinator = place_.nodes().front()->id(), .decided = true};

@@ -10,6 +10,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parent.parent
+# check_links.py also reads this file, and must not find the pages that the tests make up.
+DOCS, INSTALLED = "docs", "/usr/share/doc/quorate"
 SHIPPED = "packaging/quorate.toml"
 METRICS = "docs/reference/metrics.md"
 
@@ -22,6 +24,10 @@ class ManualTest(unittest.TestCase):
         done = subprocess.run([sys.executable, str(ROOT / "tools" / tool), *arguments], cwd=self.tree, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode != 0, bool(done.stderr))
         return done.stderr
+
+    def write(self, name: str, text: str) -> None:
+        (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.tree / name).write_text(text)
 
     def generate(self) -> None:
         for folder in ("packaging", "src/server/config", "docs/reference"):
@@ -77,6 +83,28 @@ class ManualTest(unittest.TestCase):
         good = "# The `[a]` key\n# B\n# B\n[x](#the-a-key) [x](a.md#b-1) [x](https://example.org) `[x](code)`\n```\n# C\n[x](block)\n```\n"
         (self.tree / "a.md").write_text(good + "[x](#c) [x](b.md)\n")
         self.assertEqual(self.complaint("check_links.py"), "a.md:9: no such file or heading: #c\na.md:9: no such file or heading: b.md\n")
+
+    def test_a_page_or_heading_that_a_file_names_must_exist(self) -> None:
+        subprocess.run(["git", "init", "--quiet"], cwd=self.tree, check=True)
+        self.write(f"{DOCS}/using/a.md", "# Here\n")
+        for name, text in [
+            ("packaging/alerts.yml", f"runbook: {INSTALLED}/using/a.md#here"),
+            ("packaging/helm/NOTES.txt", "See a.md#here."),
+            ("src/a.cc", f'Error("see {DOCS}/using/"\n      "a.md#here");  // As in spec.md of another project.'),
+            ("src/a.cc", 'Error("see using/a.md#here");'),
+            ("src/README.md", f"`{DOCS}/using/a.md#here`"),
+            ("test/a.sh", f"cat $top/{DOCS}/using/a.md#here {DOCS}/content.md content.md"),
+        ]:
+            for written, is_right in [(text.replace("#here", "#gone"), False), (text.replace("a.md", "b.md"), False), (text, True)]:
+                self.write(name, written)
+                with self.subTest(written):
+                    self.assertRegex(self.complaint("check_links.py"), "^$" if is_right else f"^{name}:1: no such file or heading")
+
+    def test_base_names_are_unique(self) -> None:
+        subprocess.run(["git", "init", "--quiet"], cwd=self.tree, check=True)
+        for name in ("README.md", "using/README.md", "start/a.md", "using/a.md"):
+            self.write(f"{DOCS}/{name}", "")
+        self.assertEqual(self.complaint("check_links.py"), f"{DOCS}/using/a.md: {DOCS}/start/a.md has the same base name\n")
 
 
 if __name__ == "__main__":

@@ -124,7 +124,7 @@ class AccessChanges {
                    bool skips_refused = false);
   Status RemoveScript(std::string_view event, std::string_view scope);
 
-  // Replaces all limits of a scope from ParseScope(). REQUIRES: the cluster version allows quotas.
+  // Replaces all limits of a scope from ParseScope().
   Status SetQuota(std::string_view scope, const Quota& quota);
   Status RemoveQuota(std::string_view scope);
 

@@ -42,7 +42,6 @@ std::string Encode(const std::vector<Mirror>& mirrors) {
     one.set_stopped(mirror.stopped);
     one.set_success_unix(mirror.success_unix);
     one.set_skips_lfs(mirror.skips_lfs);
-    one.set_has_unusual_url(mirror.has_unusual_url);
   }
   return record.SerializeAsString();
 }
@@ -69,8 +68,7 @@ Result<std::vector<Mirror>> DecodeMirrors(std::string_view bytes) {
                        .paused = one.paused(),
                        .stopped = one.stopped(),
                        .success_unix = one.success_unix(),
-                       .skips_lfs = one.skips_lfs(),
-                       .has_unusual_url = one.has_unusual_url()});
+                       .skips_lfs = one.skips_lfs()});
   }
   return mirrors;
 }

@@ -28,12 +28,9 @@ struct Mirror {
   std::string stopped{};          // Why it waits for `mirror sync --force`.
   std::int64_t success_unix = 0;  // The last success before the latest failure.
   bool skips_lfs = false;
-  bool has_unusual_url = false;  // Release 0.3.0 would misread it.
 
   bool Covers(std::string_view ref) const;
   bool is_active() const { return !paused && stopped.empty(); }
-  // Whether it needs cluster::kVersionOfRemoteAccess.
-  bool has_later_settings() const { return skips_lfs || has_unusual_url; }
 };
 
 Key KeyOfMirrors(std::string_view repository);

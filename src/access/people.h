@@ -18,7 +18,7 @@ enum class Adoption : std::uint8_t { kNone, kUnlessAdministrator, kAny };
 struct Person {
   std::string issuer{};
   std::string subject{};
-  // Some providers give each client other subjects. Empty: the cluster version does not allow to record it.
+  // Some providers give each client other subjects.
   std::string client_id{};
   std::string name{};  // Counts only at the first sign-in.
   Adoption adoption = Adoption::kNone;

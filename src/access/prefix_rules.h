@@ -57,7 +57,7 @@ Status CheckPrefixVariable(std::string_view name, const std::vector<std::string>
 
 // Stages the changes of `edit` to the variables of a prefix. A variable without values is removed. For
 // AccessChanges::Run(). kResourceExhausted: the record would exceed kPrefixRulesBytesMax, or grow by more than
-// `spare_bytes`. REQUIRES: the cluster version allows rules for prefixes.
+// `spare_bytes`.
 using RuleVariables = std::map<std::string, std::vector<std::string>>;
 Status StagePrefixRules(txn::Transaction& transaction, const std::string& prefix,
                         std::size_t spare_bytes, const std::function<Status(RuleVariables&)>& edit);

@@ -61,7 +61,7 @@ struct Webhook {
   std::string secret{};
   std::string scope{kEverything};
   std::int64_t created_unix_micros = 0;  // Distinguishes it from a later webhook of its name.
-  // The user who added it, kNoOwner, or a deleted user (ownership.h). Empty: the cluster version did not allow to record that.
+  // The user who added it, kNoOwner, or a deleted user (ownership.h). Empty: an old record has no owner.
   std::string owner{};
   bool skips_refused = false;   // An event that the receiver refuses is not sent again.
   std::string authorization{};  // The value of that header, a secret. Empty: none is sent.

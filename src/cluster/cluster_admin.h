@@ -62,7 +62,7 @@ class ClusterAdmin {
   // Every repository gets so many voters. Ok: the groups will follow. Blocks.
   //   kInvalidArgument   the number is neither 3 nor 5
   //   kConflict          too few nodes can vote
-  //   kUnavailable       a node runs an earlier release, or the catalog has no majority
+  //   kUnavailable       the catalog has no majority
   Status SetReplicas(std::size_t replicas);
   // Lets a node delete the former replicas that it keeps for a person. Returns their number. Blocks.
   Result<std::size_t> DiscardKept(NodeId node);

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "cluster/common/versions.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {
@@ -171,24 +170,6 @@ TEST_F(FiveNodesTest, FiveReplicasNeedFiveNodesThatRun) {
   EXPECT_THAT(admin().SetReplicas(5).error().message(),
               ::testing::HasSubstr("the cluster has 4; node 5 cannot be reached"));
   EXPECT_EQ(nodes_[0]->node->CountReplicasKept(), 3U);
-}
-
-TEST_F(FiveNodesTest, OnlyFiveReplicasNeedTheNewClusterVersion) {
-  configure_ = [](NodeOptions& options) {
-    if (options.join.empty()) {
-      options.version = kVersionOfFiveReplicas - 1;
-    }
-  };
-  StartAll();
-  Node& upgraded = *nodes_[1]->node;
-  ASSERT_TRUE(Eventually([&] {
-    return std::ranges::count(upgraded.DescribeNodes(), true, &NodeDescription::alive) == 5;
-  }));
-
-  EXPECT_TRUE(upgraded.admin().SetReplicas(3));
-  EXPECT_THAT(upgraded.admin().SetReplicas(5).error().message(),
-              ::testing::HasSubstr("node 1 runs an earlier release"));
-  EXPECT_EQ(upgraded.replicas(), 3U);
 }
 
 }  // namespace

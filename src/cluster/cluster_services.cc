@@ -76,7 +76,6 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
       repair_({.env = base_.env,
                .stores = *base_.stores,
                .records = base_.records,
-               .version = base_.version,
                .registry = base_.registry,
                .catalog = local_.catalog,
                .repositories = local_.repositories,
@@ -116,8 +115,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .roles = roles_,
                  .survey = survey_,
                  .capacity = capacity_,
-                 .orders = orders_,
-                 .version = base_.version}),
+                 .orders = orders_}),
       departures_({.env = base_.env,
                    .stores = *base_.stores,
                    .records = base_.records,
@@ -177,8 +175,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .round = base_.options.sync_interval,
                  .moves_max = static_cast<std::size_t>(
                      CountUnfinishedMax(base_.options.open_partitions_max))}),
-      publisher_({.version = base_.version,
-                  .registry = base_.registry,
+      publisher_({.registry = base_.registry,
                   .catalog = local_.catalog,
                   .descriptors = network_.descriptors,
                   .meta = local_.meta}),
@@ -254,7 +251,6 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
            .tasks = network_.rpc.tasks()}),
       notices_({.self = self_,
                 .env = base_.env,
-                .version = base_.version,
                 .meta = local_.meta,
                 .catalog = local_.catalog,
                 .nodes = network_.nodes,
@@ -346,11 +342,7 @@ void ClusterServices::AddTasks() {
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
-  repairing_.Add("compare_histories", round, [this] {
-    if (base_.version.in_use() >= kVersionOfGroupRecords) {
-      comparison_.Poll();
-    }
-  });
+  repairing_.Add("compare_histories", round, [this] { comparison_.Poll(); });
   repairing_.Add("shrink_replicas", round, [this] { shrinker_.Poll(); });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
   discarding_.Add("erase_missed_purges", round, [this] { return missed_purges_.Poll(); });
@@ -611,6 +603,11 @@ Status ClusterServices::CheckContact() const {
 Status ClusterServices::CheckReady() const {
   constexpr std::chrono::seconds kConfirmationMax(30);
   QUORATE_TRY(CheckContact());
+  if (base_.version.is_below_oldest()) {
+    return Error(
+        Code::kUnavailable,
+        "the data is of an earlier release, and most nodes must run to raise its cluster version");
+  }
   if (local_.meta.members().voters.size() > 1 && ReachesMostVoters() &&
       !network_.reach.HasAnyCaller()) {
     return Error(Code::kUnavailable,

@@ -290,7 +290,6 @@ Result<std::string> Joiner::AnswerJoin(NodeId from, const std::string& request) 
   QUORATE_TRY(deps_.identity.Announce());
   // A node that rejoins calls with its former id, and keeps its role whatever its options are.
   call->role = deps_.nodes.FindRole(from).value_or(call->role);
-  QUORATE_TRY(call->is_read_replica() ? deps_.version.Require(kVersionOfReadReplicas) : Ok());
   const NodeId node = QUORATE_TRY(deps_.nodes.Join(*call));
   deps_.env.logger.Info("node joined", {{"node", node.value}, {"address", call->peer_address}});
   internal::JoinResponse answer{

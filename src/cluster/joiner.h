@@ -36,7 +36,6 @@ class Joiner {
     DataDirectory& data;
     LocalRecords& records;
     NodeTable& nodes;
-    ClusterVersion& version;
     NodeEvents& events;
     RollbackDetector& rollback;
     OwnIdentity& identity;

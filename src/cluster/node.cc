@@ -23,7 +23,6 @@ namespace {
 
 // How long Stop() waits for users of repositories to let go of them.
 constexpr std::chrono::milliseconds kHandlesTimeout(1000);
-constexpr std::chrono::hours kMayGoBackFor(72);  // After an upgrade.
 
 Error BeingRecovered() {
   return {Code::kUnavailable, "the cluster is being recovered; try again"};
@@ -39,11 +38,6 @@ void Node::Impl::UseVersion(std::uint32_t version) {
   if (others_ != nullptr) {
     others_->UseVersion(version);
   }
-}
-
-// Earlier releases cannot read what removals leave. So after an upgrade there is some time to go back.
-bool Node::Impl::MayRemove() const {
-  return version_.in_use() >= kVersionOfRemovals || env_.clock.Monotonic() - begun_ > kMayGoBackFor;
 }
 
 // docs/reference/metrics.md lists the names.
@@ -81,10 +75,7 @@ void Node::Impl::StartTasks() {
   local_tasks_.Add("watch_clock", {.period = std::chrono::seconds(1), .first = {}},
                    [this] { WatchClock(); });
   local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
-  local_tasks_.Add("confirm_access", round, [this] {
-    ConfirmAccess();
-    return MarkUsers();
-  });
+  local_tasks_.Add("confirm_access", round, [this] { ConfirmAccess(); });
   if (stale_reads_ != nullptr) {
     local_tasks_.Add("note_contacts", {std::chrono::seconds(1)}, [this] { return NoteContacts(); });
   }
@@ -184,15 +175,6 @@ void Node::Impl::ConfirmAccess() {
       access_.Confirm();
     }
   });
-}
-
-Status Node::Impl::MarkUsers() {
-  Status marked = access_.has_users() ? data_->MarkHasUsers() : Ok();
-  if (!marked) {
-    env_.logger.Warn("earlier releases would open this data directory, and ignore its users",
-                     {{"reason", marked.error().ToString()}});
-  }
-  return marked;
 }
 
 // Also what ends an Open() that failed half way.
@@ -347,8 +329,7 @@ void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majo
       others_->services().notices().DeletedElsewhere(
           name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
     };
-    if (record && meta_->has_others() && version_.in_use() >= kVersionOfGroupRecords &&
-        !QUORATE_INJECTED(injected_bugs, delete_without_entry)) {
+    if (record && meta_->has_others() && !QUORATE_INJECTED(injected_bugs, delete_without_entry)) {
       others_->services().deletion().Delete(name, record->partition, without_majority,
                                             std::move(announce));
     } else {
@@ -510,10 +491,6 @@ void Node::AnnounceCertificate(std::string fingerprint) {
 
 access::AccessTable& Node::access() {
   return impl_->access();
-}
-
-Status Node::RequireVersion(std::uint32_t version) {
-  return impl_->version().Require(version);
 }
 
 std::string Node::cluster_id() const {

@@ -211,8 +211,6 @@ class Node {
   // The commands of administrators (cluster_admin.h).
   ClusterAdmin admin();
 
-  // Before anything is written that nodes below this version cannot read: ClusterVersion::Require(). Blocks.
-  Status RequireVersion(std::uint32_t version);
   // The cluster version as far as this node knows it. It never decreases. Reads memory only.
   std::uint32_t version_in_use() const;
 

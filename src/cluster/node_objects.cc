@@ -99,7 +99,6 @@ Status Node::Impl::Fork(const ForkOptions& options) {
 
 // Each node with a replica of the origin links the objects. Only then do references need them.
 Status Node::Impl::MakeFork(const ForkOptions& options) {
-  QUORATE_TRY(version_.Require(kVersionOfRemovals));
   const std::shared_ptr<Repository> origin = QUORATE_TRY(
       env::Await<Found>([&](FindDone done) { FindRepository(options.from, std::move(done)); }));
   if (options.meant && origin->partition() != *options.meant) {
@@ -110,14 +109,13 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
   if (!info) {
     return Error(Code::kNotFound, fmt::format("there is no repository {}", options.from));
   }
-  const bool hidden = version_.in_use() >= kVersionOfGroupRecords &&
-                      !QUORATE_INJECTED(injected_bugs, show_unfinished_forks);
   CreateRepositoryOptions create{.name = options.to,
                                  .format = origin->format(),
-                                 .removed_if_unchanged = !hidden,
                                  .reuses_name = options.reuses_name,
                                  .takes_settings = options.takes_settings,
-                                 .origin = hidden ? origin->partition() : PartitionId{},
+                                 .origin = QUORATE_INJECTED(injected_bugs, show_unfinished_forks)
+                                               ? PartitionId{}
+                                               : origin->partition(),
                                  .origin_at = info->ref_version};
   if (!info->head.symref.empty()) {
     create.default_branch = info->head.symref;
@@ -153,16 +151,8 @@ Status Node::Impl::MakeFork(const ForkOptions& options) {
     }
     return Ok();
   };
-  Status filled = fill();
-  if (hidden) {
-    return RevealOrRemove(std::move(fork), filled);
-  }
-  if (!filled) {
-    static_cast<void>(env::Await<Status>([&](Callback<Status> done) {
-      repositories_->ReleaseUnchanged(std::move(fork), std::move(done));
-    }));
-  }
-  return filled;
+  const Status filled = fill();
+  return RevealOrRemove(std::move(fork), filled);
 }
 
 Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const Status& filled) {
@@ -186,7 +176,6 @@ Status Node::Impl::RevealOrRemove(std::shared_ptr<Repository> repository, const 
 
 // The catalog treats it as an unfinished fork of the meta partition.
 Found Node::Impl::CreateHidden(CreateRepositoryOptions options) {
-  QUORATE_TRY(version_.Require(kVersionOfGroupRecords));
   const std::string name = options.name;
   options.origin = kMetaPartition;
   unfinished_->BeginFork(name);
@@ -238,7 +227,6 @@ Status Node::Impl::TakeLead(Repository& repository) {
 }
 
 Result<PruneReport> Node::Impl::Prune(Repository& repository, PruneOptions options) {
-  QUORATE_TRY(version_.Require(kVersionOfRemovals));
   if (!options.without_archive) {
     static_cast<void>(
         archive_.CatchUp(repository.name()));  // Otherwise the report says that objects stay.

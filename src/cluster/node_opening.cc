@@ -145,7 +145,7 @@ Status Node::Impl::OpenRecovery() {
   return recovery_->Load();
 }
 
-// A data directory of an earlier release, and a new one that joins nobody, is the first node of a
+// A data directory of version 2, and a new one that joins nobody, is the first node of a
 // cluster of its own.
 Status Node::Impl::OpenIdentity() {
   const bool joins = !records_->identity() && !options_.join.empty();
@@ -235,8 +235,7 @@ Status Node::Impl::OpenVersion() {
       .ages_data = [this] { return version_.in_use() >= kVersionOfRunningTime; }});
   QUORATE_TRY(version_.Load(id(), meta_->transactions(), *running_time_,
                             others_ == nullptr ? nullptr : others_->links()));
-  const bool bootstraps = !data_->bootstrapped() && id() == NodeId{1} && !meta_->has_others();
-  if (bootstraps && version_.own() >= kVersionOfServiceLayer) {
+  if (!data_->bootstrapped() && id() == NodeId{1} && !meta_->has_others()) {
     QUORATE_TRY(version_.Require(version_.own()));
   }
   QUORATE_TRY(data_->MarkBootstrapped());
@@ -253,7 +252,6 @@ Status Node::Impl::StartMeta() {
        .log_mode = options_.log_mode,
        .transactions = {.window = options_.transactions.window,
                         .log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept,
-                        .links_entries = [this] { return LinksEntries(); },
                         .pace = TransactionOptionsOfRepositories().pace},
        .links = others_ == nullptr ? nullptr : others_->links(),
        .durable = [this] { return others_->durable(); },
@@ -288,8 +286,6 @@ void Node::Impl::StopMeta() {
 
 txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() const {
   txn::TransactionManagerOptions options = options_.transactions;
-  options.stores_options_once = [this] { return version_.in_use() >= kVersionOfServiceLayer; };
-  options.links_entries = [this] { return LinksEntries(); };
   // Hooks from before that cluster version have no epoch, and get at least the entries of the first one.
   options.epoch = [this]() -> std::uint64_t {
     const std::optional<std::uint64_t> newest = access_.NewestHookEpoch();
@@ -302,11 +298,6 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
     options.pace = others_->pace();
   }
   return options;
-}
-
-bool Node::Impl::LinksEntries() const {
-  return version_.in_use() >= kVersionOfGroupRecords &&
-         !QUORATE_INJECTED(injected_bugs, leave_entries_unlinked);
 }
 
 Status Node::Impl::OpenRepositories() {
@@ -326,12 +317,9 @@ Status Node::Impl::OpenRepositories() {
       .catalog = *catalog_,
       .running_time = *running_time_,
       .grace = options_.prune_grace,
-      .prunes = [this] { return MayRemove(); },
-      .may_prune = [this] { return version_.Require(kVersionOfRemovals); },
-      .expects_relatives =
-          [this](PartitionId id) {
-            return others_ != nullptr && others_->services().provisioner().ExpectsRelativesOf(id);
-          }});
+      .expects_relatives = [this](PartitionId id) {
+        return others_ != nullptr && others_->services().provisioner().ExpectsRelativesOf(id);
+      }});
   sweep_ = std::make_unique<LeftoverSweep>(
       env_.files, [this](PartitionId id) { return data_->partition(id); },
       QUORATE_TRY(data_->PartitionDirectories()));
@@ -356,12 +344,7 @@ Status Node::Impl::OpenRepositories() {
                 return (others_ == nullptr ? guard_.LastSpareInNeed()
                                            : others_->services().lagging().SpaceForCopy(id)) > 0;
               },
-          .may_quiesce = [this] { return version_.in_use() >= kVersionOfGroupRecords; },
-          .gives_identities = [this] { return version_.in_use() >= kVersionOfManifests; },
-          .newest_hook =
-              [this] {
-                return version_.in_use() >= kVersionOfManifests ? access_.NewestHookTime() : 0;
-              },
+          .newest_hook = [this] { return access_.NewestHookTime(); },
           .on_opening =
               [this](PartitionId id) {
                 sweep_->LeaveAlone(id);

@@ -77,7 +77,6 @@ Status OtherNodes::Open() {
                                .data = base_.data,
                                .records = base_.records,
                                .nodes = nodes_,
-                               .version = base_.version,
                                .events = base_.events,
                                .rollback = rollback_,
                                .identity = identity_,

@@ -9,7 +9,6 @@
 
 #include "access/records.h"
 #include "base/bytes.h"
-#include "cluster/common/versions.h"
 #include "gitlab/names.h"
 #include "txn/run_transaction.h"
 
@@ -50,7 +49,6 @@ Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string
       // Another call may have created the storage and a repository since the snapshot.
       return node.access().IsInStorage(PrefixOf(storage) + "any") ? transaction.Abort() : unused;
     }
-    QUORATE_TRY(node.RequireVersion(cluster::kVersionOfStorages));
     return transaction.StageKey(key, std::nullopt, NewFilesystemId(random));
   };
   const Status created =

@@ -31,7 +31,7 @@ struct SkippedEvents {
 
 struct WebhookState {
   Lsn delivered{};  // Every change up to here.
-  // And so many moves of the next change. Must be 0 for WriteState() before kVersionOfServiceLayer.
+  // The number of delivered moves of the next change.
   std::uint64_t moves_delivered = 0;
   std::uint32_t attempts = 0;  // Failed ones for the next request.
   std::int64_t next_unix = 0;  // When the next attempt is due.

@@ -8,7 +8,6 @@
 #include "access/ownership.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/unsafe_options.h"
-#include "cluster/meta/cluster_version.h"
 #include "env/wait.h"
 #include "git/config/import_marks.h"
 #include "git/rules/held_refs.h"
@@ -52,7 +51,6 @@ struct Webhooks::Task {
   const txn::Snapshot& snapshot;
   const std::string& name;
   const Target& target;
-  const bool stores_moves;  // The cluster version permits WebhookState::moves_delivered.
   const std::chrono::nanoseconds deadline;
   const std::pair<Lsn, std::uint64_t> begun_at;  // The position in `snapshot`.
   WebhookState state;
@@ -119,7 +117,6 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
             .snapshot = snapshot,
             .name = name,
             .target = target->second,
-            .stores_moves = deps_.node.version_in_use() >= cluster::kVersionOfServiceLayer,
             .deadline = deps_.clock.Monotonic() + kTaskTime,
             .begun_at = stored.position(),
             .state = stored};
@@ -199,9 +196,6 @@ void Webhooks::NoteFailure(Task& task, const Error& error) {
 
 Status Webhooks::Store(const Task& task) {
   WebhookState written = task.state;
-  if (!task.stores_moves) {
-    written.moves_delivered = 0;
-  }
   const Status stored =
       WriteState(task.repository, task.name, task.target.webhook, written, &task.snapshot);
   const bool is_raced = !stored && stored.error().code() == Code::kConflict;
@@ -211,7 +205,6 @@ Status Webhooks::Store(const Task& task) {
       .partition = task.repository.partition(),
       .created_unix_micros = task.target.webhook.created_unix_micros,
       .written = written,
-      .moves_delivered = task.state.moves_delivered,
       .branch = task.branch,
       .expires_unix = std::max(Now(), written.next_unix) + kMemoSeconds};
   return Ok();
@@ -242,7 +235,6 @@ void Webhooks::Recall(Task& task) {
   const Memo& memo = found.mapped();
   if (memo.written == task.state && memo.partition == task.repository.partition() &&
       memo.created_unix_micros == task.target.webhook.created_unix_micros) {
-    task.state.moves_delivered = memo.moves_delivered;
     task.branch = memo.branch;
   }
 }
@@ -297,7 +289,7 @@ Result<bool> Webhooks::SendChange(Task& task, const txn::CommittedChange& change
   const std::uint64_t first = task.state.moves_delivered;
   for (std::uint64_t i = first; i < change.moves.size(); ++i) {
     const bool progressed = task.state.moves_delivered > first;
-    if (progressed && task.stores_moves && deps_.clock.Monotonic() > task.deadline) {
+    if (progressed && deps_.clock.Monotonic() > task.deadline) {
       return false;
     }
     if (change.moves[i].name == "HEAD" || git::IsHeldRef(change.moves[i].name)) {

@@ -7,7 +7,6 @@
 // The webhook of a deleted user is paused (access/ownership.h). It keeps its positions, and catches up after an adoption.
 //
 // The stored state has the position within a push, so the next attempt or leader continues at the reference that failed.
-// Before kVersionOfServiceLayer only this node remembers that position.
 #pragma once
 
 #include <chrono>
@@ -78,7 +77,6 @@ class Webhooks final : public changefeed::Follower {
     PartitionId partition;
     std::int64_t created_unix_micros = 0;  // Of the target.
     WebhookState written;
-    std::uint64_t moves_delivered = 0;
     std::optional<DefaultBranch> branch;
     std::int64_t expires_unix = 0;
   };

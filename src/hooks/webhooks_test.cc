@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "cluster/meta/cluster_version.h"
+#include "cluster/common/versions.h"
 #include "hooks/testing/repository_fixture.h"
 #include "http_client/testing/loopback_server.h"
 
@@ -20,7 +20,6 @@ class WebhooksTest : public RepositoryTest {
  protected:
   void SetUp() override {
     RepositoryTest::SetUp();
-    ASSERT_TRUE(world_.node->RequireVersion(world_.options.version));
     ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
     world_.node->ShareAccess();
   }
@@ -107,11 +106,6 @@ class WebhooksTest : public RepositoryTest {
   env::ThreadPool pool_{{.name = "hooks", .threads = 2}};
   Scripts scripts_{{}, {.files = world_.files, .children = launcher_, .pool = pool_}};
   std::optional<Webhooks> webhooks_;
-};
-
-class WebhooksBeforeUpgradeTest : public WebhooksTest {
- protected:
-  WebhooksBeforeUpgradeTest() { world_.options.version = cluster::kVersionOfServiceLayer - 1; }
 };
 
 class WebhooksWithoutEpochsTest : public WebhooksTest {
@@ -224,13 +218,7 @@ TEST_F(WebhooksTest, ThePositionWithinAPushOutlastsARestart) {
   EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
 }
 
-TEST_F(WebhooksBeforeUpgradeTest, ThePositionWithinAPushStaysInMemory) {
-  FailWithinAPush();
-  EXPECT_EQ(State().moves_delivered, 0U);
-  EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/c"));
-}
-
-TEST_F(WebhooksBeforeUpgradeTest, ARedeliveryBeginsWithTheFirstReference) {
+TEST_F(WebhooksTest, ARedeliveryBeginsWithTheFirstReference) {
   FailWithinAPush();
   ASSERT_TRUE(WriteState(*repository_, "ci", Webhook(), {}));
   EXPECT_THAT(Await(3, "/ref"), ElementsAre("refs/tags/a", "refs/tags/b", "refs/tags/a"));

@@ -96,14 +96,13 @@ Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
   return Ok();
 }
 
-// The version cannot be lowered again, so a mirror that does not fit with the others must not raise it.
-Status RequireVersionFor(const Subject& subject, const access::Mirror& mirror) {
+// This check precedes DetachAgreement(), so that a refused command changes nothing.
+Status CheckFitsWithStored(const Subject& subject, const access::Mirror& mirror) {
   cluster::Node& node = subject.services.deps.node;
   QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
   std::vector<access::Mirror> others = *node.access().MirrorsOf(subject.repository.name());
   std::erase_if(others, [&mirror](const access::Mirror& one) { return one.id == mirror.id; });
-  QUORATE_TRY(CheckFitsWith(others, mirror));
-  return node.RequireVersion(VersionNeededBy(mirror));
+  return CheckFitsWith(others, mirror);
 }
 
 Description DescribeStored(const Subject& subject, const access::Mirror& mirror) {
@@ -172,7 +171,7 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
     mirrors.push_back(mirror);
     return Ok();
   };
-  QUORATE_TRY(RequireVersionFor(subject, mirror));
+  QUORATE_TRY(CheckFitsWithStored(subject, mirror));
   QUORATE_TRY(mirror.pushes ? Ok() : DetachAgreement(subject.repository, {.name = mirror.name}));
   QUORATE_TRY(
       ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
@@ -190,9 +189,9 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
   const bool is_privileged = AuthorizeSubject(subject, Action::kCallAnyHost).has_value();
   access::Mirror mirror = QUORATE_TRY(Redefine(before, change, is_privileged));
   if (access::Mirror claimed = mirror; mirror.url != before.url) {
-    QUORATE_TRY(ClaimUrl(subject, claimed));  // A refused change must not raise the version.
+    QUORATE_TRY(ClaimUrl(subject, claimed));  // A refused change must not detach the agreement.
   }
-  QUORATE_TRY(RequireVersionFor(subject, mirror));
+  QUORATE_TRY(CheckFitsWithStored(subject, mirror));
   if (!mirror.pushes && mirror.refs != before.refs) {
     QUORATE_TRY(DetachAgreement(subject.repository, before));
   }

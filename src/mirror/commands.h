@@ -30,7 +30,7 @@ struct Subject {
   cluster::Repository& repository;
 };
 
-// Raises the cluster version. Also fails like Define() and CheckFitsWith(). The result has a warning if the
+// Fails like Define() and CheckFitsWith(). The result has a warning if the
 // configuration does not allow the host yet.
 Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted);
 // Also starts a run, unless the mirror is halted. kNotFound. Fails like Redefine(), and for a new URL like AddMirror().

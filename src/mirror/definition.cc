@@ -11,7 +11,6 @@
 #include "base/field_error.h"
 #include "base/percent.h"
 #include "base/secret_text.h"
-#include "cluster/common/versions.h"
 #include "git/ref_name.h"
 #include "http_client/local_addresses.h"
 #include "mirror/ssh_keys.h"
@@ -94,15 +93,6 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
   return Ok();
 }
 
-// Release 0.3.0 refuses other users and ports in brackets, and passes other paths to a shell without quotes.
-bool IsUsualSshUrl(const service::RemoteAccess& access) {
-  const std::string in_brackets =
-      fmt::format("[{}:{}]", access.endpoint.host, access.endpoint.port);
-  return HasOnlyAlnumAnd(access.user_info, "._-") && IsPlainSshPath(access.path) &&
-         access.url.find('%') == std::string::npos &&
-         access.url.find(in_brackets) == std::string::npos;
-}
-
 Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
                  access::Mirror& mirror) {
   if (!wanted.credential.empty() || access.user_info.find(':') != std::string::npos) {
@@ -113,7 +103,6 @@ Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
   if (access.path.empty() || access.path.starts_with('-')) {
     return FieldError("url", "an SSH URL needs a path that does not begin with a hyphen");
   }
-  mirror.has_unusual_url = !IsUsualSshUrl(access);
   mirror.known_hosts = QUORATE_TRY(AboutField("host_key", KnownHostsOf(wanted.host_key)));
   const KeyPair key = QUORATE_TRY(
       wanted.private_key.empty() ? MakeKeyPair()
@@ -203,7 +192,6 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
     mirror.stopped.clear();  // The next run judges the new source.
   }
   mirror.url = fresh.url;
-  mirror.has_unusual_url = fresh.has_unusual_url;
   mirror.refs = fresh.refs;
   mirror.every_seconds = fresh.every_seconds;
   mirror.known_hosts = fresh.known_hosts;
@@ -219,10 +207,6 @@ bool HasSameSettings(const access::Mirror& a, const access::Mirror& b) {
 
 bool IsPlainSshPath(std::string_view path) {
   return HasOnlyAlnumAnd(path, "._-/~+@");
-}
-
-std::uint32_t VersionNeededBy(const access::Mirror& mirror) {
-  return mirror.has_later_settings() ? cluster::kVersionOfRemoteAccess : cluster::kVersionOfMirrors;
 }
 
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {

@@ -45,8 +45,6 @@ Result<access::Mirror> Redefine(access::Mirror mirror, const MirrorChange& chang
 // Compares what Redefine() can change.
 bool HasSameSettings(const access::Mirror& a, const access::Mirror& b);
 
-// The cluster version from which on every node can run the mirror.
-std::uint32_t VersionNeededBy(const access::Mirror& mirror);
 // Whether a shell at the other server needs no quotes around this path.
 bool IsPlainSshPath(std::string_view path);
 

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "access/ssh_keys.h"
-#include "cluster/common/versions.h"
 #include "mirror/ssh_keys.h"
 
 namespace quorate::mirror {
@@ -65,20 +64,12 @@ TEST(DefinitionTest, LinesOfKnownHostsKeepTheirHostsAndMarkers) {
   }
 }
 
-TEST(DefinitionTest, OnlyWhatTheFormerReleaseLacksNeedsTheNextVersion) {
+TEST(DefinitionTest, TakesTheSshUrlsThatGitTakes) {
   const std::string key = MakeKeyPair()->public_line;
-  const auto version = [&key](const char* url, bool skips_lfs = false) {
-    return VersionNeededBy(
-        Define({.name = "old", .url = url, .host_key = key, .skips_lfs = skips_lfs}).value());
-  };
-  for (const char* url :
-       {"git@old.example:~a/b.git", "git@[::1]:a", "git+ssh://[git@old.example]:23/a"}) {
-    EXPECT_EQ(version(url), cluster::kVersionOfMirrors) << url;
-    EXPECT_EQ(version(url, /*skips_lfs=*/true), cluster::kVersionOfRemoteAccess);
-  }
-  for (const char* url : {"git@old.example:a;b", "ssh://old.example/%61", "a@b@old.example:a",
-                          "[old.example:23]:a"}) {
-    EXPECT_EQ(version(url), cluster::kVersionOfRemoteAccess) << url;
+  for (const char* url : {"git@old.example:~a/b.git", "git@[::1]:a",
+                          "git+ssh://[git@old.example]:23/a", "git@old.example:a;b",
+                          "ssh://old.example/%61", "a@b@old.example:a", "[old.example:23]:a"}) {
+    EXPECT_TRUE(Define({.name = "old", .url = url, .host_key = key})) << url;
   }
 }
 

@@ -29,9 +29,9 @@
 namespace quorate::peer {
 
 // The versions that a node understands (cluster/meta/cluster_version.h). Raise the maximum with every change that an
-// earlier release would misread, and the minimum when the code for an old version goes.
+// earlier release would misread. The minimum is the newest version of the previous release.
 struct Versions {
-  std::uint32_t min = 1;
+  std::uint32_t min = 6;
   std::uint32_t max = 7;
 };
 

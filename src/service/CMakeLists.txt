@@ -72,7 +72,6 @@ quorate_module(service
     lfs/other_store.h
     lfs/transfers.h
     lfs/upload_space.h
-    lfs/version.h
     admission/concurrency_limiter.h
     admission/admission.h
     admission/caller_pool.h
@@ -192,7 +191,6 @@ quorate_module(service
     lfs/other_store.cc
     lfs/transfers.cc
     lfs/upload_space.cc
-    lfs/version.cc
     admission/concurrency_limiter.cc
     admission/admission.cc
     admission/caller_pool.cc

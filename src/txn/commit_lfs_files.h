@@ -14,7 +14,7 @@
 namespace quorate::txn {
 
 // Commits the files (objects::LfsReceiver::Finish()) as one transaction. After Ok() a majority has each on disk, also if
-// another transaction was first. REQUIRES: the cluster version allows LFS files.
+// another transaction was first.
 //   kUnavailable      nothing was done; send the files again
 //   kOutcomeUnknown   as TransactionManager::Commit()
 Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,

@@ -24,8 +24,6 @@ class PushOptionsTest : public ::testing::Test {
 
   TransactionManagerOptions Options() {
     TransactionManagerOptions options = WithoutTail();
-    options.entry_bytes_max = 100'000;
-    options.stores_options_once = [this] { return once_; };
     options.epoch = [this] { return epoch_; };
     return options;
   }
@@ -83,31 +81,23 @@ class PushOptionsTest : public ::testing::Test {
     return copies;
   }
 
-  bool once_ = false;
   std::uint64_t epoch_ = 0;
   int refs_ = 0;
   World world_{NewLocalMode(), std::nullopt, Options()};
 };
 
-TEST_F(PushOptionsTest, BothFormsAreReadAlike) {
-  const Lsn former = Push({kOne, kOne, kOne}, {"former", ""}).value();
-  once_ = true;
+TEST_F(PushOptionsTest, TheyAreStoredOnce) {
   const Lsn once = Push({kOne, kOne, kOne}, {"", "once"}).value();
   const Lsn without = Push({kOne}, {}).value();
 
-  EXPECT_EQ(Copies("former"), 3);
   EXPECT_EQ(Copies("once"), 1);
-  EXPECT_EQ(Now().PushOptionsOf(kOne, former).value(), (Texts{"former", ""}));
   EXPECT_EQ(Now().PushOptionsOf(kOne, once).value(), (Texts{"", "once"}));
   EXPECT_EQ(Now().PushOptionsOf(kOne, without).value(), Texts());
-  EXPECT_EQ(Now().PushOptionsOf(kOther, former).value(), Texts());
   EXPECT_EQ(Now().PushOptionsOf(kOther, once).value(), Texts());
-  // It applies the log to an empty state, with no knowledge of the cluster version.
   EXPECT_EQ(Audit(world_), Texts());
 }
 
 TEST_F(PushOptionsTest, AnEntryWithAnEpochKeepsThem) {
-  once_ = true;
   ASSERT_TRUE(Push({kOne}, {}));
   epoch_ = 7;
   const Lsn first = Push({kOne, kOne}, {"once"}).value();
@@ -124,7 +114,6 @@ TEST_F(PushOptionsTest, AnEntryWithAnEpochKeepsThem) {
 }
 
 TEST_F(PushOptionsTest, TheyGoWithTheirRepository) {
-  once_ = true;
   const Lsn lsn = Push({kOne, kOther}, {"secret"}).value();
   Transaction erase = Begin({});
   ASSERT_TRUE(erase.StageRepositoryDelete(kOne));
@@ -132,20 +121,6 @@ TEST_F(PushOptionsTest, TheyGoWithTheirRepository) {
 
   EXPECT_EQ(Copies("secret"), 1);
   EXPECT_EQ(Now().PushOptionsOf(kOther, lsn).value(), Texts{"secret"});
-}
-
-// An empty option takes space, too.
-TEST_F(PushOptionsTest, TooManyCopiesAreRefused) {
-  const std::vector<RepositoryId> many(101, kOne);
-  for (const Texts& options : {Texts{std::string(1000, 'o')}, Texts(250, "")}) {
-    once_ = false;
-    const Result<Lsn> refused = Push(many, options);
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().code(), Code::kInvalidArgument);
-    EXPECT_THAT(refused.error().message(), testing::HasSubstr("may be 100000 at most"));
-    once_ = true;
-    EXPECT_TRUE(Push(many, options));
-  }
 }
 
 TEST_F(PushOptionsTest, EventsAreReadInPiecesOfAnySize) {

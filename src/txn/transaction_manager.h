@@ -74,11 +74,6 @@ struct TransactionManagerOptions {
   // What the log keeps for lagging replicas, although this one does not need it. A sole replica
   // keeps nothing.
   std::uint64_t log_bytes_kept = 8 << 20;
-  // Whether every replica knows entries of format 2, whose push options the history has once. Once true,
-  // it stays true. Runs on the partition's strand; must be quick. Empty: false.
-  std::function<bool()> stores_options_once{};
-  // The same for entries that are linked by a running hash. After the first one, all are.
-  std::function<bool()> links_entries{};
   // A number that orders the entries against events outside the partition (Snapshot::FindEpochStart()). An entry has the
   // greater one of its leader and of the node that began the transaction. It must be 0 until every replica knows entries of
   // format 3. Runs on any thread; must be quick. Empty: 0.

@@ -168,8 +168,7 @@ test_expect_success 'a repository of the former release, which its archive knows
   stop_server && rm -r "$work/data" "$work/archive" && mkdir "$work/archive" && data=$work/data &&
   tar --extract --xz --file "$source_dir/test/compat/e5ee062.tar.xz" --directory "$work" &&
   QUORATE_NODES=1 start_server --config "$work/config" && eventually is_archived &&
-  test_must_fail quorate repo rename group/small group/small/.. && quorate cluster status --json | grep "\"version\": *[12]\b" >/dev/null &&
-  quorate repo rename group/small moved && quorate cluster status --json | grep "\"version\": *3\b" >/dev/null &&
+  quorate repo rename group/small moved && quorate cluster status --json | grep "\"version\": *6\b" >/dev/null &&
   git -C w push --quiet "$url/group/small.git" main:after && stop_server && ! grep "timeline begun" "$work/server.log" &&
   data=$work/one && "$QUORATE" restore "$work/archive" --data "$data" --repository group/small && QUORATE_NODES=1 start_server &&
   same "$(quorate repo list)" moved && same "$(remote_ref group/small refs/heads/after)" "$(git -C w rev-parse main)"'

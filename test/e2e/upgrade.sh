@@ -5,7 +5,7 @@ source "$(dirname "$0")/lib.sh"
 resume_all_tasks  # They must keep to the formats of the former release.
 
 # A node with this behaves like the release before.
-printf '[unsafe]\ncluster_version = 1\n' >"$work/before"
+printf '[unsafe]\ncluster_version = 6\n' >"$work/before"
 declare -A pids urls
 # node N [options]
 node() {
@@ -38,15 +38,10 @@ test_expect_success 'no push fails while each node is restarted with the new rel
   for n in 2 3; do end "$n" && node "$n" && another_push_ends && another_push_ends || return 1; done && touch "$work/enough" && wait "$pusher" && test ! -e "$work/failed" &&
   same "$(git ls-remote "${urls[3]}/tool.git" refs/heads/main | cut -f1)" "$(git -C w rev-parse main)"'
 
-test_expect_success 'the LFS client shows why it cannot upload or lock yet' '
-  git init --quiet art && git -C art lfs install --local && git -C art lfs track "*.psd" && echo picture >art/a.psd &&
-  git -C art add . && git -C art commit --quiet --message picture && git -C art remote add origin "${urls[2]}/tool.git" &&
-  test_must_fail git -C art push origin main:art 2>said && grep "node 1 runs an earlier release" said &&
-  test_must_fail git -C art lfs lock a.psd 2>said && grep "node 1 runs an earlier release" said'
-
-test_expect_success 'what the old release does not know has to wait for the last node' '
-  test_must_fail "$QUORATE" repo fork tool copy --server "${urls[2]}" 2>said && grep "node 1 runs an earlier release" said && same "$(version)" 1 &&
-  end 1 && node 1 && eventually repo fork tool copy && same "$(version)" 2'
+test_expect_success 'the version waits for the last node, and what the former release can do leaves it alone' '
+  test_must_fail "$QUORATE" cluster finalize --server "${urls[2]}" 2>said && grep "node 1 runs an earlier release" said &&
+  end 1 && node 1 && eventually repo fork tool copy && same "$(version)" 6 && same "$(<"$work/d1/VERSION")" "quorate data 9" &&
+  eventually "$QUORATE" cluster finalize --server "${urls[3]}" && same "$(version)" 7'
 
 test_expect_success 'from then on an old release is refused' '
   end 3 && test_must_fail node 3 --config "$work/before" 2>said && grep "install a newer one" "$work/n3.log" "$work/n3.out" said &&

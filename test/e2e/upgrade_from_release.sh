@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Three nodes of the real former release are upgraded, go back, and are upgraded for good, while a client pushes.
-# usage: upgrade_from_release.sh [COMMIT]      the former release; default: the last one
+# Three nodes of the real previous release are upgraded, go back, and are upgraded for good, while a client pushes.
+# usage: upgrade_from_release.sh [VERSION]     the cluster version at the beginning; default: 6. Lower: it was never finalized
 # QUORATE_FORMER names the program of that release. Without it the test builds one (test/compat/build_release.sh).
-former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" "${1:-a4914435}")} || exit
+former=${QUORATE_FORMER:-$("$(dirname "$0")/../compat/build_release.sh" a4914435)} || exit
+former_version=6 newest_version=7 first_version=${1:-6}
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 resume_all_tasks  # The former release cannot pause them.
@@ -29,13 +30,11 @@ keep_pushing() {
     via=$(cat "$work/via" 2>/dev/null) || return 0
     head --bytes $((number % 8 ? 100 : 300000)) /dev/urandom >w/file
     git -C w add file && git -C w commit --quiet --message "$number"
-    flock "$work/pushing" git -C w push --quiet --push-option "number=$number" "$via/tool.git" main main:refs/heads/twin 2>>"$work/failed" ||
+    git -C w push --quiet --push-option "number=$number" "$via/tool.git" main main:refs/heads/twin 2>>"$work/failed" ||
       echo "push $number failed" >>"$work/failed"
     echo "$via" >>"$work/pushed"
   done
 }
-# A push is refused if the rules of its branch change while it is under way.
-between_pushes() { (flock 9 && "$@") 9>"$work/pushing"; }
 has_pushed() { (($(wc --lines <"$work/pushed") >= $1)); }
 # Returns when no push through another node is under way, and some have gone through this one.
 push_through() {
@@ -69,81 +68,35 @@ restores() {
     same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" && at "$1" repo fsck tool && end "$1"
 }
 
-# Before version 3, ordinary commands raise the version, and the archive has another format.
-newest_version=7
-founder=probe QUORATE=$former start_member probe && former_version=$(status probe 's["version"]') && end probe || exit 1
-is_before_version_3=$((former_version < 3))
-mkdir "$work/archive" && touch "$work/config"
-((is_before_version_3)) || printf '[backup]\ntarget = "%s"\n' "$work/archive" >"$work/config"
+mkdir "$work/archive"
+# configure [VERSION]: with a version, the nodes behave like a release that understands no newer one.
+configure() { printf '[backup]\ntarget = "%s"\n[unsafe]\ncluster_version = %s\n' "$work/archive" "${1:-0}" >"$work/config"; }
 founder=1
+configure "$first_version"
 for n in 1 2 3; do run "$n" "$former" || exit 1; done
+configure
 
 test_expect_success 'the former release takes pushes' '
   git init --quiet w && test_commit w begin && git -C w push --quiet "${url_of[1]}/tool.git" main && eventually has_voters 3 &&
   touch "$work/pushed" "$work/failed" && echo "${url_of[1]}" >"$work/via" && { keep_pushing & } && pid[pusher]=$! && push_through 1'
 
-if ((is_before_version_3)); then
-  test_expect_success 'the first node is upgraded, and names the others' '
-    replace 1 "$present" &&
-    test_must_fail at 1 cluster finalize 2>said && grep "node 2 runs an earlier release.*node 3 runs an earlier release" said &&
-    at 1 cluster status >said && grep "Node 3 runs an earlier release" said && grep "push options are stored once per push" said &&
-    test_must_fail at 2 cluster finalize 2>said && grep "earlier release" said'
+((first_version == former_version)) || test_expect_success 'the former release runs a cluster that was never finalized' '
+  replace_all "$former" && eventually compgen -G "$work/archive/repositories/*/*.changes" && says 1 "s[\"version\"]" "$first_version"'
 
-  test_expect_success 'no push fails while the others are upgraded, and the version stays' '
-    replace 2 "$present" && replace 3 "$present" && says 2 "s[\"version\"]" 1 &&
-    says 2 "round(s[\"version_rise\"][\"time_unix_micros\"] / 86400e6 - $(date +%s) / 86400)" 3'
+test_expect_success 'no push fails while the nodes are upgraded, and both releases prune' '
+  replace 1 "$present" && for n in 3 1 2; do
+    eventually says "$n" "s[\"version\"]" "$former_version" &&
+    git init --quiet "gone$n" && test_commit "gone$n" "gone$n" && git -C "gone$n" push --quiet "${url_of[$n]}/other.git" +main &&
+    at "$n" repo gc other --prune now || return
+  done && at 1 cluster health --wait 60 && replace 2 "$present" && replace 3 "$present" && at 3 repo fork tool copy'
 
-  test_expect_success 'what the former release can do raises the version no further than it does there' '
-    at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
-    at 3 repo fork tool copy && says 3 "s[\"version\"]" 2'
+test_expect_success 'a node of an older release is refused' '
+  printf "[unsafe]\ncluster_version = 5\n" >older && QUORATE=$former test_must_fail start_member 4 --config "$PWD/older" &&
+  grep "upgrade the node with the earlier release" "$work/4.log"'
 
-  test_expect_success 'a node that is down, or went back, holds the version back' '
-    push_through 1 && end 3 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 does not answer" said &&
-    run 3 "$former" && eventually is_whole 1 && test_must_fail at 1 cluster finalize 2>said && grep "node 3 runs an earlier release" said'
-
-  test_expect_success 'no push fails while all nodes go back' '
-    replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci'
-
-  test_expect_success 'no push fails while they are upgraded again and finalized' '
-    replace_all "$present" && at 2 cluster finalize && at 3 cluster finalize | grep already &&
-    for n in 1 2 3; do says "$n" "s[\"version\"], s[\"version_rise\"]" "$newest_version None" && push_through "$n" || return; done && no_push_failed'
-
-  test_expect_success 'the former release refuses the data, and the cluster refuses the former release' '
-    push_through 1 && end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" &&
-    test_must_fail run 4 "$former" && grep "upgrade the node with the earlier release" "$work/4.log" && run 3 "$present" && eventually is_whole 3'
-elif ((former_version >= 4)); then
-  test_expect_success 'no push fails while the nodes are upgraded, and both releases prune' '
-    replace 1 "$present" && for n in 3 1 2; do
-      git init --quiet "gone$n" && test_commit "gone$n" "gone$n" && git -C "gone$n" push --quiet "${url_of[$n]}/other.git" +main &&
-      at "$n" repo gc other --prune now || return
-    done && at 1 cluster health --wait 60 && replace 2 "$present" && replace 3 "$present" && at 3 repo fork tool copy'
-
-  test_expect_success 'no push fails while all nodes go back, and are upgraded again' '
-    replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done &&
-    at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy && replace_all "$present"'
-
-  ((former_version > 4)) || test_expect_success 'a refused rule or number of replicas leaves the way back open, and finalizing closes it' '
-    test_must_fail at 1 repo protect team/ main --push unknown && at 1 repo config unset team/ pushRule.signed &&
-    test_must_fail at 1 cluster replicas 5 && at 1 cluster replicas 3 && says 1 "s[\"version\"]" 4 && at 1 cluster finalize && push_through 1 &&
-    end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
-else
-  test_expect_success 'no push fails while all nodes are upgraded, and quotas wait for the last one' '
-    replace 1 "$present" && test_must_fail at 1 quota set tool --each 1g 2>said && grep "node 2 runs an earlier release" said &&
-    replace 2 "$present" && replace 3 "$present" && at 1 quota list'
-
-  test_expect_success 'what the former release can do leaves the version as it is' '
-    at 1 webhook add ci "http://localhost:$(free_port)/" --scope tool && between_pushes at 2 repo protect tool main &&
-    at 3 repo fork tool copy && between_pushes at 1 repo gc tool --prune now && at 1 repo archive tool &&
-    says 3 "s[\"version\"], s[\"version_rise\"][\"to\"]" "$former_version $newest_version"'
-
-  test_expect_success 'no push fails while all nodes go back, and the former release repacks and archives' '
-    replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done && at 1 webhook list | grep ci &&
-    at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy'
-
-  test_expect_success 'no push fails while they are upgraded again, and the first quota shuts out the former release' '
-    replace_all "$present" && at 1 quota set tool --each 1g && says 2 "s[\"version\"]" 4 && push_through 1 &&
-    end 3 && test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && run 3 "$present" && eventually is_whole 3'
-fi
+test_expect_success 'no push fails while all nodes go back, and are upgraded again' '
+  replace_all "$former" && for n in 1 2 3; do has_every_push "$n" || return; done &&
+  at 1 repo gc tool && at 1 repo archive tool && at 1 repo fsck copy && replace_all "$present"'
 
 test_expect_success 'every node has every push' '
   rm "$work/via" && wait "${pid[pusher]}" && unset "pid[pusher]" && no_push_failed &&
@@ -152,38 +105,27 @@ test_expect_success 'every node has every push' '
     same "$(git -C "clone$n" rev-parse HEAD)" "$(git -C w rev-parse HEAD)" || return
   done && at 1 repo fsck tool && ! grep "replica fenced" "$work"/[123].log'
 
-if ((is_before_version_3)); then
-  test_expect_success 'a single node goes back, too, and then has three days anew' '
-    for n in 1 2 3; do end "$n" || return; done && rises() { status 5 "s[\"version_rise\"][\"time_unix_micros\"]"; } &&
-    announced() { [[ $(rises) == "$(rises)" ]]; } && founder=5 &&
-    run 5 "$former" && end 5 && run 5 "$present" && git -C w push --quiet --push-option one "$url/tool.git" main && eventually announced && first=$(rises) &&
-    end 5 && run 5 "$present" && same "$(rises)" "$first" &&
-    end 5 && run 5 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)" &&
-    end 5 && run 5 "$present" && later() { (($(rises) > first)); } && eventually later &&
-    at 5 cluster finalize && end 5 && test_must_fail run 5 "$former" && grep "was written by another release" "$work/5.log"'
-else
-  test_expect_success 'both releases restore their common archive' '
-    at 1 repo archive tool && for n in 1 2 3; do end "$n" || return; done &&
-    restores 5 "$former" "$present" && restores 6 "$present" "$present"'
+test_expect_success 'both releases restore their common archive' '
+  at 1 repo archive tool && for n in 1 2 3; do end "$n" || return; done &&
+  restores 5 "$former" "$present" && restores 6 "$present" "$present"'
 
-  ((former_version <= 4)) || test_expect_success 'finalizing keeps every push and the archive, and shuts out the former release' '
-    founder=1 && for n in 1 2 3; do run "$n" "$present" || return; done && eventually is_whole 1 && at 2 cluster finalize &&
-    for n in 1 2 3; do eventually says "$n" "s[\"version\"]" "$newest_version" && has_every_push "$n" || return; done &&
-    test_commit w finalized && git -C w push --quiet "${url_of[3]}/tool.git" main && at 1 repo archive tool &&
-    for n in 1 2 3; do end "$n" || return; done &&
-    test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && restores 12 "$present" "$present"'
+test_expect_success 'finalizing keeps every push and the archive, and shuts out the former release' '
+  founder=1 && for n in 1 2 3; do run "$n" "$present" || return; done && eventually is_whole 1 && at 2 cluster finalize &&
+  for n in 1 2 3; do eventually says "$n" "s[\"version\"]" "$newest_version" && has_every_push "$n" || return; done &&
+  test_commit w finalized && git -C w push --quiet "${url_of[3]}/tool.git" main && at 1 repo archive tool &&
+  for n in 1 2 3; do end "$n" || return; done &&
+  test_must_fail run 3 "$former" && grep "was written by another release" "$work/3.log" && restores 12 "$present" "$present"'
 
-  test_expect_success 'a single node goes back, too' '
-    founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
-    end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'
+test_expect_success 'a single node goes back, too' '
+  founder=7 && run 7 "$former" && end 7 && run 7 "$present" && git -C w push --quiet "$url/tool.git" main && at 7 repo gc tool --prune now &&
+  end 7 && run 7 "$former" && same "$(remote_ref tool refs/heads/main)" "$(git -C w rev-parse HEAD)"'
 
-  test_expect_success 'a node without a replica forwards newer reads past the former release' '
-    : >"$work/config" && founder=8 && run 8 "$former" && git -C w push --quiet "$url/tool.git" main &&
-    for n in 9 10 11; do run "$n" "$present" || return; done && url=${url_of[8]} eventually has_voters 3 &&
-    for n in 9 10 11; do
-      api=${url_of[$n]}/api/v1/repositories/tool.git && same "$(curl --silent "${url_of[$n]}/tool/raw/main/begin")" begin &&
-      curl --silent --fail "$api/text?path=begin" && curl --silent "$api/refs?filter=none" | grep -F "\"refs\":[]" || return
-    done'
-fi
+test_expect_success 'a node without a replica forwards reads to the former release' '
+  : >"$work/config" && founder=8 && run 8 "$former" && git -C w push --quiet "$url/tool.git" main &&
+  for n in 9 10 11; do run "$n" "$present" || return; done && url=${url_of[8]} eventually has_voters 3 &&
+  for n in 9 10 11; do
+    api=${url_of[$n]}/api/v1/repositories/tool.git && same "$(curl --silent "${url_of[$n]}/tool/raw/main/begin")" begin &&
+    curl --silent --fail "$api/text?path=begin" && curl --silent "$api/refs?filter=none" | grep -F "\"refs\":[]" || return
+  done'
 
 test_done

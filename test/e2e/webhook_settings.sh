@@ -92,15 +92,4 @@ test_expect_success 'a restored server sends it, and earlier releases refuse its
   data=$work/restored && quorate restore "$work/archive" --data "$data" && start_server --create-on-push true --config "$work/config" &&
   url=${url/\/\//\/\/root:$root@} push_to last && eventually got ci "POST /last Bearer sesame"'
 
-test_expect_success 'a header waits for the last node of release 0.3.0, and other settings leave the way back open' '
-  upgrade() { kill -INT "${pid[$1]}" && wait "${pid[$1]}" && start_member "$1"; } && QUORATE_SERVER=unix:$work/data-1/admin.sock &&
-  printf "[unsafe]\ncluster_version = 5\n" >former && start_member 1 --config "$PWD/former" && start_member 2 --config "$PWD/former" &&
-  upgrade 1 && quorate webhook add ci "$ci" --scope team/ && quorate webhook set ci --secret hush --on-refusal skip &&
-  refused "node 2" quorate webhook add new "$ci" --scope team/ --authorization-file header &&
-  refused "node 2" quorate webhook set ci --authorization-file header && upgrade 2 && quorate cluster health --wait 60 &&
-  quorate repo create tool && quorate mirror add tool old --from "$ci/tool.git" &&
-  refused "already" quorate mirror add tool old --from "$ci/tool.git" --no-lfs &&
-  quorate webhook set ci --no-authorization && same "$(<"$work/data-1/VERSION")" "quorate data 8" &&
-  quorate webhook set ci --authorization-file header && same "$(<"$work/data-1/VERSION")" "quorate data 9"'
-
 test_done

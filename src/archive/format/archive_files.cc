@@ -108,12 +108,10 @@ Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
 }
 
 // Without encryption, so that somebody who lacks the key is told.
-Status ArchiveFiles::WriteId(const std::string& id, Format format) {
-  const bool former = format == Format::kFormer;
+Status ArchiveFiles::WriteId(const std::string& id) {
   const std::string text =
-      cipher_ ? fmt::format("quorate archive {} {} {}\n", former ? kFormerEncrypted : kEncrypted,
-                            id, cipher_->Fingerprint(id))
-              : fmt::format("quorate archive {} {}\n", former ? kFormerPlain : kPlain, id);
+      cipher_ ? fmt::format("quorate archive {} {} {}\n", kEncrypted, id, cipher_->Fingerprint(id))
+              : fmt::format("quorate archive {} {}\n", kPlain, id);
   return storage_->Write(std::string(kMarker),
                          [&text](const Append& append) { return append(text); });
 }

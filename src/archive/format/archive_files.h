@@ -47,8 +47,7 @@ class ArchiveFiles {
   Result<std::string> ReadId() const;
   // Before a reader accepts damage: a lost mount or the page of a proxy lets every file look damaged. kUnavailable.
   Status CheckIsThere() const;
-  enum class Format : std::uint8_t { kFormer, kWithManifests };
-  Status WriteId(const std::string& id, Format format = Format::kWithManifests);
+  Status WriteId(const std::string& id);
 
   // Names the copies of an LFS file. The id would show what an encrypted archive has.
   std::string StemOf(const Sha256Digest& id) const {

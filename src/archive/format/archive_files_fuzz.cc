@@ -85,11 +85,12 @@ Cipher TestCipher() {
 }
 
 void CheckSegment(const std::string& bytes) {
-  const Result<Segment> segment = Segment::Decode(bytes);
+  Result<Segment> segment = Segment::Decode(bytes);
   if (!segment) {
     QUORATE_CHECK(segment.error().code() == Code::kCorruption);
     return;
   }
+  segment->timeline = 1;  // Format 1 has none, and no writer.
   const std::string encoded = segment->Encode();
   const Result<Segment> again = Segment::Decode(encoded);
   QUORATE_CHECK(again && again->changes == segment->changes && again->Encode() == encoded);
@@ -125,12 +126,11 @@ void CheckServerRecords(const ArchiveFiles& archive) {
   ArchiveFiles copy = ArchiveOf(files);
   const ManifestFileName first =
       WriteManifestFile(copy, {.unix_micros = 10, .lsn = Lsn{1}, .all = true},
-                        {.changes = Difference({}, *oldest), .is_manifest = true})
+                        {.changes = Difference({}, *oldest)})
           .value();
-  QUORATE_CHECK(WriteManifestFile(copy, {.unix_micros = 20, .lsn = Lsn{2}},
-                                  {.changes = Difference(*oldest, *newest),
-                                   .is_manifest = true,
-                                   .follows = {.name = first.ToString()}}));
+  QUORATE_CHECK(WriteManifestFile(
+      copy, {.unix_micros = 20, .lsn = Lsn{2}},
+      {.changes = Difference(*oldest, *newest), .follows = {.name = first.ToString()}}));
   QUORATE_CHECK(Load(copy, 19) == oldest && Load(copy, 20) == newest);
 }
 

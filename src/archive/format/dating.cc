@@ -18,7 +18,7 @@ constexpr std::int64_t kListedWithin = 180 * kMicrosPerSecond;
 constexpr std::int64_t kWatchedFor = 600 * kMicrosPerSecond;
 constexpr std::size_t kWatchedFilesMax = 1000;
 
-// Releases up to 0.2.0 gave a change the time of the one before it if that was later than the clock. Its id has no such time.
+// An old change may have the time of the one before it, if that was later than the clock. Its id has no such time.
 std::int64_t OwnTimeOf(const txn::CommittedChange& change, const Segment& segment) {
   const std::int64_t time = ClampTime(change.time_unix_micros);
   const std::int64_t limit = segment.written_unix_micros + kClockSlack;

@@ -121,7 +121,7 @@ class TimelineDater {
   }
 
   // Whether the whole error can lie in a gap before the file `i`. A file with all keys follows each start, and each step that
-  // the writer notices. Release 0.2.0 noticed none.
+  // the writer notices. An old archive has no files for such steps.
   bool MayHideError(std::size_t i, std::int64_t gap, const Descent& descent) const {
     const bool is_heartbeat = gap >= kHeartbeatMicros && RepeatsEntry(i);
     const bool may_follow_step =

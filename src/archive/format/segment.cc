@@ -209,7 +209,7 @@ class Reader {
     return true;
   }
 
-  Segment segment_;
+  Segment segment_{.timeline = 0};
   bool has_ids_ = false;  // Their format may not change any more.
 };
 
@@ -280,11 +280,11 @@ std::optional<SegmentName> SegmentName::Parse(std::string_view text) {
 }
 
 std::string Segment::Encode() const {
-  std::string text = fmt::format("{}\n", timeline == 0 ? kFormerFirstLine : kFirstLine);
+  std::string text = fmt::format("{}\n", kFirstLine);
   text +=
       fmt::format("repository {}\nformat {}\nrange {}\npack {} {}\n", Word(repository),
                   git::FormatName(format), range.ToString(), Word(pack_file), Word(pack_digest));
-  text += timeline == 0 ? "" : EncodeLinks(*this);
+  text += EncodeLinks(*this);
   for (const txn::CommittedChange& change : changes) {
     text += fmt::format("change {} {} {} {}\n", change.lsn.value, change.time_unix_micros,
                         HexEncode(change.transaction_id), Word(change.actor));

@@ -36,9 +36,8 @@ struct SegmentName {
   SegmentRange range{};
   Kind kind = Kind::kChanges;
   std::uint32_t timeline = 1;
-  std::int64_t written =
-      0;              // Seconds since 1970. 0: the name has the former format, without a timeline.
-  std::string tag{};  // Of a segment, DigestOfFile(). Otherwise a random text.
+  std::int64_t written = 0;  // Seconds since 1970. 0: the name is of format 1, without a timeline.
+  std::string tag{};         // Of a segment, DigestOfFile(). Otherwise a random text.
   std::uint64_t bytes =
       0;  // Not part of the name: of the packs of a segment, if the listing has sizes.
 
@@ -67,8 +66,8 @@ struct Segment {
   // What the references are after the last change, as DigestOfRefs() has it.
   std::string refs_digest{};
 
-  // The former format has none of the following.
-  std::uint32_t timeline = 0;  // 0: it is written in the former format.
+  // Format 1 has none of the following.
+  std::uint32_t timeline = 1;  // 0: the segment was read from a file of format 1.
   std::int64_t since =
       0;                 // From when on this timeline is the repository's history, in microseconds.
   std::uint64_t id = 0;  // cluster::RepositoryIdentity::random
@@ -90,11 +89,12 @@ struct Segment {
   bool Has(const std::optional<txn::RefValue>& value) const {
     return !value || !value->symref.empty() || !lacking.contains(value->id);
   }
-  // A partition number alone may have been handed out twice. The former format has only the name.
+  // A partition number alone may have been handed out twice. Format 1 has only the name.
   bool IsOf(std::string_view name, const cluster::RepositoryIdentity& identity) const {
     return id == 0 ? repository == identity.NameInSegments(name) : id == identity.random;
   }
 
+  // REQUIRES: `timeline` is not 0.
   std::string Encode() const;
   // kCorruption: the bytes are damaged, or of a newer release.
   static Result<Segment> Decode(std::string_view bytes);

@@ -38,7 +38,7 @@ class SegmentChain {
 
 // Routes says in which order a reader should try the segments of one timeline.
 //
-// A segment that overlaps what the reader has is a last resort. Releases without manifests left out the values whose objects
+// A segment that overlaps what the reader has is a last resort. Segments of format 1 leave out the values whose objects
 // were removed meanwhile, so two of their segments can disagree on one entry. Each fits the one after which it was begun.
 class Routes {
  public:

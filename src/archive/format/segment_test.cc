@@ -66,6 +66,25 @@ TEST(SegmentTest, HasItsLinksAndMarks) {
   EXPECT_FALSE(without_id.IsOf("a", {.first_name = "b"}));
 }
 
+TEST(SegmentTest, AFileOfFormatOneIsRead) {
+  const Result<Segment> read = Segment::Decode(R"(quorate changes 1
+repository a
+format sha1
+range 00000000000000000000-00000000000000000008
+pack 00000000000000000000-00000000000000000008.c92f2553668c14be.pack 074f650f82808839086fba0b27d8240c8c9674699255859839b92255b74c7474
+change 8 1799180026750518 01a2e77c836e7e78ad7d383286e99dc5 127.0.0.1
+ref refs/heads/main - e9696825dcb948209588dd438aa3e42e09491124
+refs f7d9b90f9f89c041f029275230f25dd14da5651adaecfa8d817d355923cf5205
+end f52cc5608c103db8f939017707a838df76cf77159172d23bb80cb3a1d68964b8
+)");
+
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->timeline, 0U);
+  EXPECT_TRUE(read->IsOf("a", {}));
+  EXPECT_EQ(read->changes.at(0).moves.at(0).after,
+            Value("e9696825dcb948209588dd438aa3e42e09491124"));
+}
+
 TEST(SegmentTest, NamesOfBothFormatsAreRead) {
   const std::string range = "00000000000000000000-00000000000000000009";
   for (const char* const rest : {".changes", ".1.pack", ".2.1766188805.ab.changes",

@@ -8,7 +8,6 @@
 #include <tuple>
 #include <utility>
 
-#include "access/mirrors.h"
 #include "access/records.h"
 #include "archive/format/purge_records.h"
 
@@ -17,10 +16,9 @@ namespace {
 
 // The numbers in a file's first line. A release must refuse a file of which it would restore only a part.
 constexpr int kFormerServerFormat = 1;
-constexpr int kManifestFormat = 2;
-constexpr int kFormatWithRules = 3;         // Release 0.2.0 would drop them.
-constexpr int kFormatWithRemoteAccess = 4;  // Release 0.3.0 would drop what cluster version 6 adds.
-constexpr int kFormatWithRunningTime = 5;   // Release 0.4.0 would drop what cluster version 7 adds.
+constexpr int kManifestFormat =
+    4;  // Formats 2 and 3 differ from it only in the keys that they can have.
+constexpr int kFormatWithRunningTime = 5;  // It has what cluster version 7 adds.
 constexpr std::string_view kSetBack = "set-back.";
 
 using Names = std::vector<ManifestFileName>;
@@ -52,23 +50,10 @@ bool HasHookPosition(std::string_view key, std::string_view value) {
 }
 
 int FormatOfRecord(std::string_view key, std::string_view value) {
-  if (HasHookPosition(key, value)) {
-    return kFormatWithRunningTime;
-  }
-  if (key.starts_with("webhook/")) {
-    const Result<access::Webhook> webhook = access::DecodeWebhook(value);
-    return webhook && !webhook->authorization.empty() ? kFormatWithRemoteAccess : kManifestFormat;
-  }
-  if (key.starts_with("mirrors/")) {
-    const Result<std::vector<access::Mirror>> mirrors = access::DecodeMirrors(value);
-    return mirrors && std::ranges::any_of(*mirrors, &access::Mirror::has_later_settings)
-               ? kFormatWithRemoteAccess
-               : kManifestFormat;
-  }
-  if (key.starts_with(kPurgeListKeys) || key.starts_with(kCopyKeys)) {
-    return kFormatWithRunningTime;
-  }
-  return key.starts_with("rules/") ? kFormatWithRules : kManifestFormat;
+  return HasHookPosition(key, value) || key.starts_with(kPurgeListKeys) ||
+                 key.starts_with(kCopyKeys)
+             ? kFormatWithRunningTime
+             : kManifestFormat;
 }
 
 void AppendSetLine(std::string& text, std::string_view key, std::string_view value) {
@@ -92,9 +77,6 @@ std::string LinesOfChanges(const RecordChanges& changes) {
 }
 
 std::string FirstLineOf(const ManifestFile& file) {
-  if (!file.is_manifest) {
-    return ServerLine(kFormerServerFormat);
-  }
   if (file.progress) {
     return ServerLine(kFormatWithRunningTime);
   }
@@ -431,13 +413,11 @@ Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestF
 Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName name,
                                            const ManifestFile& file) {
   std::string text = fmt::format("{}\n", FirstLineOf(file));
-  if (file.is_manifest) {
-    text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
-                        Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
-    text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
-    if (file.progress) {
-      text += fmt::format("ran {}\n", file.progress->running_time.count());
-    }
+  text += fmt::format("cluster {}\nfollows {} {}\nkeep {}\n", Word(file.cluster),
+                      Word(file.follows.name), Word(file.follows.digest), file.keep_seconds);
+  text += file.begins_term == 0 ? "" : fmt::format("term {}\n", file.begins_term);
+  if (file.progress) {
+    text += fmt::format("ran {}\n", file.progress->running_time.count());
   }
   std::vector<std::string_view> pieces = {text};
   if (file.packed) {
@@ -450,7 +430,7 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
     sealer.Add(piece);
   }
   const Sealer::End end = sealer.Finish();
-  name.digest = file.is_manifest ? end.digest_of_file : "";
+  name.digest = end.digest_of_file;
   QUORATE_TRY(files.Write(name.path(), [&](const ArchiveFiles::Append& append) -> Status {
     for (const std::string_view piece : pieces) {
       QUORATE_TRY(append(piece));

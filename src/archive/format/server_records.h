@@ -71,7 +71,7 @@ struct ManifestFileName {
   Lsn lsn{};
   bool all = false;
   std::uint32_t timeline = 1;
-  std::string digest{};  // Empty: the file has the former format.
+  std::string digest{};  // Empty: the file has format 1.
 
   std::string ToString() const;
   std::string path() const { return "server/" + ToString(); }
@@ -86,8 +86,8 @@ struct ClusterProgress {
 struct ManifestFile {
   RecordChanges changes{};
   std::shared_ptr<const PackedRecords> packed{};  // Precedes `changes`. Only writers set it.
-  // The former format has none of the following.
-  bool is_manifest = false;
+  // False: the file was read in format 1, which has none of the following. Writers ignore this member.
+  bool is_manifest = true;
   std::string cluster{};  // Its id. A recovery makes a new one.
   Predecessor follows{};
   std::int64_t keep_seconds = 0;  // The writer's retention time; 0: for ever.
@@ -105,7 +105,7 @@ bool IsOrderedBefore(const ManifestFileName& one, const ManifestFileName& other)
 Result<std::vector<ManifestFileName>> ListManifestFiles(const ArchiveFiles& files,
                                                         std::int64_t from_unix_micros = 0);
 // The same from about a day before a time, and at least from a file with all keys. Its cost does not grow with the archive's
-// age. It misses the files that a release up to 0.2.0 has written with a clock that was further behind.
+// age. In an old archive without those pointers, it misses the files that were written with a clock that was further behind.
 Result<std::vector<ManifestFileName>> ListRecentManifestFiles(const ArchiveFiles& files,
                                                               std::int64_t unix_micros);
 // For a file that is dated before an earlier one: writes an empty file that points to it, and is listed after all others.

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "access/mirrors.h"
 #include "access/records.h"
 #include "archive/storage/folder.h"
 #include "env/posix/file_system.h"
@@ -17,7 +16,6 @@ class ServerRecordsTest : public ::testing::Test {
                          const ServerRecords& records) {
     const ManifestFile file{
         .changes = Difference(before == nullptr ? ServerRecords() : *before, records),
-        .is_manifest = manifests_,
         .follows = {.name = last_.ToString(), .digest = last_.digest}};
     last_ =
         WriteManifestFile(
@@ -32,7 +30,6 @@ class ServerRecordsTest : public ::testing::Test {
   }
   ServerRecords Load(std::int64_t until) { return LoadState(until).value().records; }
 
-  bool manifests_ = false;
   std::uint32_t timeline_ = 1;
   ManifestFileName last_;
   env::TemporaryFolder place_;
@@ -52,39 +49,47 @@ TEST_F(ServerRecordsTest, PackedKeysGiveTheSameFileAsAMap) {
   const auto write = [this](const ManifestFile& file) {
     return WriteManifestFile(archive_, {.all = true}, file).value();
   };
-  const ManifestFileName name = write({.packed = packed, .is_manifest = true});
+  const ManifestFileName name = write({.packed = packed});
   const std::string bytes = archive_.Read(name.path()).value();
 
-  EXPECT_TRUE(Unseal(bytes) && bytes.starts_with("quorate server 3\n"));
+  EXPECT_TRUE(Unseal(bytes) && bytes.starts_with("quorate server 4\n"));
   EXPECT_EQ(name.digest, DigestOfFile(bytes));
   EXPECT_TRUE(Load(kLatest) == records && packed->Unpack() == records);
-  EXPECT_EQ(write({.changes = Difference({}, records), .is_manifest = true}).digest, name.digest);
+  EXPECT_EQ(write({.changes = Difference({}, records)}).digest, name.digest);
 }
 
-TEST_F(ServerRecordsTest, OnlyAWebhookWithAHeaderNeedsTheNumberFour) {
-  for (const auto& [header, line] :
-       {std::pair("", "quorate server 2\n"), std::pair("Bearer a", "quorate server 4\n")}) {
-    const std::string value = access::Encode(access::Webhook{.authorization = header});
+TEST_F(ServerRecordsTest, OnlyAWebhookWithAnEpochNeedsTheNumberFive) {
+  for (const auto& [epoch, line] :
+       {std::pair(0U, "quorate server 4\n"), std::pair(1U, "quorate server 5\n")}) {
+    const std::string value = access::Encode(access::Webhook{.epoch = epoch});
     const auto packed = std::make_shared<PackedRecords>();
     packed->Add("webhook/ci", value);
     for (const ManifestFile& file :
-         {ManifestFile{.packed = packed, .is_manifest = true},
-          ManifestFile{.changes = {{"webhook/ci", value}}, .is_manifest = true}}) {
+         {ManifestFile{.packed = packed}, ManifestFile{.changes = {{"webhook/ci", value}}}}) {
       const ManifestFileName name = WriteManifestFile(archive_, {.all = true}, file).value();
       EXPECT_TRUE(archive_.Read(name.path()).value().starts_with(line)) << line;
     }
   }
 }
 
-TEST(PackedRecordsTest, OnlyAMirrorWithLaterSettingsNeedsTheNumberFour) {
-  const auto format = [](const access::Mirror& mirror) {
-    PackedRecords packed;
-    packed.Add(access::KeyOfMirrors("tool").Encode(), access::Encode({access::Mirror(), mirror}));
-    return packed.format();
-  };
-  EXPECT_EQ(format({}), 2);
-  EXPECT_EQ(format({.skips_lfs = true}), 4);
-  EXPECT_EQ(format({.has_unusual_url = true}), 4);
+TEST_F(ServerRecordsTest, FilesOfFormatOneAreReadAndContinued) {
+  ASSERT_TRUE(
+      archive_.Write("server/00001799180024875969-00000000000000000006.all", R"(quorate server 1
+end 77ac6f42bb3b4396b32d3f97d02e85c00309639d4cfa6921a4718ef0e7773e1c
+)"));
+  ASSERT_TRUE(
+      archive_.Write("server/00001799180026899689-00000000000000000011.changes", R"(quorate server 1
+set repository/a %01%02%01%00%00%00%00%00%00%00%02refs/heads/main
+end 1ed24426e0064fbef59c3463952785640fbf04848e295bf6ed08f1966b44e838
+)"));
+  last_ = ListManifestFiles(archive_)->back();
+  EXPECT_FALSE(ReadManifestFile(archive_, last_)->is_manifest);
+  const ManifestFileName next = Write(12, last_.unix_micros + 10, nullptr, {{"user/ann", ""}});
+
+  EXPECT_TRUE(Load(0).empty());
+  EXPECT_TRUE(Load(next.unix_micros - 1).contains("repository/a"));
+  EXPECT_EQ(Load(kLatest), (ServerRecords{{"user/ann", ""}}));
+  EXPECT_TRUE(LoadState(kLatest)->damage.empty());
 }
 
 TEST_F(ServerRecordsTest, AFilterKeepsNoFormerValue) {
@@ -121,7 +126,6 @@ TEST_F(ServerRecordsTest, TheEntriesDecideWhatIsNewer) {
 }
 
 TEST_F(ServerRecordsTest, AFileMayFollowOneOfItsEntryThatIsDatedLater) {
-  manifests_ = true;
   const ServerRecords records = {{"user/ann", ""}};
   Write(5, 100, nullptr, records);
   Write(5, 900, &records, records);
@@ -142,7 +146,6 @@ TEST_F(ServerRecordsTest, TheRecentFilesBeginWithAllKeysAndEndWithTheNewest) {
     return entries;
   };
   using Entries = std::vector<std::uint64_t>;
-  manifests_ = true;
   const ServerRecords none;
   Write(1, 1000 * kDay, nullptr, none);
   Write(2, 1095 * kDay, nullptr, none);
@@ -159,7 +162,6 @@ TEST_F(ServerRecordsTest, TheRecentFilesBeginWithAllKeysAndEndWithTheNewest) {
 }
 
 TEST_F(ServerRecordsTest, AMomentHasTheTimelineOfItsTime) {
-  manifests_ = true;
   Write(9, 100, nullptr, {{"user/lost", ""}});
   timeline_ = 2;
   Write(5, 200, nullptr, {{"user/new", ""}});
@@ -169,7 +171,6 @@ TEST_F(ServerRecordsTest, AMomentHasTheTimelineOfItsTime) {
 }
 
 TEST_F(ServerRecordsTest, AFileThatIsMissingOrChangedIsNamed) {
-  manifests_ = true;
   const ServerRecords first = {{"token/stolen", ""}};
   const ServerRecords second;
   Write(5, 100, nullptr, first);

@@ -250,7 +250,7 @@ Result<txn::Transaction> Replay::BeginAs(const txn::CommittedChange& change,
   options.actor = change.actor;
   options.id = batch_ids_.contains(change.transaction_id) ? "" : change.transaction_id;
   options.push_options = std::move(push_options);
-  options.time_unix_micros = options_.keeps_times ? change.time_unix_micros : 0;
+  options.time_unix_micros = change.time_unix_micros;
   Result<txn::Transaction> begun = repository_.transactions().Begin(options);
   if (begun || begun.error().code() != Code::kAlreadyExists) {
     return begun;

@@ -39,7 +39,6 @@ struct Progress {
 class Replay {
  public:
   struct Options {
-    bool keeps_times = true;
     std::map<std::string, Lsn> consumers{};  // Each is created where it stood.
     std::map<std::string, Lsn> hooks{};      // RestoreOptions::hooks.
     std::size_t part_bytes_max = 32 << 20;   // Well below the largest log entry.

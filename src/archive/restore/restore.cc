@@ -25,7 +25,6 @@
 #include "archive/storage/bucket.h"
 #include "archive/write/positions.h"
 #include "base/codes.h"
-#include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "env/wall_clock.h"
 #include "git/object/lfs_pointer.h"
@@ -132,8 +131,7 @@ class Restorer {
         options_(options),
         node_(node),
         repository_(repository),
-        replay_(repository, {.keeps_times = node.version_in_use() >= cluster::kVersionOfManifests,
-                             .consumers = options.with_consumers && archived.position
+        replay_(repository, {.consumers = options.with_consumers && archived.position
                                               ? archived.position->consumers
                                               : std::map<std::string, Lsn>(),
                              .hooks = options.hooks}),
@@ -603,9 +601,8 @@ class Restorer {
       txn::CommittedChange& change = prepared.segment.changes[i];
       NoteTime(change.time_unix_micros);
       change.time_unix_micros = TimeToKeep(change);
-      // As the former format does.
+      // A segment of format 1 has no moves for values whose objects were removed.
       left_out_ = change.moves.empty() && change.configs.empty() && change.lfs.empty();
-      QUORATE_TRY(change.lfs.empty() ? Ok() : node_.RequireVersion(cluster::kVersionOfMovingIn));
       QUORATE_TRY(lfs_.Add(prepared.segment, name.is_base(), change));
       QUORATE_TRY(replay_.Add(prepared.segment, name, change, prepared.pack));
     }

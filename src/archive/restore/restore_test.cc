@@ -1,5 +1,6 @@
 #include "archive/restore/restore.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -12,7 +13,9 @@
 #include "archive/restore/replay.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
+#include "base/bytes.h"
 #include "base/prng.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
@@ -562,7 +565,7 @@ TEST_F(RisingVersionTest, ThePositionOfAnIdleRepositoryGetsItsWaitingEvents) {
   ASSERT_TRUE(Eventually([&] { return find_position() && archiver_->Describe().seconds == 0; }));
   EXPECT_THAT(find_position().value().hooks, ::testing::IsEmpty());
 
-  ASSERT_TRUE(world_.node->RequireVersion(cluster::kVersionOfEventStarts));
+  ASSERT_TRUE(world_.node->admin().Finalize());
   EXPECT_TRUE(Eventually([&] { return find_position().value().hooks.size() == 1; }));
 }
 
@@ -753,31 +756,29 @@ TEST_F(RestoredFamilyTest, AForkWithoutReferencesKeepsNoInheritedObjects) {
   EXPECT_FALSE(RestoredHas("fork", secret));
 }
 
-// Releases without manifests: a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
-TEST_F(RestoreTest, SegmentsOfAnEarlierReleaseThatDisagreeAreRestored) {
+// In format 1, a leader that came back wrote entries 9 to 11 again, without the purged value of entry 9.
+TEST_F(RestoreTest, SegmentsOfFormatOneThatDisagreeAreRestored) {
   const git::ObjectId first = Push(*repository_, "first");
   ArchiveAll();
   Push(*repository_, "password", {first}, "refs/heads/side");
   ArchiveAll();
   const PartitionId partition = repository_->partition();
   const std::vector<SegmentName> names = ListTimelines(files_, partition)->at(1);
-  Segment again = ReadSegment(files_, partition, names[1])->segment;
-  again.timeline = 0;
-  again.pack_file.clear();
-  again.refs_digest = ReadSegment(files_, partition, names[0])->segment.refs_digest;
-  again.changes[0].moves.clear();
-  again.changes.push_back({.lsn = again.range.last.Next(),
-                           .transaction_id = std::string(16, 'd'),
-                           .actor = "",
-                           .moves = {},
-                           .configs = {}});
-  again.range.last = again.changes.back().lsn;
-  ASSERT_TRUE(files_.Write(FolderOf(partition) + SegmentName{.range = again.range}.ToString(),
-                           again.Encode()));
+  const Segment second = ReadSegment(files_, partition, names[1])->segment;
+  const txn::CommittedChange& change = second.changes[0];
+  const SegmentRange range{.after = second.range.after, .last = second.range.last.Next()};
+  const std::string again = fmt::format(
+      "quorate changes 1\nrepository a\nformat sha1\nrange {}\npack - -\n"
+      "change {} {} {} -\nchange {} 0 {} -\nrefs {}\n",
+      range.ToString(), change.lsn.value, change.time_unix_micros, HexEncode(change.transaction_id),
+      range.last.value, std::string(32, 'd'),
+      ReadSegment(files_, partition, names[0])->segment.refs_digest);
+  ASSERT_TRUE(
+      files_.Write(FolderOf(partition) + SegmentName{.range = range}.ToString(), Seal(again)));
 
   const Restored restored = Restore()["a"];
   EXPECT_TRUE(restored.end);
-  EXPECT_EQ(restored.last, again.range.last);
+  EXPECT_EQ(restored.last, range.last);
 }
 
 TEST_F(RestoreTest, DamageBelowServerGivesNoRights) {

@@ -11,7 +11,7 @@
 #include "archive/format/lfs_copies.h"
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"
-#include "cluster/common/versions.h"
+#include "cluster/meta/cluster_version.h"
 #include "env/wait.h"
 #include "txn/blocking.h"
 
@@ -88,8 +88,11 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
       known_at_(begun_) {
 }
 
-bool Archiver::HasManifests() const {
-  return deps_.node.version_in_use() >= cluster::kVersionOfManifests;
+// A node of the previous release writes the archive's first formats until the stored version has risen.
+bool Archiver::AwaitsVersion() const {
+  const Result<txn::Snapshot> meta = deps_.node.meta().LocalSnapshot();
+  const Result<std::uint32_t> stored = meta ? cluster::ReadClusterVersion(*meta) : meta.error();
+  return stored && *stored < cluster::kOldestVersion;
 }
 
 Result<Writers> Archiver::ReadWriters() const {
@@ -431,7 +434,7 @@ void Archiver::Dispatch() {
 void Archiver::Control() {
   touched_at_ = Now();
   const bool last = finishing_;
-  if (Now() >= next_check_) {
+  if (Now() >= next_check_ && (usable_ || !AwaitsVersion())) {
     const bool was_usable = usable_;
     const Status checked = CatchExceptions([this] { return identity_.Check(); });
     const bool lost_race = !checked && checked.error().code() == Code::kConflict;
@@ -494,7 +497,7 @@ Status Archiver::RecordPositions() {
 }
 
 Status Archiver::RecordOverdue() {
-  if (!usable_ || !HasManifests() || !deps_.node.CheckContact()) {
+  if (!usable_ || !deps_.node.CheckContact()) {
     return Ok();
   }
   constexpr std::int64_t kRecordedSeconds = 60;
@@ -519,7 +522,7 @@ Status Archiver::RecordOverdue() {
 }
 
 void Archiver::BeginExpiry() {
-  if (expires_ || !usable_ || finishing_ || !HasManifests()) {
+  if (expires_ || !usable_ || finishing_) {
     return;
   }
   const Result<bool> is_due = CatchExceptions([this] { return expiry_.IsDue(); });

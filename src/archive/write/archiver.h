@@ -171,7 +171,7 @@ class Archiver {
   }
   std::int64_t WallMicros() const { return deps_.node.wall_clock().Now().count(); }
   std::int64_t WallSeconds() const { return deps_.node.wall_clock().NowSeconds(); }
-  bool HasManifests() const;
+  bool AwaitsVersion() const;
   Result<Writers> ReadWriters() const;
 
   ArchiveFiles files_;

@@ -401,31 +401,19 @@ TEST_F(ArchiverTest, AnArchiveIsKnownByItsIdWhereverItIs) {
   EXPECT_TRUE(std::filesystem::is_empty(target_));
 }
 
-TEST_F(ArchiverTest, BeforeVersionThreeItWritesTheFormerFormatAndGoesOnAfterwards) {
-  world_.Close();
-  std::filesystem::remove_all(world_.options.data_directory);
-  world_.options.version = 2;
-  ASSERT_TRUE(world_.Open());
+TEST_F(ArchiverTest, WaitsUntilAnOldStoredVersionHasRisen) {
   const git::ObjectId first = Push(*world_.Create("a").value(), "first");
-  world_.Close();
-  world_.options.version = 3;
-  ASSERT_TRUE(world_.Open());
-  const Handle repository = world_.Find("a").value();
-  ArchiveAll();
-  EXPECT_THAT(world_.files.ReadFile(target_ + "/quorate-archive").value(),
-              ::testing::StartsWith("quorate archive 1 "));
-  EXPECT_THAT(files_.Read(FilesOf(repository->partition(), ".changes").front()).value(),
-              ::testing::StartsWith("quorate changes 1\n"));
-  EXPECT_EQ(ListManifestFiles(files_)->back().digest, "");
+  ASSERT_TRUE(CommitKeys(world_.node->meta(), {{"cluster/version", "2"}}, {}));
+  Start();
+  EXPECT_FALSE(archiver_->Finish(std::chrono::milliseconds(500)));
+  archiver_->Stop();
+  EXPECT_TRUE(std::filesystem::is_empty(target_));
 
-  ASSERT_TRUE(world_.node->RequireVersion(3));
-  const git::ObjectId second = Push(*repository, "second", {first});
+  world_.Close();
+  ASSERT_TRUE(world_.Open());
   ArchiveAll();
-  EXPECT_TRUE(ReadContents(files_, {})->repositories.front().position);
-  EXPECT_EQ(FilesOf(repository->partition(), ".changes").size(), 2U);
   EXPECT_TRUE(Restore()["a"].end);
-  EXPECT_EQ(RestoredMain("a"), second);
-  EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
+  EXPECT_EQ(RestoredMain("a"), first);
 }
 
 // A segment has what one call returns.

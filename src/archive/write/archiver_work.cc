@@ -262,11 +262,6 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   }
   if (!QUORATE_TRY(archived_state.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     work.lag = QUORATE_TRY(Measure(stored, Lsn{}));
-    if (!HasManifests()) {
-      return Error(Code::kInvalidArgument,
-                   "the archive has another history, as after a recovery, or its newest file is "
-                   "damaged. A new timeline needs `quorate cluster finalize`");
-    }
     // If this server is a copy, the original learns of it by its manifest.
     if (deps_.node.meta().status().leading && !tenure_.is_announced()) {
       return Next::kLater;
@@ -305,7 +300,7 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
   const bool fits = QUORATE_TRY(work.archived_state->Fits(stored));
   work.lag = QUORATE_TRY(Measure(stored, fits ? work.archived_state->archived() : Lsn{}));
   work.seen = stored.snapshot.lsn();
-  if (!tip || !fits || !HasManifests()) {
+  if (!tip || !fits) {
     return Ok();
   }
   ArchivedPosition position{
@@ -329,7 +324,7 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
 
 Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
                                  const ArchivedState& archived_state) {
-  if (keep_.count() == 0 || !HasManifests()) {
+  if (keep_.count() == 0) {
     return false;
   }
   const std::int64_t purged =

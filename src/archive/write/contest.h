@@ -47,7 +47,7 @@ std::string TimelineBegunKeyOf(const std::string& archive);
 std::string ContestKeyOf(const std::string& archive);
 
 struct Writers {
-  std::optional<std::uint32_t> timeline{};  // Earlier releases did not record it.
+  std::optional<std::uint32_t> timeline{};  // An old cluster has no such record.
   std::optional<Contest> contest{};
   std::chrono::microseconds timeline_begun{};  // Since 1970; 0: it has displaced no other.
 

@@ -9,6 +9,7 @@
 #include "archive/format/trial_records.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
 
 namespace quorate::archive {
@@ -420,14 +421,14 @@ TEST_F(ExpiryTest, TheRetentionTimeBeginsWithItsClusterVersion) {
   ArchiveAll();
   ArchiveOn(100, 0);
   EXPECT_THAT(files_.Read(ListManifestFiles(files_)->back().path()).value(),
-              ::testing::StartsWith("quorate server 2\n"));
+              ::testing::StartsWith("quorate server 4\n"));
   EXPECT_FALSE(CanExpire(files_).value());
   EXPECT_EQ(Expire(), 0U);
 
   world_.Close();
   world_.options.version = cluster::kVersionOfRunningTime;
   ASSERT_TRUE(world_.Open());
-  ASSERT_TRUE(world_.node->RequireVersion(cluster::kVersionOfRunningTime));
+  ASSERT_TRUE(world_.node->admin().Finalize());
   ArchiveAll();
   world_.PassTo(days(129));
   EXPECT_EQ(Expire(), 0U);

@@ -7,7 +7,6 @@
 
 #include "archive/format/words.h"
 #include "archive/write/positions.h"
-#include "cluster/common/versions.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
@@ -102,9 +101,7 @@ Result<std::string> ArchiveIdentity::Begin(const txn::Snapshot& meta, const Reco
     }
     QUORATE_TRY(CommitKeys(deps_.node.meta(), values, deps_.cancelled, {{kIdKey, recorded.text}}));
   }
-  const bool has_manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
-  QUORATE_TRY(deps_.files.WriteId(
-      id, has_manifests ? ArchiveFiles::Format::kWithManifests : ArchiveFiles::Format::kFormer));
+  QUORATE_TRY(deps_.files.WriteId(id));
   deps_.logger.Info("archive begun", {{"archive", address}});
   return deps_.files.ReadId();
 }

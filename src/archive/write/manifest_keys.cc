@@ -22,8 +22,7 @@ ManifestKeys::ManifestKeys(cluster::Node& node, const env::Clock& clock)
     : node_(node), clock_(clock), watch_(node.key_watches().Watch(IsManifestKey)) {
 }
 
-Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta,
-                               const std::optional<std::string>& archive) {
+Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta, const std::string& archive) {
   const std::chrono::nanoseconds now = clock_.Monotonic();
   // After an error, only a survey finds the partitions that this call had to check.
   std::optional<std::chrono::nanoseconds> surveyed_at = std::exchange(surveyed_at_, std::nullopt);
@@ -103,7 +102,7 @@ Status ManifestKeys::Check(const txn::Snapshot& meta, PartitionId partition) {
   }
   const std::string key = AwaitedKeyOf(partition);
   std::optional<std::string> value = QUORATE_TRY(meta.FindKey(key));
-  if (!value && archive_ && !(position && IsOfArchive(*position)) && IsVisible(node_, partition)) {
+  if (!value && !(position && IsOfArchive(*position)) && IsVisible(node_, partition)) {
     const FirstChanges first = FindFirstChanges(node_, partition, node_.wall_clock().Now().count());
     if (first.overdue) {
       value = first.overdue->Encode();

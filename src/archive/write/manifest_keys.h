@@ -30,8 +30,8 @@ class ManifestKeys {
   // Both outlive it.
   ManifestKeys(cluster::Node& node, const env::Clock& clock);
 
-  // `archive` is the id of the archive, or empty while that is unknown. Nothing: the format has no awaited/ keys.
-  Status AdvanceTo(const txn::Snapshot& meta, const std::optional<std::string>& archive);
+  // `archive` is the id of the archive, or empty while that is unknown.
+  Status AdvanceTo(const txn::Snapshot& meta, const std::string& archive);
 
   // The following refer to the snapshot of the last AdvanceTo().
 
@@ -49,9 +49,7 @@ class ManifestKeys {
   Status Survey(const txn::Snapshot& meta, std::set<PartitionId>& to_check) const;
   Status Check(const txn::Snapshot& meta, PartitionId partition);
   void SetAwaited(const std::string& key, std::optional<std::string> value);
-  bool IsOfArchive(std::string_view position) const {
-    return !archive_ || position.starts_with(*archive_);
-  }
+  bool IsOfArchive(std::string_view position) const { return position.starts_with(archive_); }
 
   cluster::Node& node_;
   const env::Clock& clock_;
@@ -59,7 +57,7 @@ class ManifestKeys {
   cluster::KeyDifferences differences_;
   bool knows_differences_ = false;
 
-  std::optional<std::string> archive_;
+  std::string archive_;
   std::optional<std::chrono::nanoseconds> surveyed_at_;  // Nothing: a survey is due.
   std::map<PartitionId, Lsn> open_;
   std::uint64_t closed_cursor_ = 0;

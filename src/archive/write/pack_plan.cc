@@ -36,34 +36,6 @@ class Presence {
 
 }  // namespace
 
-Result<bool> LeaveOutRemoved(objects::ObjectStore& objects,
-                             std::vector<txn::CommittedChange>& changes) {
-  Presence presence(objects);
-  // What the references are while their next value is left out.
-  std::map<std::string, std::optional<txn::RefValue>, std::less<>> stay;
-  bool any = false;
-  for (txn::CommittedChange& change : changes) {
-    std::vector<txn::CommittedChange::Move> moves;
-    for (txn::CommittedChange::Move& move : change.moves) {
-      if (auto stays = stay.extract(move.name)) {
-        move.before = std::move(stays.mapped());
-      }
-      if (!QUORATE_TRY(presence.Has(move.after))) {
-        stay.emplace(std::move(move.name), std::move(move.before));
-        any = true;
-      } else if (move.before != move.after) {
-        moves.push_back(std::move(move));
-      }
-    }
-    change.moves = std::move(moves);
-  }
-  if (!stay.empty()) {
-    return Error(Code::kUnavailable,
-                 "the objects of " + stay.begin()->first + " are being removed");
-  }
-  return any;
-}
-
 Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
                                             const std::vector<txn::CommittedChange>& changes) {
   Presence presence(objects);

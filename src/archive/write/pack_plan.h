@@ -17,12 +17,6 @@
 
 namespace quorate::archive {
 
-// For the former format, which cannot mark them. Leaves out what references named for a while, if those objects are gone. The references end where they ended.
-// Returns whether there was any.
-//   kUnavailable: what a reference names at the end is gone; a newer snapshot knows more.
-Result<bool> LeaveOutRemoved(objects::ObjectStore& objects,
-                             std::vector<txn::CommittedChange>& changes);
-
 // The values that references get in `changes`, and whose objects are gone.
 Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
                                             const std::vector<txn::CommittedChange>& changes);

@@ -17,7 +17,7 @@ namespace quorate::archive {
 // Writes a base that needs no other segment or pack, and the LFS files without an intact copy. Returns the entry of the
 // base; 0: the repository has no changes, here or in the archive.
 // Works beside the archiver, which then continues from the base.
-// REQUIRES: cluster version 3, and `files` is the cluster's archive. Blocks.
+// REQUIRES: `files` is the cluster's archive. Blocks.
 Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled);
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <set>
 #include <string>
@@ -15,7 +14,6 @@
 #include "archive/write/lfs_writer.h"
 #include "archive/write/pack_plan.h"
 #include "base/digest.h"
-#include "cluster/common/versions.h"
 #include "txn/actors.h"
 #include "txn/changes.h"
 #include "txn/lfs_records.h"
@@ -24,7 +22,6 @@ namespace quorate::archive {
 namespace {
 
 constexpr std::size_t kJointChangesMax = 100'000;
-constexpr std::size_t kAllChanges = std::numeric_limits<std::size_t>::max();
 
 // Whether a reference ends with a value whose objects are gone.
 bool EndsLacking(const Segment& segment) {
@@ -40,9 +37,7 @@ bool EndsLacking(const Segment& segment) {
 }  // namespace
 
 RepositoryWriter::RepositoryWriter(Deps deps)
-    : deps_(std::move(deps)),
-      partition_(deps_.stored.partition),
-      has_manifests_(deps_.node.version_in_use() >= cluster::kVersionOfManifests) {
+    : deps_(std::move(deps)), partition_(deps_.stored.partition) {
 }
 
 Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) const {
@@ -50,12 +45,10 @@ Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) 
       .repository = std::string(deps_.stored.identity.NameInSegments(deps_.stored.name)),
       .format = deps_.repository.format()};
   segment.range.after = before == nullptr ? Lsn{} : before->lsn();
-  if (has_manifests_) {
-    segment.timeline = timeline;
-    segment.since = before == nullptr ? 0 : before->head.since;
-    segment.id = deps_.stored.identity.random;
-    segment.follows = before == nullptr ? Predecessor() : before->link;
-  }
+  segment.timeline = timeline;
+  segment.since = before == nullptr ? 0 : before->head.since;
+  segment.id = deps_.stored.identity.random;
+  segment.follows = before == nullptr ? Predecessor() : before->link;
   return segment;
 }
 
@@ -73,18 +66,13 @@ Result<bool> RepositoryWriter::WaitsForOrigin(const ArchivedState& archived_stat
 Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
   const Tip* const before = archived_state.tip() ? &*archived_state.tip() : nullptr;
   Segment segment = NewSegment(archived_state.timeline(), before);
-  if (before == nullptr && has_manifests_) {
+  if (before == nullptr) {
     segment.since =
         QUORATE_TRY(FindSince(deps_.files, deps_.stored, archived_state, deps_.now_unix_micros));
     QUORATE_TRY(ShareWithOrigin(segment, SegmentName::Kind::kChanges));
   }
-  Draft draft = QUORATE_TRY(ReadDraft(segment, deps_.segment_changes_max));
-  // In the former format, a later segment could not know what this one has left out.
-  if (!has_manifests_ && !draft.all &&
-      !QUORATE_TRY(FindLacking(deps_.repository.objects(), draft.segment.changes)).empty()) {
-    draft = QUORATE_TRY(ReadDraft(segment, kAllChanges));
-  }
-  QUORATE_TRY(MarkRemoved(draft));
+  Draft draft = QUORATE_TRY(ReadDraft(std::move(segment), deps_.segment_changes_max));
+  draft.segment.lacking = QUORATE_TRY(FindRemoved(deps_.repository, draft.segment.changes));
   const bool all = draft.all;
   archived_state.Add(QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before)));
   return all;
@@ -109,42 +97,20 @@ Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
                                                             std::size_t changes_max) const {
   const txn::Snapshot& snapshot = deps_.stored.snapshot;
   const RepositoryId id = deps_.stored.id;
-  segment.range.last = segment.range.after;
-  bool more = true;
-  do {
-    std::vector<txn::CommittedChange> changes = QUORATE_TRY(txn::ReadChanges(
-        snapshot, {.repository = id, .name = "", .acknowledged = segment.range.last}, changes_max));
-    if (changes.empty()) {
-      return Error(Code::kInternal, "the repository has no change to archive");
-    }
-    segment.range.last = changes.back().lsn;
-    std::ranges::move(changes, std::back_inserter(segment.changes));
-    more = QUORATE_TRY(snapshot.FindChangeAfter(id, segment.range.last)).has_value();
-  } while (more && changes_max == kAllChanges);
+  segment.changes = QUORATE_TRY(txn::ReadChanges(
+      snapshot, {.repository = id, .name = "", .acknowledged = segment.range.after}, changes_max));
+  if (segment.changes.empty()) {
+    return Error(Code::kInternal, "the repository has no change to archive");
+  }
+  segment.range.last = segment.changes.back().lsn;
+  const bool more = QUORATE_TRY(snapshot.FindChangeAfter(id, segment.range.last)).has_value();
   for (const txn::CommittedChange& change : segment.changes) {
-    if (!has_manifests_ && !change.lfs.empty()) {
-      return Error(Code::kUnavailable,
-                   "this node has yet to learn the cluster version that LFS files and locks need");
-    }
-    std::vector<std::string> options = has_manifests_
-                                           ? QUORATE_TRY(snapshot.PushOptionsOf(id, change.lsn))
-                                           : std::vector<std::string>();
+    std::vector<std::string> options = QUORATE_TRY(snapshot.PushOptionsOf(id, change.lsn));
     if (!options.empty()) {
       segment.push_options[change.lsn] = std::move(options);
     }
   }
   return Draft{.segment = std::move(segment), .all = !more};
-}
-
-Status RepositoryWriter::MarkRemoved(Draft& draft) const {
-  std::set<git::ObjectId> removed =
-      QUORATE_TRY(FindRemoved(deps_.repository, draft.segment.changes));
-  if (has_manifests_) {
-    draft.segment.lacking = std::move(removed);
-  } else if (!removed.empty()) {
-    QUORATE_TRY(LeaveOutRemoved(deps_.repository.objects(), draft.segment.changes));
-  }
-  return Ok();
 }
 
 Status RepositoryWriter::Join(const Tip& tip) const {
@@ -180,7 +146,7 @@ Status RepositoryWriter::Join(const Tip& tip) const {
     return Ok();
   }
   draft.segment.range.last = changes.back().lsn;
-  QUORATE_TRY(MarkRemoved(draft));
+  draft.segment.lacking = QUORATE_TRY(FindRemoved(deps_.repository, draft.segment.changes));
   QUORATE_TRY(Write(std::move(draft), SegmentName::Kind::kChanges, before ? &*before : nullptr));
   return Ok();
 }
@@ -260,11 +226,10 @@ Result<std::optional<git::ObjectId>> RepositoryWriter::FindArchivedValue(const s
 
 Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const Tip* before) const {
   Segment& segment = draft.segment;
-  SegmentName name{.range = segment.range, .kind = kind};
-  if (has_manifests_) {
-    name.timeline = segment.timeline;
-    name.written = std::max<std::int64_t>(deps_.now_unix_micros / 1'000'000, 1);
-  }
+  SegmentName name{.range = segment.range,
+                   .kind = kind,
+                   .timeline = segment.timeline,
+                   .written = std::max<std::int64_t>(deps_.now_unix_micros / 1'000'000, 1)};
   const LfsWriter lfs({.files = deps_.files,
                        .repository = deps_.repository,
                        .cancelled = deps_.cancelled,
@@ -286,7 +251,7 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
   }
   const std::string bytes = segment.Encode();
   const std::string digest = DigestOfFile(bytes);
-  name.tag = has_manifests_ ? digest : "";
+  name.tag = digest;
   QUORATE_TRY(deps_.files.Write(FolderOf(partition_) + name.ToString(), bytes));
   Tip tip = Tip::Of(
       name, {.segment = std::move(segment), .link = {.name = name.ToString(), .digest = digest}});

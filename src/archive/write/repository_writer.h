@@ -45,7 +45,7 @@ class RepositoryWriter {
 
   // Writes the last segments once more as one, if there are many.
   Status Join(const Tip& tip) const;
-  // Writes the present state, which needs no earlier file of this repository. REQUIRES: cluster version 3.
+  // Writes the present state, which needs no earlier file of this repository.
   Status WriteBase(const Tip& tip) const;
 
  private:
@@ -56,7 +56,6 @@ class RepositoryWriter {
 
   Segment NewSegment(std::uint32_t timeline, const Tip* before) const;
   Result<Draft> ReadDraft(Segment segment, std::size_t changes_max) const;
-  Status MarkRemoved(Draft& draft) const;
   Status ShareWithOrigin(Segment& segment, SegmentName::Kind kind) const;
   Result<std::vector<git::ObjectId>> FindArchived(const Draft& draft, const Tip* before) const;
   Result<std::optional<git::ObjectId>> FindArchivedValue(const std::string& name,
@@ -69,7 +68,6 @@ class RepositoryWriter {
 
   const Deps deps_;
   const PartitionId partition_;
-  const bool has_manifests_;
 };
 
 }  // namespace quorate::archive

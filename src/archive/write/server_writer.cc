@@ -7,7 +7,6 @@
 #include "archive/format/dating.h"
 #include "archive/write/expiry.h"
 #include "base/bytes.h"
-#include "cluster/common/versions.h"
 #include "cluster/meta/running_time.h"
 #include "env/wall_clock.h"
 
@@ -40,8 +39,7 @@ void ServerWriter::ReadClock() {
   const std::int64_t resumed = steps_.ReadingAt(monotonic - kRoundMax);
   const bool has_paused = resumed - last > kClockErrorUnseenMax;
   const std::int64_t before = has_paused ? resumed : last;
-  if (has_paused && leads_ && noted_as_manifest_ && !stepped_ &&
-      last - noted_unix_micros_ > kClockSlack) {
+  if (has_paused && leads_ && !stepped_ && last - noted_unix_micros_ > kClockSlack) {
     Queue({.unix_micros = last, .lsn = noted_lsn_}, {}, false);
   }
   const bool is_set = steps_.Note(monotonic, deps_.node.wall_clock().Now());
@@ -49,8 +47,7 @@ void ServerWriter::ReadClock() {
     steps_.NoteDifference(*ahead);
     steps_.NoteError(deps_.node.wall_clock().FindError());
   }
-  if (is_set && leads_ && noted_as_manifest_ && !stepped_.exchange(true) &&
-      before > noted_unix_micros_) {
+  if (is_set && leads_ && !stepped_.exchange(true) && before > noted_unix_micros_) {
     Queue({.unix_micros = before, .lsn = noted_lsn_}, {}, false);
   }
   const MutexLock lock(mutex_);
@@ -83,9 +80,8 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   leads_ = leads_ && status.leading;
   stepped_ = stepped_ && leads_;
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
-  const bool manifests = deps_.node.version_in_use() >= cluster::kVersionOfManifests;
   const bool ends = last && !noted_last_ && now - noted_at_ >= kLastFileAfter;
-  const bool beats = manifests && (now - noted_at_ >= FindHeartbeat() || ends);
+  const bool beats = now - noted_at_ >= FindHeartbeat() || ends;
   const bool positions_due = last || now - noted_at_ >= kPositionsEvery;
   {
     const MutexLock lock(mutex_);
@@ -107,13 +103,13 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   if (!deps_.node.meta().status().leading) {
     return Ok();  // The snapshot may be of the next leader's term.
   }
-  QUORATE_TRY(keys_->AdvanceTo(snapshot, manifests ? std::optional(archive) : std::nullopt));
+  QUORATE_TRY(keys_->AdvanceTo(snapshot, archive));
   ReadClock();  // A file is dated after its snapshot.
   if (stepped_ && snapshot.lsn() <= noted_lsn_) {
     return Ok();
   }
   deferred_ = !keys_->differences().empty();
-  QUORATE_TRY(NoteKeys(snapshot, manifests, beats || (deferred_ && positions_due), last));
+  QUORATE_TRY(NoteKeys(snapshot, beats || (deferred_ && positions_due), last));
   const MutexLock lock(mutex_);
   if (snapshot.position().term != seen_.term) {
     seen_until_ = now;  // AwaitsFirstFile() covers the earlier terms.
@@ -123,12 +119,10 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
 }
 
 // Queues a file if one `is_due`, or the changes cannot wait. After an error nothing is noted.
-Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due,
-                              bool last) {
+Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool is_due, bool last) {
   const std::optional<std::string> rewrite = QUORATE_TRY(snapshot.FindKey(kRewriteManifestKey));
   // In another term, another leader may have written what these changes would build on.
-  const bool begins_term =
-      snapshot.position().term != noted_term_ || manifests != noted_as_manifest_;
+  const bool begins_term = snapshot.position().term != noted_term_;
   const bool needs_all =
       begins_term || rewrite != noted_rewrite_ || stepped_ || !keys_->knows_differences();
   if (!needs_all && !is_due && !IsUrgent()) {
@@ -140,7 +134,6 @@ Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool manifests, boo
   ManifestFile file = QUORATE_TRY(TakeFile(snapshot, all));
   noted_progress_ = progress;
   noted_at_ = deps_.clock.Monotonic();
-  noted_as_manifest_ = manifests;
   noted_rewrite_ = rewrite;
   noted_last_ = last;
   noted_term_ = snapshot.position().term;
@@ -210,7 +203,6 @@ Result<ManifestFile> ServerWriter::TakeFile(const txn::Snapshot& snapshot, bool 
 }
 
 void ServerWriter::Queue(const ManifestFileName& name, ManifestFile file, bool begins_term) {
-  file.is_manifest = noted_as_manifest_;
   file.cluster = HexEncode(deps_.node.cluster_id());
   file.keep_seconds = deps_.keep.count();
   file.progress = noted_progress_;
@@ -232,15 +224,11 @@ Status ServerWriter::Flush() {
       return Ok();
     }
     Pending& next = pending_.front();  // Only this function removes it.
-    // A term that was compared in the former format begins again when the version has risen.
-    const bool is_replaced = !next.file.is_manifest && pending_.back().file.is_manifest;
     lock.Unlock();
-    if (!is_replaced) {
-      QUORATE_TRY(next.begins_term ? deps_.tenure.Begin(next.term, next.name, next.file)
-                                   : deps_.tenure.Continue(next.name, next.file));
-    }
+    QUORATE_TRY(next.begins_term ? deps_.tenure.Begin(next.term, next.name, next.file)
+                                 : deps_.tenure.Continue(next.name, next.file));
     lock.Lock();
-    written_term_ = is_replaced ? written_term_ : next.term;
+    written_term_ = next.term;
     pending_keys_ -= next.file.CountKeys();
     pending_.pop_front();
   }

@@ -83,7 +83,7 @@ class ServerWriter {
   void ReadClock();
   Status ReadKeys(bool last, const std::string& archive);
   std::optional<Term> FindLeadingTerm() const;
-  Status NoteKeys(const txn::Snapshot& snapshot, bool manifests, bool is_due, bool last);
+  Status NoteKeys(const txn::Snapshot& snapshot, bool is_due, bool last);
   std::chrono::seconds FindHeartbeat() const;
   Result<std::optional<ClusterProgress>> FindProgress(const txn::Snapshot& snapshot) const;
   bool IsUrgent() const;
@@ -103,7 +103,6 @@ class ServerWriter {
   bool leads_ = false;  // At the last reading of the clock, with a file of its own term.
   std::atomic<bool> stepped_{false};          // No file has been noted since the clock was set.
   std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
-  bool noted_as_manifest_ = false;
   std::optional<ClusterProgress> noted_progress_;
   std::atomic<bool> deferred_{false};
   std::chrono::nanoseconds noted_at_{0};

@@ -112,11 +112,6 @@ Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file)
   if (displaces && !QUORATE_TRY(IsCurrent(term))) {
     return Ok();
   }
-  if (displaces && !file.is_manifest) {
-    return Error(Code::kInvalidArgument,
-                 "the archive has a later history, as after a start from a snapshot. A new "
-                 "timeline needs `quorate cluster finalize`");
-  }
   name.timeline = newest.timeline + (displaces ? 1 : 0);
   KeyValues values = {{TimelineKeyOf(deps_.identity.id()), std::to_string(name.timeline)}};
   if (displaces) {
@@ -125,9 +120,7 @@ Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file)
   if (recorded.Has(Contest::State::kYielded)) {
     values[ContestKeyOf(deps_.identity.id())] = std::nullopt;
   }
-  QUORATE_TRY(file.is_manifest && (recorded.timeline != name.timeline || values.size() > 1)
-                  ? Record(values)
-                  : Ok());
+  QUORATE_TRY(recorded.timeline != name.timeline || values.size() > 1 ? Record(values) : Ok());
   name = QUORATE_TRY(Write(name, file, names.empty() ? nullptr : &newest));
   announced_ = true;
   const std::int64_t now = Now();
@@ -188,11 +181,9 @@ void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
   }
 }
 
-// The former format has no timelines, and so no way to take an archive back.
 bool Tenure::Leads() const {
   const Result<txn::Snapshot> meta = deps_.node.meta().LocalSnapshot();
-  return held_.state.is_manifest && deps_.node.meta().status().leading && meta &&
-         meta->position().term == held_.term;
+  return deps_.node.meta().status().leading && meta && meta->position().term == held_.term;
 }
 
 Status Tenure::Watch(bool at_once) {
@@ -288,7 +279,7 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
   }
   const std::uint32_t timeline = held_.written.timeline;
   const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ManifestFileName::timeline);
-  // A server that continues in a former timeline is about to yield, or is of a release that never does.
+  // A server that continues in a former timeline is about to yield, or writes an old format and never does.
   const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
                                                    !HasPassed(Contest::kSettlesIn, held_.begun_at)
                                              : QUORATE_TRY(WasHereBefore(*hiding));

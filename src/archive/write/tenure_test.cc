@@ -136,7 +136,7 @@ TEST_F(SecondWriterTest, WhatACopyHasDeletedIsWrittenAgain) {
   const ManifestFileName foreign{.unix_micros = Now(), .all = true, .timeline = 2};
   std::filesystem::rename(target_ + "/server", folder_.path() + "/expired");
   std::filesystem::remove_all(target_ + "/" + FolderOf(repository->partition()));
-  ASSERT_TRUE(WriteManifestFile(files_, foreign, {.is_manifest = true, .begins_term = 2}));
+  ASSERT_TRUE(WriteManifestFile(files_, foreign, {.begins_term = 2}));
   Finish();
 
   ExpectRestored({}, {{"a", first_}, {"b", other}});
@@ -149,8 +149,7 @@ TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   Start();
   ASSERT_TRUE(IsUpToDate());
   world_.clock.ahead = 2 * Contest::kSettlesIn;
-  ASSERT_TRUE(
-      WriteManifestFile(files_, {.unix_micros = Now(), .timeline = 1}, {.is_manifest = true}));
+  ASSERT_TRUE(WriteManifestFile(files_, {.unix_micros = Now(), .timeline = 1}, {}));
   Finish();
 
   EXPECT_EQ(world_.logger.Count("second writer in the archive"), 1);
@@ -260,7 +259,7 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
                  .logger = world_.logger,
                  .cancelled = {}});
   const auto at = world_.node->meta().LocalSnapshot()->position();
-  const ManifestFile file{.is_manifest = true, .cluster = HexEncode(world_.node->cluster_id())};
+  const ManifestFile file{.cluster = HexEncode(world_.node->cluster_id())};
   world_.clock.ahead = std::chrono::hours(5);
   ASSERT_TRUE(tenure.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
   world_.clock.ahead = std::chrono::hours(0);

@@ -79,7 +79,7 @@ struct NodeOptions {
   // For the status of the cluster. Any thread; must not block.
   std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
   ProbePort probe_port{};  // Null: the ports of other nodes are not checked.
-  // The newest one that the node understands. Lower: it behaves like an earlier release.
+  // The newest cluster version that the node understands. With peer::Versions::min it behaves like the previous release.
   std::uint32_t version = peer::Versions().max;
   // The catalog's leader stores the running time so often, and at least hourly (meta/running_time.h).
   std::chrono::microseconds running_time_tick = std::chrono::hours(1);

@@ -42,7 +42,7 @@ class Repository {
   //   kResourceExhausted   the disk has no space for a second copy
   //   kCancelled           `options.cancelled` or closing() was requested
   virtual Result<objects::RepackReport> Repack(RepackOptions options) = 0;
-  // Partition::PruneObjects(). REQUIRES: Node::RequireVersion(kVersionOfRemovals).
+  // Partition::PruneObjects().
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
   // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
   // no `git` process can read them any more.
@@ -164,7 +164,7 @@ struct StoredRepository {
 // Which of the repositories that were closed a caller wants to hear of.
 enum class Closings : std::uint8_t { kLedHere, kAll };
 
-// A key that the creation of a repository writes into its partition, from cluster version 3 on: the time of the newest
+// A key that the creation of a repository writes into its partition: the time of the newest
 // webhook or script that existed then, in microseconds and big-endian. It orders the two without comparing clocks.
 inline constexpr std::string_view kAfterHooksKey = "created/after-hooks";
 

@@ -36,7 +36,6 @@ struct UnsafeOptions {
   bool delete_without_entry = false;    // Only the catalog knows of a deletion.
   bool store_missed_forks = false;  // A replica stores the entry of a fork whose objects it lacks.
   bool wake_only_among_usable = false;  // With one usable node, no sleeping group leaves the other.
-  bool leave_entries_unlinked = false;  // Replicas have no running hash to compare.
   bool recover_intact_groups = false;   // A recovery leaves every group one voter.
   bool delete_unarchived = false;       // A deletion does not wait for the archive.
   bool continue_any_archive = false;    // A writer does not compare the archive with its history.

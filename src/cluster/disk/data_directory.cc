@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <filesystem>
 #include <optional>
@@ -19,20 +18,11 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::string_view kVersionPrefix = "quorate data ";
-constexpr int kWithoutIdentity = 2;  // The node's identity is added.
-constexpr int kPlain = 3;
-constexpr int kWithUsers = 4;  // Earlier releases would let everybody in.
-constexpr int kWithRemovals =
-    5;  // Earlier releases would show removed objects, and fork data as their own.
-constexpr int kWithServiceLayer = 6;  // Earlier releases would be fenced by entries of format 2.
-constexpr int kWithQuotas = 7;        // Earlier releases would ignore quotas, and not count pushes.
-constexpr int kWithFiveReplicas = 8;  // Earlier releases would remove two of them.
-constexpr int kWithRemoteAccess = 9;  // Earlier releases would drop those settings.
-constexpr int kWithRunningTime = 10;  // Earlier releases would remove data by the wall clock.
-constexpr std::array kKnownVersions = {
-    kWithoutIdentity,  kPlain,      kWithUsers,        kWithRemovals,
-    kWithServiceLayer, kWithQuotas, kWithFiveReplicas, kWithRemoteAccess,
-    kWithRunningTime};
+// The numbers in VERSION. A release refuses a number that it does not know.
+constexpr int kOldestRead = 2;
+constexpr int kOldestWritten = 9;
+constexpr int kWithRunningTime = 10;
+constexpr int kNewest = kWithRunningTime;
 
 std::string VersionText(int version) {
   return fmt::format("{}{}\n", kVersionPrefix, version);
@@ -40,7 +30,7 @@ std::string VersionText(int version) {
 
 // 0: this release does not know it.
 int ParseVersion(std::string_view text) {
-  for (const int version : kKnownVersions) {
+  for (int version = kOldestRead; version <= kNewest; ++version) {
     if (text == VersionText(version)) {
       return version;
     }
@@ -177,7 +167,7 @@ Status DataDirectory::Check() {
         fmt::format("data directory {0} {1} '{2}'; this binary knows '{3}'. If the file is "
                     "damaged, run `quorate repair {0}` and start the node again",
                     path_, ours ? "was written by another release:" : "has a strange VERSION:",
-                    TrimmedLine(*version), TrimmedLine(VersionText(kKnownVersions.back()))));
+                    TrimmedLine(*version), TrimmedLine(VersionText(kNewest))));
   }
   return Ok();
 }
@@ -206,33 +196,17 @@ Status DataDirectory::Prepare() {
 }
 
 Status DataDirectory::MarkBootstrapped() {
-  return RaiseVersion(kPlain);
-}
-
-Status DataDirectory::MarkHasUsers() {
-  return RaiseVersion(kWithUsers);
+  return RaiseVersion(kOldestWritten);
 }
 
 Status DataDirectory::MarkClusterVersion(std::uint32_t version) {
   {
     const MutexLock lock(mutex_);
-    if (!bootstrapped_ || version < kVersionOfRemovals) {
+    if (!bootstrapped_ || version < kVersionOfRunningTime) {
       return Ok();
     }
   }
-  if (version >= kVersionOfRunningTime) {
-    return RaiseVersion(kWithRunningTime);
-  }
-  if (version >= kVersionOfRemoteAccess) {
-    return RaiseVersion(kWithRemoteAccess);
-  }
-  if (version >= kVersionOfFiveReplicas) {
-    return RaiseVersion(kWithFiveReplicas);
-  }
-  if (version >= kVersionOfQuotas) {
-    return RaiseVersion(kWithQuotas);
-  }
-  return RaiseVersion(version < kVersionOfServiceLayer ? kWithRemovals : kWithServiceLayer);
+  return RaiseVersion(kWithRunningTime);
 }
 
 Status DataDirectory::RaiseVersion(int version) {

@@ -74,14 +74,11 @@ class DataDirectory {
 
   // VERSION is there: the directory was bootstrapped completely once.
   bool bootstrapped() const { return bootstrapped_; }
-  // The store has its first records, and those that an earlier release lacks: writes VERSION, durably.
-  // Idempotent. Blocks.
+  // Writes VERSION durably, with the number of the oldest cluster version that this release works at, unless it has a higher
+  // one. Idempotent. Blocks. REQUIRES: the store has its first records and the node's identity.
   Status MarkBootstrapped();
-  // The store has users, whom releases that know none would ignore: they refuse the directory from now
-  // on. Idempotent. Blocks. REQUIRES: founded().
-  Status MarkHasUsers();
-  // The same for the formats that this cluster version allows (cluster_version.h). Any thread. Has no effect until
-  // founded(): VERSION says that the first start is complete.
+  // Raises VERSION for the formats that this cluster version allows (cluster_version.h). Any thread. Has no effect until
+  // bootstrapped(): VERSION says that the first start is complete.
   Status MarkClusterVersion(std::uint32_t version);
 
   // Partitions that have a directory, ascending. Blocks.

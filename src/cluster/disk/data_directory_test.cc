@@ -44,7 +44,7 @@ TEST_F(DataDirectoryTest, IsFoundedOnlyOnceItSaysSo) {
   Found();
 
   EXPECT_TRUE(Open().value()->bootstrapped());
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 3\n");
+  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 9\n");
 }
 
 TEST_F(DataDirectoryTest, OpensAfterAPowerCutAtAnyStepOfItsFirstStart) {
@@ -56,7 +56,7 @@ TEST_F(DataDirectoryTest, OpensAfterAPowerCutAtAnyStepOfItsFirstStart) {
         const auto directory = QUORATE_TRY(DataDirectory::Open(path_, files));
         QUORATE_TRY(files.CreateDirectories(directory->database()));
         QUORATE_TRY(directory->MarkBootstrapped());
-        return directory->MarkHasUsers();
+        return directory->MarkClusterVersion(7);
       };
       ended = found() ? 0 : 1;
       files.CutPower(names_stay ? files.unsynced() : 0, env::PowerCutFiles::Bytes::kGone);
@@ -96,34 +96,28 @@ TEST_F(DataDirectoryTest, RefusesVersionsThatItDoesNotKnow) {
 
 TEST_F(DataDirectoryTest, TheClusterVersionIsMarkedOnceItIsFounded) {
   const auto data = Open().value();
-  ASSERT_TRUE(data->MarkClusterVersion(2));
+  ASSERT_TRUE(data->MarkClusterVersion(7));
   EXPECT_FALSE(files_.Exists(path_ + "/VERSION")) << "a first start that is cut off begins anew";
   ASSERT_TRUE(data->MarkBootstrapped());
-  ASSERT_TRUE(data->MarkClusterVersion(2));
-  ASSERT_TRUE(data->MarkHasUsers());
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 5\n");
-  ASSERT_TRUE(data->MarkClusterVersion(3));
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 6\n");
-  ASSERT_TRUE(data->MarkClusterVersion(4));
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 7\n");
-  ASSERT_TRUE(data->MarkClusterVersion(5));
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 8\n");
   ASSERT_TRUE(data->MarkClusterVersion(6));
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 9\n");
   ASSERT_TRUE(data->MarkClusterVersion(7));
   EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 10\n");
 }
 
-TEST_F(DataDirectoryTest, ADirectoryOfTheReleaseBeforeBecomesCurrent) {
+TEST_F(DataDirectoryTest, AnOldDirectoryOpensAndBecomesCurrentOnlyWhenItsNodeStarts) {
   Found();
-  ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", "quorate data 2\n"));
+  for (int version = 2; version <= 9; ++version) {
+    const std::string text = "quorate data " + std::to_string(version) + "\n";
+    ASSERT_TRUE(files_.WriteFile(path_ + "/VERSION", text));
 
-  const auto opened = DataDirectory::Open(path_, files_);
-  ASSERT_TRUE(opened) << opened.error().ToString();
-  EXPECT_TRUE((*opened)->bootstrapped());
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 2\n");
-  ASSERT_TRUE((*opened)->MarkBootstrapped());
-  EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 3\n");
+    const auto opened = DataDirectory::Open(path_, files_);
+    ASSERT_TRUE(opened) << opened.error().ToString();
+    EXPECT_TRUE((*opened)->bootstrapped());
+    EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), text);
+    ASSERT_TRUE((*opened)->MarkBootstrapped());
+    EXPECT_EQ(files_.ReadFile(path_ + "/VERSION").value(), "quorate data 9\n");
+  }
 }
 
 TEST_F(DataDirectoryTest, RefusesADirectoryWithSomethingElseInIt) {

@@ -52,9 +52,7 @@ void Housekeeping::Poll(const std::vector<std::shared_ptr<Partition>>& open) {
     NoteOutcome(now);
   }
   ForgetClosed(open);
-  if (deps_.prunes()) {
-    new_forks_.Poll(open);
-  }
+  new_forks_.Poll(open);
   const bool reconsiders = reconsiders_.exchange(false);
   nanoseconds longest_wait(0);
   int looks = 0;
@@ -185,8 +183,7 @@ void Housekeeping::Choose(std::vector<std::shared_ptr<Partition>> open, nanoseco
 }
 
 bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
-  return deps_.prunes() && partition.has_objects() && partition.transactions().status().leading &&
-         seen.prune_due;
+  return partition.has_objects() && partition.transactions().status().leading && seen.prune_due;
 }
 
 // The packs of a new copy have no second names yet. A relative could not link what a join makes of them.
@@ -248,7 +245,6 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
 
 // A new fork loses the objects of its origin although no pruning is due.
 Status Housekeeping::TryPrune(Partition& partition) const {
-  QUORATE_TRY(deps_.may_prune());
   txn::TransactionManager& transactions = partition.transactions();
   const PruneDue due = FindDue(partition);
   // A full disk may refuse the stamp, and needs the pruning all the more.

@@ -41,9 +41,7 @@ class Housekeeping {
     const ArchiveLink& archive;
     const Catalog& catalog;
     RunningTime& running_time;
-    std::chrono::microseconds grace;    // Objects that were not needed for so long are removed.
-    std::function<bool()> prunes;       // Whether to remove objects now. Quick.
-    std::function<Status()> may_prune;  // Asked before it is done.
+    std::chrono::microseconds grace;  // Objects that were not needed for so long are removed.
     // Whether relatives may be about to link the packs of the replica. Quick.
     std::function<bool(PartitionId)> expects_relatives;
   };

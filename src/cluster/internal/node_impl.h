@@ -68,8 +68,7 @@ class Node::Impl {
         guard_({.reserve = {.bytes = options_.free_bytes_min, .files = options_.free_files_min}},
                volumes_, env_.clock, env_.metrics),
         version_(options_.version, env_.wall, env_.logger,
-                 [this](std::uint32_t version) { UseVersion(version); }),
-        begun_(env_.clock.Monotonic()) {}
+                 [this](std::uint32_t version) { UseVersion(version); }) {}
 
   ~Impl() { QUORATE_CHECK(meta_ == nullptr); }
 
@@ -161,8 +160,6 @@ class Node::Impl {
   Status OpenRepositories();
   void UseVersion(std::uint32_t version);
   txn::TransactionManagerOptions TransactionOptionsOfRepositories() const;
-  bool LinksEntries() const;
-  bool MayRemove() const;
   void StartTasks();
   void UpdateAllMetrics();
   Status ShareLfsFiles();
@@ -171,7 +168,6 @@ class Node::Impl {
   void ConfirmAccess();
   Status OpenStaleReads();
   Status NoteContacts();
-  Status MarkUsers();
   void DropStraysLater();
 
   PartitionDescription DescribeOpen(const Partition& partition) const;
@@ -202,7 +198,6 @@ class Node::Impl {
   Volumes volumes_;
   const DiskGuard guard_;
   ClusterVersion version_;
-  const std::chrono::nanoseconds begun_;
 
   access::AccessTable access_{env_.clock, env_.wall};
   NodeEvents events_{env_.clock};

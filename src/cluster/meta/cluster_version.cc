@@ -25,13 +25,12 @@ std::string KeyOf(NodeId node) {
   return fmt::format("{}/{}", kKey, node.value);
 }
 
-// The value of a node's key. Releases before version 3 write and read the first number only.
+// The value of a node's key. A stored value may end after any number.
 struct Announcement {
   std::uint32_t version = 1;
-  std::int64_t since = 0;  // Microseconds since 1970. Only releases before version 7 use it.
+  std::int64_t since = 0;  // Microseconds since 1970. Only nodes of version 6 read it.
   Term term{};             // Of the meta partition, at the last start of a node without others.
-  std::int64_t stamp =
-      0;  // RunningTime::Stamp() in microseconds. Releases before version 7 ignore it.
+  std::int64_t stamp = 0;  // RunningTime::Stamp() in microseconds.
 
   static Announcement Parse(const std::optional<std::string>& value) {
     Announcement read;
@@ -41,9 +40,7 @@ struct Announcement {
   }
 
   std::string ToString() const {
-    return version < kVersionOfServiceLayer
-               ? std::to_string(version)
-               : fmt::format("{} {} {} {}", version, since, term.value, stamp);
+    return fmt::format("{} {} {} {}", version, since, term.value, stamp);
   }
 };
 
@@ -66,20 +63,6 @@ Result<std::vector<NodeId>> ListMembers(Meta& meta) {
   return nodes;
 }
 
-Status CheckAnnounced(txn::Transaction& transaction, const std::vector<NodeId>& nodes,
-                      std::uint32_t version) {
-  for (const NodeId node : nodes) {
-    const std::optional<std::string> known = QUORATE_TRY(transaction.FindKey(KeyOf(node)));
-    if (NumberIn(known) < version) {
-      return Error(Code::kUnavailable,
-                   fmt::format("node {} runs an earlier release, which does not know this: upgrade "
-                               "it, or remove it if it is lost",
-                               node.value));
-    }
-  }
-  return Ok();
-}
-
 Status CheckNoneBehind(const std::vector<NodeBehind>& behind, std::uint32_t version) {
   std::vector<std::string> reasons;
   reasons.reserve(behind.size());
@@ -100,9 +83,9 @@ Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta) {
 }
 
 void ClusterVersion::OnKey(const std::string& key, const std::optional<std::string>& value) {
-  if (key == kKey && NumberIn(value) > in_use_) {
-    in_use_ = NumberIn(value);
-    on_upgrade_(in_use_);
+  if (key == kKey && NumberIn(value) > stored_) {
+    stored_ = NumberIn(value);
+    on_upgrade_(in_use());
   }
 }
 
@@ -114,11 +97,11 @@ Status ClusterVersion::Load(NodeId self, txn::TransactionManager& meta, RunningT
   links_ = links;
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   OnKey(std::string(kKey), QUORATE_TRY(snapshot.FindKey(kKey)));
-  if (in_use_ > own_) {
+  if (in_use() > own_) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the cluster uses version {}, and this release knows versions up to "
                              "{}: install a newer one",
-                             in_use_.load(), own_));
+                             in_use(), own_));
   }
   return Ok();
 }
@@ -136,7 +119,7 @@ Status ClusterVersion::Announce() {
   return Store(before, now.ToString());
 }
 
-// Earlier releases announce nothing while they are alone. But every start of a sole voter begins the next term, so a
+// The previous release may announce nothing while it is alone. But every start of a sole voter begins the next term, so a
 // gap in the terms shows that another release may have run in between.
 Status ClusterVersion::AnnounceAlone() {
   const std::vector<NodeId> members = QUORATE_TRY(ListLocalMembers());
@@ -169,20 +152,25 @@ Status ClusterVersion::Store(const std::optional<std::string>& before,
       }));
 }
 
+Status ClusterVersion::RaiseToOldest() {
+  return is_below_oldest() ? Raise(kOldestVersion) : Ok();
+}
+
 Status ClusterVersion::Require(std::uint32_t version) {
   QUORATE_TRY(Adopt(version));
-  return in_use_ >= version
+  return stored_ >= version
              ? Ok()
              : Error(Code::kUnavailable, "this node has not applied the new cluster version");
 }
 
 Status ClusterVersion::Adopt(std::uint32_t version) {
-  if (in_use_ < version && version >= kVersionOfServiceLayer) {
-    // Without a majority the attempt would fail before it can name a node.
-    const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
-    QUORATE_TRY(CheckNoneBehind(behind, version));
+  if (stored_ >= version) {
+    return Ok();
   }
-  return in_use_ >= version ? Ok() : Raise(version);
+  // Without a majority the attempt would fail before it can name a node.
+  const std::vector<NodeBehind> behind = QUORATE_TRY(FindNodesBehind(version));
+  QUORATE_TRY(CheckNoneBehind(behind, version));
+  return Raise(version);
 }
 
 // Reads all nodes: one that joins meanwhile is a conflict.
@@ -192,9 +180,10 @@ Status ClusterVersion::Raise(std::uint32_t version) {
     if (NumberIn(before) >= version) {
       return transaction.Abort();
     }
-    const std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(transaction));
-    QUORATE_TRY(version < kVersionOfServiceLayer ? CheckAnnounced(transaction, nodes, version)
-                                                 : CheckNoneBehind(Ask(nodes, version), version));
+    if (version > kOldestVersion) {
+      const std::vector<NodeId> nodes = QUORATE_TRY(ListMembers(transaction));
+      QUORATE_TRY(CheckNoneBehind(Ask(nodes, version), version));
+    }
     return transaction.StageKey(std::string(kKey), before, std::to_string(version));
   };
   const txn::RunOptions options{.isolation = txn::Isolation::kSerializable};
@@ -240,12 +229,9 @@ std::vector<NodeBehind> ClusterVersion::Ask(std::vector<NodeId> nodes,
   for (const NodeId node : nodes) {
     const Result<std::string> answer =
         links_ != nullptr ? answers.at(node).get() : Error(Code::kUnavailable, "no peer address");
-    // Releases before version 3 do not know the call.
-    const bool earlier =
-        answer ? NumberIn(*answer) < version : answer.error().code() == Code::kInvalidArgument;
-    if (earlier || !answer) {
+    if (!answer || NumberIn(*answer) < version) {
       behind.push_back(
-          {.node = node, .reason = std::string(earlier ? kRunsEarlierRelease : kDoesNotAnswer)});
+          {.node = node, .reason = std::string(answer ? kRunsEarlierRelease : kDoesNotAnswer)});
     }
   }
   return behind;

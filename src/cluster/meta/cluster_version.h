@@ -4,13 +4,16 @@
 //   cluster/version        the version that is in use; missing: 1. It only rises
 //   cluster/version/NODE   the newest version that a node understands, and since when; missing: 1
 //
-// A new cluster begins at the newest version. An upgrade alone changes nothing, so the nodes can go back. The version
-// rises with Require(), and from then on earlier releases are refused. UpgradeFinalizer calls it when the time to go back
-// is over.
+// A node never works below kOldestVersion. If the stored version is lower, RaiseToOldest() replaces it.
+//
+// A new cluster begins at the newest version. An upgrade from the previous release changes nothing, so the nodes can go
+// back. The version rises with Require(), and from then on that release is refused. UpgradeFinalizer calls it when the time
+// to go back is over.
 //
 // Safe from any thread.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -32,7 +35,9 @@
 
 namespace quorate::cluster {
 
-// The version in use, from a snapshot of the meta partition. Blocks.
+inline constexpr std::uint32_t kOldestVersion = peer::Versions().min;
+
+// Returns the stored version from a snapshot of the meta partition. It may be below kOldestVersion. Blocks.
 Result<std::uint32_t> ReadClusterVersion(const txn::Snapshot& meta);
 
 class ClusterVersion {
@@ -51,7 +56,9 @@ class ClusterVersion {
               peer::Links* links);
 
   std::uint32_t own() const { return own_; }
-  std::uint32_t in_use() const { return in_use_; }
+  std::uint32_t in_use() const { return std::max(stored_.load(), kOldestVersion); }
+  // Whether this node's replica of the meta partition still has a version below kOldestVersion.
+  bool is_below_oldest() const { return stored_ < kOldestVersion; }
 
   // These block on the group of the meta partition.
 
@@ -59,10 +66,13 @@ class ClusterVersion {
   Status Announce();
   // The same for a node without others, once in each process. Has no effect on a node with others.
   Status AnnounceAlone();
-  // From now on `version` is in use, if all nodes understand it. kUnavailable names those that do not. From version 3
-  // on a node that does not answer is among them: it may have gone back since it announced itself.
+  // Stores kOldestVersion if the stored version is lower. Asks no other node, because a node that does not understand
+  // that version cannot connect to this one.
+  Status RaiseToOldest();
+  // Raises the version if all nodes understand it. kUnavailable names the nodes that do not, and those that do not answer:
+  // they may have gone back since they announced themselves.
   Status Require(std::uint32_t version);
-  // The same, but it also succeeds if this node cannot apply the new version in time.
+  // Like Require(), but also succeeds if this node cannot apply the new version in time.
   Status Adopt(std::uint32_t version);
 
   // These read this node's replica of the meta partition.
@@ -82,7 +92,7 @@ class ClusterVersion {
   const env::WallClock& clock_;
   env::Logger& logger_;
   const std::function<void(std::uint32_t)> on_upgrade_;
-  std::atomic<std::uint32_t> in_use_{1};
+  std::atomic<std::uint32_t> stored_{1};
 
   // Set by Load().
   NodeId self_;

@@ -6,13 +6,12 @@ namespace quorate::cluster {
 
 static_assert(kProtections.back().version <= peer::Versions().max);
 
-// A node that behaves like a release before version 3 knows no such rise.
 bool UpgradeFinalizer::IsPending() const {
-  return version_.own() >= kVersionOfServiceLayer && version_.in_use() < version_.own();
+  return version_.in_use() < version_.own();
 }
 
 Status UpgradeFinalizer::Poll() {
-  Status done = IsPending() ? RaiseIfDue() : Ok();
+  Status done = RaiseIfDue();
   std::string failure = done ? std::string() : done.error().message();
   if (!done && failure != logged_) {
     env_.logger.Info("cluster version not raised yet", {{"reason", failure}});
@@ -22,7 +21,8 @@ Status UpgradeFinalizer::Poll() {
 }
 
 Status UpgradeFinalizer::RaiseIfDue() {
-  if (!meta_.status().leading) {
+  QUORATE_TRY(version_.RaiseToOldest());
+  if (!IsPending() || !meta_.status().leading) {
     return Ok();
   }
   QUORATE_TRY(version_.AnnounceAlone());

@@ -1,5 +1,6 @@
 // UpgradeFinalizer ends the time in which an upgraded cluster can go back: the node that leads the meta partition raises the
 // cluster version once all nodes have run this release for a while. It also describes the rise for `cluster status`.
+// Any node raises a version below kOldestVersion, as soon as the meta partition has a majority.
 //
 // Safe from any thread. The wait counts running time (running_time.h), so a restart or another leader continues it, and
 // no wall clock shortens it.

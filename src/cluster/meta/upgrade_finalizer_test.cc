@@ -6,23 +6,23 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
-#include <utility>
 
 #include "cluster/cluster_admin.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
-#include "txn/testing/await_commit.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::cluster {
 namespace {
 
 class UpgradeFinalizerTest : public ClusterTest {
  protected:
-  static constexpr std::uint32_t kFormer = kVersionOfRemovals;
+  static constexpr std::uint32_t kFormer = kOldestVersion;
   static constexpr std::uint32_t kNewest = peer::Versions().max;
 
-  // Of the release before, with the repository "tool".
+  // The nodes behave like the previous release, and have the repository "tool".
   void StartFormerCluster() {
     configure_ = [](NodeOptions& options) { options.version = kFormer; };
     Replicate("tool");
@@ -67,6 +67,26 @@ class UpgradeFinalizerTest : public ClusterTest {
     const std::string word = " " + std::to_string(term.value) + " ";
     ASSERT_TRUE(Eventually([&] { return Announced(node).find(word) != std::string::npos; }));
   }
+  static std::uint32_t StoredVersion(World& node) {
+    return ReadClusterVersion(node.node->meta().LocalSnapshot().value()).value();
+  }
+  // Leaves all nodes stopped, with the stored version of an old cluster.
+  void StopWithVersion(std::uint32_t version) {
+    ASSERT_TRUE(Eventually([&] {
+      return txn::RunTransaction(nodes_[0]->node->meta(), {},
+                                 [&](txn::Transaction& transaction) {
+                                   return transaction.StageKey("cluster/version", std::nullopt,
+                                                               std::to_string(version));
+                                 })
+          .has_value();
+    }));
+    for (const auto& node : nodes_) {
+      ASSERT_TRUE(Eventually([&] { return StoredVersion(*node) == version; }));
+    }
+    for (const auto& node : nodes_) {
+      node->Close();
+    }
+  }
   static std::string VersionFile(World& node) {
     return node.files.ReadFile(node.options.data_directory + "/VERSION").value();
   }
@@ -88,17 +108,18 @@ TEST_F(UpgradeFinalizerTest, ANewClusterBeginsAtTheNewestVersion) {
 TEST_F(UpgradeFinalizerTest, ASingleNodeCanGoBackUntilItIsFinalized) {
   World& node = StartFormerAlone();
   RestartAlone(node);
-  EXPECT_EQ(node.node->version_in_use(), 1U);
-  EXPECT_EQ(VersionFile(node), "quorate data 3\n");
+  EXPECT_EQ(node.node->version_in_use(), kFormer);
+  EXPECT_EQ(VersionFile(node), "quorate data 9\n");
   EXPECT_EQ(FinalizeAt(node).to, kNewest);
-  EXPECT_THAT(FinalizeAt(node).waiting, testing::Contains("webhooks have an owner"));
+  EXPECT_THAT(FinalizeAt(node).waiting,
+              testing::Contains("a repository refuses its purged objects"));
   Restart(node, kFormer);
   Restart(node, kNewest);
 
-  EXPECT_EQ(node.node->admin().Finalize()->before, 1U);
+  EXPECT_EQ(node.node->admin().Finalize()->before, kFormer);
   EXPECT_EQ(node.node->admin().Finalize()->before, kNewest);
   EXPECT_EQ(VersionFile(node), "quorate data 10\n");
-  EXPECT_EQ(node.logger.Count("cluster version raised"), 1);
+  EXPECT_EQ(node.logger.Count("cluster version raised"), 2);
   node.Close();
   node.options.version = kFormer;
   EXPECT_THAT(node.Open().error().message(), testing::HasSubstr("install a newer one"));
@@ -128,21 +149,42 @@ TEST_F(UpgradeFinalizerTest, ASingleNodeWaitsAcrossRestartsAndAnewAfterGoingBack
   EXPECT_TRUE(Eventually([&] { return node.node->version_in_use() == kNewest; }));
 }
 
-TEST_F(UpgradeFinalizerTest, WhatTheFormerReleaseCanDoRaisesOnlyItsVersion) {
+TEST_F(UpgradeFinalizerTest,
+       AnOldSingleNodeRisesToTheOldestVersionAndCanGoBackToThePreviousRelease) {
   World& node = StartFormerAlone();
+  StopWithVersion(1);
   RestartAlone(node);
-  ASSERT_TRUE(node.node->RequireVersion(kVersionOfRemovals));
-  EXPECT_EQ(node.node->version_in_use(), kVersionOfRemovals);
-  EXPECT_EQ(VersionFile(node), "quorate data 5\n");
+  EXPECT_EQ(StoredVersion(node), kOldestVersion);
+  EXPECT_EQ(FinalizeAt(node).to, kNewest);
   Restart(node, kFormer);
+}
+
+TEST_F(UpgradeFinalizerTest, AnOldClusterRisesToTheOldestVersionWithOneNodeDown) {
+  StartFormerCluster();
+  StopWithVersion(2);
+  World& first = *nodes_[0];
+  Restart(first, kNewest);
+  EXPECT_EQ(first.node->version_in_use(), kOldestVersion);
+  EXPECT_EQ(StoredVersion(first), 2U);
+  EXPECT_FALSE(first.node->CheckReady());
+
+  Restart(*nodes_[1], kNewest);
+  EXPECT_TRUE(Eventually([&] { return first.node->CheckReady().has_value(); }));
+  EXPECT_EQ(StoredVersion(first), kOldestVersion);
+  EXPECT_TRUE(Eventually([&] { return Write(first, "tool", "k", "2").has_value(); }));
+
+  Restart(*nodes_[2], kNewest);
+  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->CheckReady().has_value(); }));
+  EXPECT_EQ(Read(*nodes_[2], "tool", "k"), "2");
+  EXPECT_EQ(StoredVersion(*nodes_[2]), kOldestVersion);
 }
 
 TEST_F(UpgradeFinalizerTest, ANodeThatJoinsKeepsTheVersionOfItsCluster) {
   StartFormerAlone();
   configure_ = [](NodeOptions&) {};
   World& joined = Start(1);
-  EXPECT_EQ(joined.node->version_in_use(), 1U);
-  EXPECT_EQ(VersionFile(joined), "quorate data 3\n");
+  EXPECT_EQ(joined.node->version_in_use(), kFormer);
+  EXPECT_EQ(VersionFile(joined), "quorate data 9\n");
   EXPECT_TRUE(Eventually([&] { return FinalizeSays(joined, "node 1 runs an earlier release"); }));
 }
 
@@ -162,12 +204,12 @@ TEST_F(UpgradeFinalizerTest, ANodeThatIsDownOrWentBackHoldsTheRiseBack) {
 
   Restart(*nodes_[2], kFormer);
   EXPECT_TRUE(Eventually([&] { return FinalizeSays(first, "node 3 runs an earlier release"); }));
-  ASSERT_TRUE(Eventually([&] { return Announced(*nodes_[2]) == "2"; }));
+  ASSERT_TRUE(Eventually([&] { return Announced(*nodes_[2]).starts_with("6 "); }));
 
   UpgradeAll();
   EXPECT_GT(std::chrono::microseconds(FinalizeAt(*nodes_[2]).time.value()) - first.clock.WallUnix(),
             std::chrono::days(2));
-  EXPECT_EQ(first.node->version_in_use(), 1U);
+  EXPECT_EQ(first.node->version_in_use(), kFormer);
   PassTo(std::chrono::days(8));
   for (const auto& node : nodes_) {
     EXPECT_TRUE(Eventually([&] { return node->node->version_in_use() == kNewest; }));
@@ -183,25 +225,6 @@ TEST_F(UpgradeFinalizerTest, ARemovedNodeHoldsNothingBack) {
       Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{3}).has_value(); }));
   EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->admin().Finalize().has_value(); }));
   EXPECT_TRUE(Eventually([&] { return nodes_[1]->node->version_in_use() == kNewest; }));
-}
-
-TEST_F(UpgradeFinalizerTest, PushOptionsAreStoredOnceFromVersion3) {
-  World& node = StartFormerAlone();
-  node.options.transactions.entry_bytes_max = 10'000;
-  RestartAlone(node);
-  const std::shared_ptr<Repository> repository = node.Create("tool").value();
-  const auto push = [&repository] {
-    txn::TransactionOptions options;
-    options.push_options = {std::string(4000, 'o')};
-    txn::Transaction transaction = repository->transactions().Begin(std::move(options)).value();
-    for (const char* key : {"a", "b", "c"}) {
-      EXPECT_TRUE(transaction.StageKey(key, std::nullopt, "1"));
-    }
-    return txn::AwaitCommit(repository->transactions(), std::move(transaction));
-  };
-  EXPECT_THAT(push().error().message(), testing::HasSubstr("cluster finalize"));
-  ASSERT_TRUE(node.node->admin().Finalize());
-  EXPECT_TRUE(push());
 }
 
 }  // namespace

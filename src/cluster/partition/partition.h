@@ -77,9 +77,8 @@ struct PartitionOptions {
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};
   // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
-  std::function<bool()>
-      may_quiesce{};  // Whether all nodes know quiesced groups. Any thread. Null: it never is one.
-  Lsn installed{};    // TransactionManagerDeps::objects_installed
+  bool may_quiesce = false;
+  Lsn installed{};               // TransactionManagerDeps::objects_installed
   peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
   std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
   // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any

@@ -74,7 +74,7 @@ void Partition::NoteUnreachable(NodeId node) {
 }
 
 bool Partition::TryToQuiesce() {
-  if (!options_.may_quiesce || link_ == nullptr || !options_.may_quiesce()) {
+  if (!options_.may_quiesce || link_ == nullptr) {
     return false;
   }
   const log::LogStatus status = raft_->status();

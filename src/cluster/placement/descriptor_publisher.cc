@@ -19,7 +19,7 @@ std::vector<ReplicaId> Sorted(std::vector<ReplicaId> replicas) {
 
 bool DescriptorPublisher::IsPublished(const Partition& partition) const {
   const std::optional<CatalogRecord> record = deps_.catalog.Find(partition.id());
-  if (!record || deps_.version.in_use() < kVersionOfGroupRecords) {
+  if (!record) {
     return true;
   }
   const GroupDescriptor known =

@@ -9,7 +9,6 @@
 
 #include "cluster/common/sweep_pace.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_registry.h"
@@ -20,7 +19,6 @@ class DescriptorPublisher {
  public:
   // All outlive it.
   struct Deps {
-    const ClusterVersion& version;
     const PartitionRegistry& registry;
     const Catalog& catalog;
     const Descriptors& descriptors;

@@ -179,8 +179,6 @@ Status NodeCommands::SetReplicas(std::size_t replicas) {
   if (replicas > kDefaultReplicas) {
     QUORATE_TRY(internal::WaitUntilCurrent(deps_.meta, kCurrentTimeout));
     QUORATE_TRY(replicas == deps_.nodes.replicas() ? Ok() : CheckEnoughCanVote(replicas));
-    // Leaders of earlier releases would remove the further replicas.
-    QUORATE_TRY(deps_.version.Adopt(kVersionOfFiveReplicas));
   }
   QUORATE_TRY(deps_.nodes.SetReplicas(replicas));
   deps_.env.logger.Info("number of replicas set", {{"replicas", std::uint64_t{replicas}}});

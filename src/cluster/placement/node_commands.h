@@ -9,7 +9,6 @@
 #include "cluster/common/descriptions.h"
 #include "cluster/liveness/node_capacity.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/partition/group_survey.h"
 #include "cluster/placement/manual_moves.h"
@@ -29,7 +28,6 @@ class NodeCommands {
     const GroupSurvey& survey;
     NodeCapacity& capacity;
     ManualMoves& orders;
-    ClusterVersion& version;
   };
   explicit NodeCommands(const Deps& deps) : deps_(deps) {}
 

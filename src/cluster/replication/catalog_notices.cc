@@ -6,7 +6,6 @@
 
 #include "base/mutex.h"
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/versions.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
 #include "cluster/rpc/wait_for_call.h"
@@ -40,8 +39,8 @@ void CatalogNotices::BootstrapOnPeers(const std::string& name, const CatalogReco
                                       Callback<> done) {
   std::vector<NodeId> others = NodesOf(record.first_members);
   std::erase(others, deps_.self);
-  // Earlier releases drop a request for a vote that precedes the replica. A fork needs the replicas for its objects.
-  if (deps_.version.in_use() < kVersionOfEarlyVotes || record.is_unfinished_fork()) {
+  // A fork needs the replicas for its objects.
+  if (record.is_unfinished_fork()) {
     TellOfRepository(name, others, record.first_members.size() / 2, std::move(done));
     return;
   }

@@ -12,7 +12,6 @@
 #include "cluster/common/node_env.h"
 #include "cluster/liveness/node_health.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/meta/cluster_version.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/rpc/rpc_server.h"
@@ -25,7 +24,6 @@ class CatalogNotices {
   struct Deps {
     NodeId self;
     const NodeEnv& env;
-    const ClusterVersion& version;
     txn::TransactionManager& meta;
     const Catalog& catalog;
     const NodeTable& nodes;

@@ -64,7 +64,7 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
   const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(number));
   const auto members = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
   const Result<Lsn> applied = AppliedAt(partition);  // The state may be what is damaged.
-  if (applied && deps_.version.in_use() >= kVersionOfGroupRecords) {
+  if (applied) {
     QUORATE_TRY(deps_.records.SaveFence(number, *applied));  // For `quorate recover`.
   }
   if (deps_.provisioner.AwaitsTurn(partition)) {

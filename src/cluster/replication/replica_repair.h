@@ -23,7 +23,6 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/meta/cluster_version.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/replication/history_comparison.h"
 #include "cluster/replication/replica_provisioner.h"
@@ -45,7 +44,6 @@ class ReplicaRepair {
     const NodeEnv& env;
     const NodeStores& stores;
     LocalRecords& records;
-    const ClusterVersion& version;
     const PartitionRegistry& registry;
     Catalog& catalog;
     Repositories& repositories;

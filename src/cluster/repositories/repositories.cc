@@ -362,7 +362,7 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .spare_bytes_in_need = options_.spare_bytes_in_need,
                    .byte_limits = options_.byte_limits,
                    .may_use_reserve = options_.may_use_reserve,
-                   .may_quiesce = options_.may_quiesce,
+                   .may_quiesce = true,
                    .installed = unsynced_.Take(number),
                    .links = options_.links,
                    .durable = options_.durable,

@@ -52,8 +52,6 @@ struct RepositoriesOptions {
   std::function<std::uint64_t()> spare_bytes_in_need{};  // The same.
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // The same.
   std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
-  std::function<bool()> may_quiesce{};                                    // The same.
-  std::function<bool()> gives_identities{};     // Whether all nodes can read a RepositoryIdentity.
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
   std::function<void(PartitionId)> on_opening{};

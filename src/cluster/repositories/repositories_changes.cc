@@ -142,12 +142,10 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     record.origin = options.origin;
     record.forked_by = records_.identity()->node;
   }
-  if (options_.gives_identities && options_.gives_identities()) {
-    record.identity = {
-        .random = env_.random.Next() | 1,
-        .forked_from = options.origin == kMetaPartition ? PartitionId{} : options.origin,
-        .forked_at = options.origin_at};
-  }
+  record.identity = {
+      .random = env_.random.Next() | 1,
+      .forked_from = options.origin == kMetaPartition ? PartitionId{} : options.origin,
+      .forked_at = options.origin_at};
   const NameRules rules{.reuses_name = options.reuses_name,
                         .takes_settings = options.takes_settings,
                         .refuses_other_case = options.refuses_other_case};

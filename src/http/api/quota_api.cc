@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/field_error.h"
-#include "cluster/common/versions.h"
 #include "cluster/housekeeping/quotas.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -88,10 +87,7 @@ Result<Json> ListQuotas(Request& request) {
 Result<Json> PutQuota(Request& request) {
   const std::string scope = QUORATE_TRY(ScopeOfQuota(request));
   const access::Quota quota = QUORATE_TRY(ParseQuota(request.body, scope));
-  const auto make = [&](access::AccessChanges& changes) -> Status {
-    QUORATE_TRY(request.node().RequireVersion(cluster::kVersionOfQuotas));
-    return changes.SetQuota(scope, quota);
-  };
+  const auto make = [&](access::AccessChanges& changes) { return changes.SetQuota(scope, quota); };
   Json not_told = QUORATE_TRY(ChangeQuota(request, "set quota for " + scope, make));
   Json answer = QuotaJson(scope, quota, request.node().quotas().Survey()[scope]);
   answer["nodes_not_told"] = std::move(not_told);

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/common/versions.h"
 #include "http/api/webhook_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -83,9 +82,6 @@ Result<Json> SetScript(Request& request) {
   const bool skips_refused = QUORATE_TRY(SkipsRefused(json));
   if (skips_refused && request.arguments[0] != "post-receive") {
     return Error(Code::kInvalidArgument, "only post-receive can skip what it refuses");
-  }
-  if (skips_refused) {
-    QUORATE_TRY(request.node().RequireVersion(cluster::kVersionOfServiceLayer));
   }
   return ChangeScript(request, script, skips_refused);
 }

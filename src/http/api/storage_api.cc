@@ -108,7 +108,7 @@ Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& nam
   if (const auto copies =
           QUORATE_TRY(service::ArchivePurge(services, repository, ids, job.cancelled))) {
     json["archive"] = {
-        {"purged_on_restore", copies->purged_on_restore},
+        {"purged_on_restore", true},
         {"expires_unix", copies->expire_at ? Json(copies->expire_at->count()) : Json()},
         {"keeps_versions", copies->keeps_versions ? Json(*copies->keeps_versions) : Json()}};
   }

@@ -90,5 +90,13 @@ TEST(HelloTest, AgreesOnTheNewestCommonVersion) {
   EXPECT_THAT(Verdict(Mine(), newer), HasSubstr("1000 to 1001"));
 }
 
+TEST(HelloTest, AcceptsThePreviousReleaseAndRefusesOlderOnes) {
+  Hello other = From(NodeId{2}, kOwnCluster);
+  other.identity.versions = {.min = 1, .max = 6};  // Its cluster was never finalized.
+  EXPECT_EQ(Verdict(Mine(), other), "accepted");
+  other.identity.versions = {.min = 5, .max = 5};
+  EXPECT_THAT(Verdict(Mine(), other), HasSubstr("upgrade the node with the earlier release"));
+}
+
 }  // namespace
 }  // namespace quorate::peer::internal

@@ -37,15 +37,11 @@ Result<std::optional<ArchivedCopies>> ArchivePurge(const Services& services,
   if (services.options.archive.target.empty()) {
     return std::optional<ArchivedCopies>();
   }
-  ArchivedCopies copies{.purged_on_restore = node.version_in_use() >= cluster::kVersionOfManifests};
   const std::chrono::microseconds now = node.wall_clock().Now();
-  if (copies.purged_on_restore) {
-    QUORATE_TRY(archive::RecordPurge(node.meta(), repository.partition(), objects, now, cancelled));
-  }
-  copies.keeps_versions = FindKeepsVersions(services, cancelled);
+  QUORATE_TRY(archive::RecordPurge(node.meta(), repository.partition(), objects, now, cancelled));
+  ArchivedCopies copies{.keeps_versions = FindKeepsVersions(services, cancelled)};
   // The base follows with the next comparison at the latest. Expiry then waits for the retention time and its own next run.
-  if (const std::chrono::seconds keep = services.options.archive_keep;
-      copies.purged_on_restore && keep.count() > 0) {
+  if (const std::chrono::seconds keep = services.options.archive_keep; keep.count() > 0) {
     // The retention time begins only when the cluster version has risen.
     const bool waits = node.version_in_use() < cluster::kVersionOfRunningTime;
     const auto begin = waits ? now + cluster::NodeOptions().may_go_back_for : now;
@@ -61,7 +57,6 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   if (services.options.archive.target.empty()) {
     return Error(Code::kNotFound, "this server writes no archive: [backup] target is not set");
   }
-  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfManifests));
   // A disk that is not mounted must get no files.
   archive::ArchiveFiles files = QUORATE_TRY(
       archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));

@@ -14,7 +14,6 @@ namespace quorate::service {
 
 // What becomes of the archived copies of purged objects.
 struct ArchivedCopies {
-  bool purged_on_restore = false;
   std::optional<std::chrono::seconds>
       expire_at{};  // At the latest, since 1970. Nothing: they never do.
   // The bucket keeps the bytes of expired files as noncurrent versions. Nothing: it has not answered that.

@@ -8,7 +8,6 @@
 
 #include "access/prefix_rules.h"
 #include "base/bytes.h"
-#include "cluster/common/versions.h"
 #include "git/config/config_variables.h"
 #include "git/rules/push_rules.h"
 #include "git/rules/ref_protection.h"
@@ -142,14 +141,6 @@ Result<std::vector<NodeId>> ConfigurePrefix(const Services& services, const Requ
       QUORATE_TRY(access::CheckPrefixVariable(change.name, change.values));
       QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
       QUORATE_TRY(git::CheckConfigPatterns(change.name, change.values));
-    }
-    if (SetsAnyValue(changes)) {
-      // A trial, so that a rule which is refused does not raise the cluster version.
-      QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-      txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
-      QUORATE_TRY(stage(trial));
-      QUORATE_TRY(trial.Abort());
-      QUORATE_TRY(node.RequireVersion(cluster::kVersionOfPrefixRules));
     }
     return records.Run(stage);
   };

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cluster/common/versions.h"
 #include "git/config/import_marks.h"
 #include "service/authorize.h"
 #include "service/commands/repository_commands.h"
@@ -156,7 +155,6 @@ Result<ImportedRefs> ReadImportedRefs(const RepositoryView& view, const git::Hid
 Result<RepositoryHandle> CreateForImport(const Services& services, const RequestContext& context,
                                          cluster::CreateRepositoryOptions options) {
   QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kCreate, options.name));
-  QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfMovingIn));
   RepositoryHandle made = QUORATE_TRY(CreateRepository(services, context, std::move(options)));
   QUORATE_TRY(txn::AfterCommit(BeginImport(services, context, *made)));
   return made;
@@ -168,8 +166,6 @@ Status BeginImport(const Services& services, const RequestContext& context,
   if (!Authorize(table, context, Action::kCreate, repository.name())) {
     QUORATE_TRY(Authorize(table, context, Action::kConfigure, repository.name()));
   }
-  // Older nodes would serve the repository, and deliver its webhooks.
-  QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfMovingIn));
   const auto stage = [&repository](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(StateIn(transaction, repository)) != ImportState::kUnfinished &&
         QUORATE_TRY(HasAnyRef(transaction, repository))) {

@@ -10,7 +10,6 @@
 
 #include "access/access_changes.h"
 #include "access/prefix_rules.h"
-#include "cluster/common/versions.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
@@ -170,13 +169,12 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
         cluster::StageNewName(transaction, repository.partition(), renaming.from, renaming.to));
     return access::StageRenaming(transaction, renaming);
   };
-  // A trial, so that a rename which is refused neither raises the cluster version nor moves a position.
+  // A trial, so that a rename which is refused moves no position.
   {
     txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
     QUORATE_TRY(stage(trial));
   }
   QUORATE_TRY(node.quotas().CheckArrival(repository, renaming.to, renaming.from));
-  QUORATE_TRY(node.RequireVersion(cluster::kVersionOfMovingIn));
   QUORATE_TRY(StartNewTargets(table, repository, renaming));
   report.shifts = access::FindShifts(table, renaming);
   CompareHooks(table, renaming, report);

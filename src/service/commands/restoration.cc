@@ -237,8 +237,7 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
       return {.end = std::move(related)};
     }
   }
-  const bool records_purges = !services_.options.archive.target.empty() &&
-                              node.version_in_use() >= cluster::kVersionOfManifests;
+  const bool records_purges = !services_.options.archive.target.empty();
   return archive::RestoreRepository(files_, archived_,
                                     {.until = until_,
                                      .hooks = hooks_,

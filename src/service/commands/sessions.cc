@@ -45,13 +45,6 @@ Result<std::int64_t> EndOfToken(const access::Caller& caller, std::string_view t
 
 Result<access::StagedPerson> CommitPerson(const Services& services, access::Person person) {
   cluster::Node& node = services.deps.node;
-  if (person.is_allowed) {
-    QUORATE_TRY(node.RequireVersion(cluster::kVersionOfProviders));
-  }
-  // An earlier release would drop the client, and a sign-in must not raise the version for it.
-  if (node.version_in_use() < cluster::kVersionOfClientIds) {
-    person.client_id.clear();
-  }
   person.may_be_suspended = node.version_in_use() >= cluster::kVersionOfSuspensions;
   access::StagedPerson staged;
   const Status made =

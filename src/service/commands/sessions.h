@@ -26,7 +26,7 @@ struct NewSession {
 Result<NewSession> SignInWithToken(const Services& services, const access::Caller& caller,
                                    std::string_view token);
 
-// Also updates the person's user and groups. Fails like access::StagePerson() and Node::RequireVersion(), and with
+// Also updates the person's user and groups. Fails like access::StagePerson(), and with
 // kPermissionDenied if the person is not allowed.
 Result<NewSession> SignInPerson(const Services& services, const access::Person& person,
                                 std::chrono::seconds lifetime);

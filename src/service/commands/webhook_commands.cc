@@ -9,7 +9,7 @@
 
 #include "access/ownership.h"
 #include "base/field_error.h"
-#include "cluster/meta/cluster_version.h"
+#include "cluster/common/versions.h"
 #include "env/wait.h"
 #include "git/rules/held_refs.h"
 #include "hooks/allowed_hosts.h"
@@ -73,7 +73,7 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
                .state = std::move(state)};
 }
 
-// Validates the webhook, and raises the cluster version as far as it needs. Returns the action that storing it is.
+// Validates the webhook. Returns the action that storing it is.
 Result<Action> AdmitWebhook(const Services& services, const RequestContext& context,
                             const access::Webhook& webhook) {
   cluster::Node& node = services.deps.node;
@@ -85,19 +85,11 @@ Result<Action> AdmitWebhook(const Services& services, const RequestContext& cont
     return FieldError("url", "the host is not in [webhooks] allow: " + may.error().message(),
                       may.error().code());
   }
-  if (webhook.skips_refused || !webhook.authorization.empty()) {
-    QUORATE_TRY(Authorize(node.access(), context, action, webhook.scope));
-    QUORATE_TRY(node.RequireVersion(webhook.authorization.empty()
-                                        ? cluster::kVersionOfServiceLayer
-                                        : cluster::kVersionOfRemoteAccess));
-  }
   return action;
 }
 
-void TakeOwnership(cluster::Node& node, const RequestContext& context, access::Webhook& webhook) {
-  if (node.version_in_use() >= cluster::kVersionOfServiceLayer) {
-    webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
-  }
+void TakeOwnership(const RequestContext& context, access::Webhook& webhook) {
+  webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
 }
 
 }  // namespace
@@ -124,9 +116,9 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
                   access::Webhook webhook) {
   cluster::Node& node = services.deps.node;
   webhook.scope = QUORATE_TRY(AboutField("scope", access::ParseScope(webhook.scope)));
-  QUORATE_TRY(AboutField("name", access::ParseName(name)));  // Before the cluster version rises.
+  QUORATE_TRY(AboutField("name", access::ParseName(name)));
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
-  TakeOwnership(node, context, webhook);
+  TakeOwnership(context, webhook);
   const AccessChange change{.action = action,
                             .scope = webhook.scope,
                             .what = fmt::format("add webhook {} for {}", name, webhook.scope)};
@@ -163,7 +155,7 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
   }
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
   if (webhook.url != former.url || access::AwaitsAdoption(former)) {
-    TakeOwnership(node, context, webhook);  // The owner decides whether it may use the proxy.
+    TakeOwnership(context, webhook);  // The owner decides whether it may use the proxy.
   }
   QUORATE_TRY(
       ChangeAccess(services, context,
@@ -228,7 +220,6 @@ Result<Lsn> SkipEvent(const Services& services, const RequestContext& context,
     return Error(Code::kConflict,
                  fmt::format("no event of {} has failed for {}", repository_name, name));
   }
-  QUORATE_TRY(services.deps.node.RequireVersion(cluster::kVersionOfServiceLayer));
   const txn::CommittedChange& change = next.front();
   // A move of HEAD is not an event, and neither is a hold.
   std::uint64_t failed = state.moves_delivered;

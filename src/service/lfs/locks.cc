@@ -18,7 +18,6 @@
 #include "query/common/repo.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
-#include "service/lfs/version.h"
 
 namespace quorate::service {
 namespace {
@@ -183,7 +182,6 @@ Result<LockOutcome> TakeLock(const Services& services, const RequestContext& con
   wanted.owner = QUORATE_TRY(AsLockOwner(node.access(), context.caller));
   wanted.locked_unix_micros = services.deps.clock.WallUnix() / std::chrono::microseconds(1);
   QUORATE_TRY(node.CheckWritable(repository));
-  QUORATE_TRY(RequireLfsVersion(node));
   std::optional<txn::LfsLock> found;
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     found = QUORATE_TRY(txn::FindLfsLock(transaction.snapshot(), wanted.path));

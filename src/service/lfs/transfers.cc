@@ -13,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/common/versions.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
@@ -24,7 +23,6 @@
 #include "objects/object_store.h"
 #include "service/authorize.h"
 #include "service/lfs/upload_space.h"
-#include "service/lfs/version.h"
 #include "service/quota_guard.h"
 #include "service/read_repository.h"
 #include "txn/blocking.h"
@@ -257,14 +255,10 @@ Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& nam
 
 Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,
                                   std::uint64_t bytes) {
-  const bool raises = services.deps.node.version_in_use() < cluster::kVersionOfMovingIn;
-  return net::OnPool(
-      raises ? services.deps.lfs_waits : services.deps.lfs_bytes,
-      [&services, repository, bytes, raises]() -> Status {
-        QUORATE_TRY(services.lfs_space.CheckFits(bytes));
-        QUORATE_TRY(repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository));
-        return raises ? RequireLfsVersion(services.deps.node) : Ok();
-      });
+  return net::OnPool(services.deps.lfs_bytes, [&services, repository, bytes]() -> Status {
+    QUORATE_TRY(services.lfs_space.CheckFits(bytes));
+    return repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository);
+  });
 }
 
 bool LacksLfsBytes(const Services& services, cluster::Repository& repository,

@@ -39,7 +39,7 @@ Status CheckLfsSize(const Services& services, std::uint64_t size);
 Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& name,
                                 cluster::Repository* repository, std::uint64_t bytes);
 
-// Before files of so many bytes are received. Raises the cluster version, and fails like Node::RequireVersion().
+// Checks the free space before files of so many bytes are received.
 // `repository` is null if the first upload will create it. kResourceExhausted: this disk has no space for the files, or
 // those of most replicas are full.
 Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,

@@ -223,7 +223,7 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
     {"two-histories", "replicas go on with different histories", 60,
      [](ClusterRunOptions& options) {
        options.often = "two-histories";
-       injected_bugs.leave_entries_unlinked = true;
+       options.inject = [](NodeOptions& node) { node.transactions.testing.leave_entries_unlinked = true; };
      }},
     {"recovered-intact", "a recovery takes the replicas of a group that needs none", 20,
      [](ClusterRunOptions& options) {

@@ -43,11 +43,6 @@ GroupOptions GroupFor(const SimulationOptions& options, LogObserver& observer) {
     group.transactions.small_bytes_max = options.seed % 400;  // Some or all count as large.
   }
   group.transactions.log_bytes_kept = 2000;
-  // The cluster version rises during the run, so the log has entries of both formats.
-  group.transactions.stores_options_once = [asked = std::make_shared<std::uint64_t>(0),
-                                            before = options.seed % 50] {
-    return ++*asked > before;
-  };
   group.replica.testing = options.injected_bugs.raft;
   group.replica.election_ticks = 5;
   group.replica.heartbeat_ticks = 1;

@@ -378,8 +378,7 @@ LogRecord Sequencer::BeginRecord(const Transaction::State& transaction) const {
   record.time_unix_micros = transaction.options.time_unix_micros != 0
                                 ? transaction.options.time_unix_micros
                                 : (inherits ? std::max(now, window_->last_time()) : now).count();
-  record.options_once = !transaction.options.push_options.empty() && options_.stores_options_once &&
-                        options_.stores_options_once();
+  record.options_once = !transaction.options.push_options.empty();
   record.link = LinkOf(record);
   // An entry has an epoch only if that has risen, so an ordinary push neither stores nor looks up one.
   const std::uint64_t epoch = std::max(transaction.epoch, options_.epoch ? options_.epoch() : 0);
@@ -390,7 +389,7 @@ LogRecord Sequencer::BeginRecord(const Transaction::State& transaction) const {
 // Id and time tell an entry from all others. Behind the term fence, every entry is committed or pending.
 HistoryLink Sequencer::LinkOf(const LogRecord& record) const {
   const std::uint64_t before = proposals_.any_pending() ? appended_hash_ : committed_hash_;
-  if (before == 0 && !(options_.links_entries && options_.links_entries())) {
+  if (QUORATE_INJECTED(options_.testing, leave_entries_unlinked)) {
     return {};
   }
   std::string bytes = record.transaction_id;

@@ -37,7 +37,8 @@ struct UnsafeOptions {
   bool forgets_checks() const {
     return forget_point_reads || forget_prefix_reads || forget_assertions || forget_new_locks;
   }
-  bool trust_the_clock = false;  // An entry may have an earlier time than the one before it.
+  bool leave_entries_unlinked = false;  // Replicas have no running hash to compare.
+  bool trust_the_clock = false;         // An entry may have an earlier time than the one before it.
 #endif
 };
 

@@ -99,6 +99,22 @@ class ApplierTest : public ::testing::Test {
       std::make_unique<Applier>(kTestPartition, store_, states_, &packs_, applied_);
 };
 
+TEST_F(ApplierTest, AnUnlinkedEntryOfFormatOneKeepsItsPushOptions) {
+  ASSERT_TRUE(ApplyNext({{Create()}}));
+  ApplyItem item = Next({});
+  LogRecord record;
+  record.transaction_id = IdAt(last_);
+  record.changes.push_back(Move({}, ValueOf('A')));
+  record.push_options = {"former", ""};
+  record.options_once = false;
+  item.entry.data = EncodeRecord(std::move(record));
+
+  ASSERT_TRUE(Apply(std::move(item)));
+
+  EXPECT_EQ(Now().PushOptionsOf(kTestRepo, last_).value(),
+            (std::vector<std::string>{"former", ""}));
+}
+
 TEST_F(ApplierTest, SeveralEntriesBecomeOneBatchAndSeeOneAnother) {
   const std::uint64_t writes = store_.writes();
 

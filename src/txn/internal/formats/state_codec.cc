@@ -347,14 +347,6 @@ Result<std::vector<std::string>> DecodePushOptions(std::string_view bytes) {
   return CopyOptions(cursor);
 }
 
-std::size_t SizeInEvent(const std::vector<std::string>& options) {
-  std::size_t size = 0;
-  for (const std::string& option : options) {
-    size += sizeof(std::uint32_t) + option.size();
-  }
-  return size;
-}
-
 std::string EncodeEvent(const RefEvent& event, const std::vector<std::string>& push_options) {
   std::string out = EncodeOrigin(event);
   AppendOptionalRef(out, event.before);

@@ -28,8 +28,6 @@ std::string EncodeRepository(const RepositoryInfo& info);
 std::string EncodeConsumer(const Consumer& consumer);
 std::string EncodeTransaction(const CommittedTransaction& transaction);
 std::string EncodePushOptions(const std::vector<std::string>& options);
-// The bytes that `options` add to an event.
-std::size_t SizeInEvent(const std::vector<std::string>& options);
 // Without `lsn` and `index`: they are in the key.
 std::string EncodeEvent(const RefEvent& event, const std::vector<std::string>& push_options);
 std::string EncodeConfigEvent(const ConfigEvent& event);

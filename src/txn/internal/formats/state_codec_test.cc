@@ -82,7 +82,6 @@ TEST(StateCodecTest, AnEventIsReadAgainAndItsPiecesAreRefused) {
   EXPECT_EQ(read.before, std::nullopt);
   EXPECT_EQ(read.after, ValueOf('A'));
   EXPECT_EQ(DecodePushOptionsOfEvent(bytes).value(), options);
-  EXPECT_EQ(bytes.size(), EncodeEvent(event, {}).size() + SizeInEvent(options));
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(DecodeEvent(Lsn{9}, bytes.substr(0, size)));
   }

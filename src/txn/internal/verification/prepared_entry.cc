@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "txn/internal/formats/entry_codec.h"
-#include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/verifier.h"
 #include "txn/internal/verification/window_keys.h"
 
@@ -22,20 +21,6 @@ Error ConflictErrorOf(Verdict verdict) {
   }
   conflicts.refs = std::move(verdict.refs);
   return ConflictError(std::move(conflicts));
-}
-
-// An entry of format 1 leaves a copy of its push options in each event, and every replica holds all copies while it
-// applies the entry.
-Status CheckCopiesOfOptions(const LogRecord& record, std::size_t bytes_max) {
-  const std::size_t bytes = SizeInEvent(record.push_options);
-  if (record.options_once || bytes * record.changes.size() <= bytes_max) {
-    return Ok();
-  }
-  return Error(
-      Code::kInvalidArgument,
-      fmt::format("{} bytes of push options are too many for {} changes: their product may "
-                  "be {} at most, until an administrator runs `quorate cluster finalize`",
-                  bytes, record.changes.size(), bytes_max));
 }
 
 }  // namespace
@@ -60,7 +45,6 @@ Result<PreparedEntry> PrepareEntry(const Transaction::State& transaction,
           PackAdd{.repository = staged.repository, .pack = staged.pack.record()});
     }
   }
-  QUORATE_TRY(CheckCopiesOfOptions(record, bytes_max));
   PreparedEntry entry{.refs = std::move(verdict.refs),
                       .packs = std::move(verdict.packs),
                       .history_hash = record.link.after,

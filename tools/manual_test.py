@@ -14,6 +14,27 @@ ROOT = Path(__file__).resolve().parent.parent
 DOCS, INSTALLED = "docs", "/usr/share/doc/quorate"
 SHIPPED = "packaging/quorate.toml"
 METRICS = "docs/reference/metrics.md"
+EVENTS = "docs/reference/log_events.md"
+LOGGING = """logger_.Info(is_up ? "u" "p" : "down", {{"node", F(a, ")")}, {"why", {{"inner", 1}}}});
+void Report(int, std::string_view event = "default") { logger.Log(x ? Severity::kInfo : Severity::kError, event, {}); }
+Report(Count("other"), "passed");
+"""
+PROGRAM = """#!/bin/sh
+[ "$1" = --help ] && exec printf 'Top.\\nUsage: q SUBCOMMAND\\n\\nSubcommands:\\n  run, go                     Run.\\n'
+cat <<'END'
+Run.
+Usage: q run [OPTIONS] NAME
+
+Positionals:
+  NAME TEXT REQUIRED          Such as a*.
+
+Options:
+  -h,--help                   Print this help message and exit
+  --mode TEXT:{a,b}=a ... Needs: --fills-column
+                              On the next line.
+  --fills-column UINT:NUMBERS After one space.
+END
+"""
 
 
 class ManualTest(unittest.TestCase):
@@ -36,6 +57,8 @@ class ManualTest(unittest.TestCase):
             shutil.copyfile(ROOT / name, self.tree / name)
         (self.tree / "src/a.cc").write_text('kA = "quorate_a"; GetGauge(kA, "Two " "parts", labels); GetHistogram("quorate_b", "B.", {{"by", x}});')
         (self.tree / METRICS).write_text("Prose.\n| `quorate_a{peer}` | counter | Old. | A note. |\n")
+        self.write("src/b/b.cc", LOGGING)
+        self.write(EVENTS, "| `up`, `down` | | | Both. |\n| `passed`, `default` | warn | old | |\n")
         self.assertEqual(self.complaint("references.py"), "")
 
     def test_notes_survive_and_new_metrics_are_added(self) -> None:
@@ -43,6 +66,28 @@ class ManualTest(unittest.TestCase):
         expected = "Prose.\n| `quorate_a{peer}` | gauge | Two parts. | A note. |\n| `quorate_b{by}` | histogram | B. | |\n"
         self.assertEqual((self.tree / METRICS).read_text(), expected)
         self.assertEqual(self.complaint("references.py", "--check"), "")
+
+    def test_events_get_their_severities_and_fields(self) -> None:
+        self.generate()
+        expected = "| `up`, `down` | info | node, why | Both. |\n| `passed`, `default` | info, error | | |\n"
+        self.assertEqual((self.tree / EVENTS).read_text(), expected)
+
+    def test_the_commands_follow_the_help_of_each_release_of_cli11(self) -> None:
+        self.generate()
+        self.write("q", PROGRAM)
+        (self.tree / "q").chmod(0o755)
+        self.assertEqual(self.complaint("references.py", "--program", "q"), "")
+        page = (self.tree / "docs/reference/commands.md").read_text()
+        for text in [
+            "## `quorate run`\n\nRun. Alias: `go`.\n\nUsage: `quorate run [OPTIONS] NAME`\n",
+            "| `NAME` | Such as a\\*. |\n| `--mode a\\|b ...` | On the next line. Default: `a`. Needs `--fills-column`. |\n",
+            "| `--fills-column N` | After one space. |\n",
+        ]:
+            self.assertIn(text, page)
+        self.write("q", PROGRAM.replace("=a ...", " [a]  ..."))
+        self.assertEqual(self.complaint("references.py", "--check", "--program", "q"), "")
+        self.write("q", PROGRAM.replace("one space", "a space"))
+        self.assertIn("commands.md is out of date", self.complaint("references.py", "--check", "--program", "q"))
 
     def test_each_difference_fails_the_check(self) -> None:
         self.generate()
@@ -56,6 +101,12 @@ class ManualTest(unittest.TestCase):
             ("src/a.cc", "labels);", 'labels); Set("quorate_c", "C.", 1);', "out of date"),
             ("src/a.cc", "quorate_b", "quorate_c", "quorate_b is not a metric"),
             ("src/a.cc", '"B."', "help", "no call passes quorate_b"),
+            ("src/b/b.cc", '"down"', '"gone"', "`down` is not an event"),
+            ("src/b/b.cc", '"down"', '"gone"', "add this row"),
+            ("src/b/b.cc", "Info(", "Warn(", "out of date"),
+            ("src/b/b.cc", '"why"', '"reason"', "out of date"),
+            ("src/b/b.cc", '"why"', "key", "do not have the form"),
+            ("src/b/b.cc", ", event, ", ", Name(), ", "is not a literal"),
         ]:
             before = (self.tree / name).read_text()
             (self.tree / name).write_text(before.replace(old, new))

@@ -43,9 +43,9 @@ add_test(NAME tidy.tool COMMAND ${Python3_EXECUTABLE} tools/tidy_test.py WORKING
 set_tests_properties(tidy.tool PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
 add_test(NAME tidy.run_tests COMMAND ${Python3_EXECUTABLE} tools/run_tests_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.check_chains COMMAND ${Python3_EXECUTABLE} tools/check_chains_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.references COMMAND ${Python3_EXECUTABLE} tools/references.py --check --program $<TARGET_FILE:quorate> WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.references COMMAND /usr/bin/python3 tools/references.py --check --program $<TARGET_FILE:quorate> WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.chart COMMAND ${Python3_EXECUTABLE} tools/chart.py --check WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.manual_tools COMMAND ${Python3_EXECUTABLE} tools/manual_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.manual_tools COMMAND /usr/bin/python3 tools/manual_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy.references tidy.chart tidy.manual_tools PROPERTIES LABELS tidy)
 add_test(NAME tidy.release_check COMMAND ${Python3_EXECUTABLE} tools/release_check_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 # What tools/run and the package configure: no target may need what only tests have.

@@ -1,3 +1,4 @@
+# tools/references.py renders this file as docs/reference/http_api.md. Descriptions are Markdown, with links relative to this folder.
 # A test compares this file with src/http/routes.cc line by line. Write each path unquoted with two spaces before it, and each method with four.
 openapi: 3.0.3
 info:
@@ -10,7 +11,52 @@ info:
 servers:
   - url: http://127.0.0.1:7080
 security: [{bearer: []}, {basic: []}, {}]
-tags: [{name: git}, {name: lfs}, {name: server}, {name: browsing}, {name: writing}, {name: repositories}, {name: consumers}, {name: access}, {name: hooks}, {name: mirrors}, {name: quotas}, {name: cluster}]
+tags:
+  - name: git
+    description: 'Git''s smart HTTP routes are at `/NAME` and `/NAME.git`. They speak protocol v0, v1 or v2, as `Git-Protocol` asks, and the dumb protocol gets 403. The body of a fetch or push may be gzipped. `GET /PATH?go-get=1` returns the tag `go-import`.'
+  - name: lfs
+    description: 'These routes implement the batch and transfer APIs of [Git LFS](using/lfs.md). Its locking API is among the routes of Git.'
+  - name: server
+    description: '[Load balancers](operating/load_balancers.md) use the probes.'
+  - name: browsing
+    description: |-
+      These routes need the level `read`. Any node answers them, from one snapshot that includes all acknowledged pushes.
+
+      Hidden references can be listed or named only with the level `admin`. `blame`, `markdown`, `follow` and some diffs each need a process, of which a node runs a limited number.
+
+      A cursor works on any node. Each page checks rights and hidden references. A node caches the items that follow a page, so reading all pages costs about as much as reading the list once. A very long list is computed once for each part of some 200,000 entries, 100,000 changed files or 350,000 commits. A purge or pruning invalidates the repository's cached lists.
+  - name: writing
+    description: |-
+      Each of these requests is a push. It needs the level `write`, rules and scripts validate it, and it appears in the history and in webhooks. Any node accepts it. The repository must exist, and GitLab's repositories refuse it.
+
+      For a name that is not UTF-8, send the member that ends in `_escaped`, and percent-encode its value. Most errors have the member `transaction` beside `error`.
+
+      | status | reason | more members of `error` |
+      |---|---|---|
+      | 400 | a malformed member, path or name, or an object that would be refused in a push | |
+      | 403 | a grant, a rule or a script refuses the write, or the branch is hidden. The message has the reason | |
+      | 404 | the branch, a revision, an object or a file is missing | for a file: `path` |
+      | 409 | the branch does not have the value `old` | `found` |
+      | 409 | a file does not have the value `old_blob`, or a file or folder is in the way (`already_exists`) | `path`; with `old_blob`: `found` |
+      | 409 | the merge has conflicts | `conflicts` |
+      | 409 | a reference does not have its old value, its name collides with another, the merge is not a fast-forward, or the id belongs to another write | |
+      | 413 | the body has more than 16 MiB, or a quota is exceeded. Push larger files with Git | |
+      | 500 | `outcome_unknown`: repeat the request with its id | |
+      | 503 | 1,024 writes are queued for the branch, this one has waited for two minutes or lost races for five, or the node has no memory for a large body | |
+  - name: repositories
+    description: 'A repository''s former name works in all routes except those that rename and delete it, which answer 404. References hidden by `transfer.hideRefs` or `uploadpack.hideRefs` appear in `refs`, `log` and `changes` only for users with the level `admin`.'
+  - name: consumers
+    description: 'A consumer is a named reader that gets every committed change of a repository, in order and at least once. Its position is replicated, and the changes come from the permanent history, so it may be away for any time. Pruning keeps the objects of unacknowledged changes.'
+  - name: access
+    description: 'These routes need an administrator, with two exceptions. All users may call `whoami` and `session`, and manage their own tokens and keys. The administrators of a scope may list and set its grants.'
+  - name: hooks
+    description: 'The administrators of a scope may add [webhooks](using/webhooks.md) for the hosts in `webhooks.allow`. [Scripts](using/rules.md) can be changed only through the admin socket.'
+  - name: mirrors
+    description: '[Mirrors](using/mirrors.md) need `admin` on the repository.'
+  - name: quotas
+    description: 'Quotas need an administrator.'
+  - name: cluster
+    description: '[Managing nodes](operating/nodes.md) describes the operations. After a 202, follow the progress in the status.'
 
 paths:
   /{repository}/info/refs:
@@ -19,6 +65,7 @@ paths:
       operationId: advertise
       tags: [git]
       summary: List references and capabilities
+      description: 'A refusal has a status and a text, which Git shows.'
       parameters:
         - {name: service, in: query, required: true, schema: {type: string, enum: [git-upload-pack, git-receive-pack]}}
         - {$ref: '#/components/parameters/gitProtocol'}
@@ -46,6 +93,21 @@ paths:
       operationId: push
       tags: [git]
       summary: Push
+      description: |-
+        A push needs no `GET` before it. `git push` shows a report, but never the text of a refused `POST`. The server therefore answers every readable push with 200 and a report, whatever the reason for a refusal. Only a body that is not a push gets 4xx.
+
+        `ng REF REASON` refuses one command, and `unpack REASON` repeats the reason if the pack was bad or unchecked. 4xx, 503 and `ng` promise that nothing was done for that reference. If the outcome is unknown, side band 3 has `outcome unknown: ...` with the id of the transaction, and side band 2 has a hint. A client without side bands gets an `ERR` packet.
+
+        | push | rule |
+        |---|---|
+        | deletion with an old value | `ng` if the reference has another value or is gone |
+        | deletion without an old value (zero id) | `ok` and a warning if there is no such reference |
+        | `refs/stash`, or another name directly below `refs/` | can be deleted, but not created or moved, as in Git |
+        | a component of more than 250 bytes | can be deleted, but not created or moved, because ordinary clones cannot store it |
+
+        A client can name its transaction in the header `Quorate-Transaction`, or with the push option `transaction=ID`. Otherwise the server chooses the id. Every answer has the id in that header. If the push is committed, `Quorate-Lsn` names its entry, unless the answer had to begin earlier to show progress.
+
+        A push with the id of a committed push does nothing, and gets the same answer and `Quorate-Lsn` as the first one, even if another replica leads by then. The server drops the pack, and reports `ok` for each command whose reference had the requested value after that entry, else `ng`.
       parameters: [{$ref: '#/components/parameters/gitProtocol'}, {name: Quorate-Transaction, in: header, schema: {$ref: '#/components/schemas/TransactionId'}}]
       requestBody: {required: true, content: {application/x-git-receive-pack-request: {schema: {type: string, format: binary}}}}
       responses:
@@ -174,7 +236,7 @@ paths:
       summary: List locks for Git LFS
       parameters:
         - {name: path, in: query, schema: {type: string}}
-        - {name: id, in: query, schema: {type: string}}
+        - {name: id, in: query, description: 'A node remembers the paths of about 50,000 locks by their ids, and reads all locks of the repository for any other id', schema: {type: string}}
         - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 0}}
       responses:
@@ -283,7 +345,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {version: {type: string}, ssh: {type: boolean}, ssh_base: {type: string, nullable: true}, has_users: {type: boolean}, url: {type: string}, provider: {type: object, nullable: true, properties: {name: {type: string}}}}}}}
+          content: {application/json: {schema: {type: object, properties: {version: {type: string, description: 'The release'}, ssh: {type: boolean}, ssh_base: {type: string, nullable: true, description: 'Followed by `NAME.git`, it is a clone URL. Null without SSH'}, has_users: {type: boolean}, url: {type: string, description: 'The setting `server.url`'}, provider: {type: object, nullable: true, description: 'The provider for signing in, if there is one', properties: {name: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/refs:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -291,13 +353,14 @@ paths:
       operationId: showRefs
       tags: [browsing]
       summary: List references
+      description: 'The references are sorted by name. Each page reads a new snapshot.'
       parameters:
-        - {name: prefix, in: query, schema: {type: string}}
+        - {name: prefix, in: query, description: 'Such as `refs/tags/`', schema: {type: string}}
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
         - {name: filter, in: query, description: 'A part of the name after the prefix, in any letter case', schema: {type: string}}
         - {name: names, in: query, description: 'Only these full names, separated by colons', schema: {type: string}}
-        - {name: details, in: query, description: Add commit and tag, schema: {type: boolean, default: false}}
+        - {name: details, in: query, description: 'Add `commit` and `tag`', schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -306,8 +369,8 @@ paths:
               schema:
                 type: object
                 properties:
-                  repository: {type: string}
-                  head: {type: string, nullable: true}
+                  repository: {type: string, description: 'The present name'}
+                  head: {type: string, nullable: true, description: 'The default branch'}
                   is_mirror: {$ref: '#/components/schemas/IsMirror'}
                   next: {$ref: '#/components/schemas/Next'}
                   refs:
@@ -320,12 +383,13 @@ paths:
                         id: {type: string}
                         peeled: {type: string, nullable: true}
                         commit: {type: object, nullable: true, description: Without message and message_cut, allOf: [{$ref: '#/components/schemas/Commit'}]}
-                        tag: {type: object, nullable: true, properties: {tagger: {$ref: '#/components/schemas/Person'}, message: {type: string}, message_cut: {type: boolean}}}
+                        tag: {type: object, nullable: true, description: 'Describes an annotated tag. Its message has no signature', properties: {tagger: {$ref: '#/components/schemas/Person'}, message: {type: string}, message_cut: {type: boolean}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: moveRefs
       tags: [writing]
       summary: Move references, all or none
+      description: 'Each reference needs its full name and both values. An update may be forced unless a rule forbids it.'
       parameters: [{$ref: '#/components/parameters/transaction'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/RefMoves'}}}}
       responses:
@@ -337,6 +401,7 @@ paths:
       operationId: showImport
       tags: [repositories]
       summary: Show the state of an import, and which references were changed since
+      description: 'A page has about 50,000 references.'
       parameters: [{name: first, in: query, description: The next of the previous page, schema: {type: string}}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Import'}}}}
@@ -345,6 +410,10 @@ paths:
       operationId: changeImport
       tags: [repositories]
       summary: Begin the import into an empty repository, or finish an import
+      description: |-
+        `unfinished` closes the repository to fetches, or answers 409 if it has references. It needs the right to create the repository, or `admin`.
+
+        `finished` opens the repository, and sets HEAD if `head` is given. After the first import, moving HEAD needs `admin`. If scripts check the caller's import, a reference must point at the commit of a detached HEAD.
       requestBody:
         required: true
         content:
@@ -363,6 +432,10 @@ paths:
       operationId: createImport
       tags: [repositories]
       summary: Create a repository whose import is unfinished
+      description: |-
+        [`quorate repo import`](start/moving_in.md) uses pushes, the LFS API and the routes for imports, which need `write`. With `admin` on the repository, an import may write hidden references.
+
+        The pushes of an import have the option `quorate.import`, and `quorate.import.fsck=ID=LEVEL` for each admitted flaw. They never move HEAD. If the caller is an administrator, the server runs no scripts, rules or webhooks, and adds `quorate.import.unchecked` to the options in the history.
       requestBody:
         required: true
         content:
@@ -382,8 +455,9 @@ paths:
       operationId: showLfsFiles
       tags: [repositories]
       summary: List the LFS files, or the missing ones
+      description: 'The files are sorted by id. The list is cached like those of browsing, and is computed again after each change of the repository.'
       parameters:
-        - {name: missing, in: query, schema: {type: boolean, default: false}}
+        - {name: missing, in: query, description: 'List the files that the history points to and the repository lacks', schema: {type: boolean, default: false}}
         - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 50000, default: 50000}}
       responses:
@@ -399,6 +473,7 @@ paths:
       operationId: showLfsFilesWithoutPointers
       tags: [repositories]
       summary: Count the LFS files that have no pointer in the repository
+      description: '`quorate repo info --json` adds the counts to `storage`, as `lfs_files_without_pointers` and `lfs_bytes_without_pointers`. `gc` removes these files on request.'
       responses:
         '200':
           description: One line for each step. The last has the result or an error.
@@ -412,6 +487,7 @@ paths:
       operationId: showLfsLocks
       tags: [repositories]
       summary: List the LFS locks
+      description: 'The locks are sorted by path.'
       parameters:
         - {name: cursor, in: query, description: The next_cursor of the previous page, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
@@ -422,6 +498,7 @@ paths:
       operationId: removeLfsLock
       tags: [repositories]
       summary: Remove the LFS lock of a path
+      description: 'Removing another user''s lock needs `admin`. The status is 404 if the path has no lock.'
       parameters:
         - {name: path, in: query, required: true, schema: {type: string}}
       responses:
@@ -433,12 +510,13 @@ paths:
       operationId: showTree
       tags: [browsing]
       summary: List a folder
+      description: 'Folders come first.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
-        - {name: last_commits, in: query, schema: {type: boolean, default: false}}
+        - {name: last_commits, in: query, description: 'Add `last_commit` to each entry', schema: {type: boolean, default: false}}
         - {name: details, in: query, description: 'Add what links, submodules and LFS pointers stand for', schema: {type: boolean, default: false}}
       responses:
         '200':
@@ -456,6 +534,7 @@ paths:
       operationId: downloadFile
       tags: [browsing]
       summary: Download a file
+      description: '[Downloads](using/downloads.md) describes the headers and checksums.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/filePath'}
@@ -476,26 +555,43 @@ paths:
       operationId: showCommits
       tags: [browsing]
       summary: List the history
+      description: 'The commits are those of `git log REV -- PATH`.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Leave out the history of this revision, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
-        - {name: refs, in: query, description: Add the branches and tags of each commit, schema: {type: boolean, default: false}}
-        - {name: follow, in: query, description: Follow a file past its renames, schema: {type: boolean, default: false}}
+        - {name: refs, in: query, description: 'Add the branches and tags of each commit. Each page then scans all branches and tags', schema: {type: boolean, default: false}}
+        - {name: follow, in: query, description: 'Follow a file past its renames, as `git log --follow` does. That may take seconds in a long history', schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
           content:
             application/json:
               schema:
-                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commit_count: {type: integer, description: On the first page with `base`}, commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
+                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commit_count: {type: integer, description: 'The number of commits in all pages. Only the first page has it, and only with `base`'}, commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: commitFiles
       tags: [writing]
       summary: Commit files
+      description: |-
+        The commit is made even if no file changes. It is not signed.
+
+        Unless `apply_attributes` is false, content is taken as the bytes of a working tree. The `.gitattributes` files of the new commit apply, with Git's default settings:
+
+        | attribute | effect |
+        |---|---|
+        | `text`, `eol`, `crlf` | CRLF becomes LF. `text=auto` skips binary content, and files that are already stored with CRLF |
+        | `ident` | `$Id: … $` becomes `$Id$` |
+        | `working-tree-encoding` | the content becomes UTF-8. Send it in that encoding, as `content_base64`; 400 if it is invalid in that encoding |
+        | `filter=lfs` | the content becomes an LFS file, unless it is empty or a pointer. Quotas and rules hold as for a push. 400 if `.lfsconfig` names another store |
+        | any other `filter`, such as git-crypt | 400, because the server cannot run it. Push the file with Git, or send the filter's output with `"apply_attributes": false` |
+
+        A `move` without content converts a file of up to 64 MiB if the new path has other attributes. It cannot undo a filter, so a move out of LFS gets 400 unless it has the content. Files that the request does not name stay as they are.
+
+        Small commits to one branch are pipelined, and share their disk writes. A commit waits for its own round of replication if it has new LFS files, if the repository has a `pre-receive` or `update` script, or if it exceeds `limits.inline_pack_bytes`, `limits.unpack_objects` or 64 actions.
       parameters: [{$ref: '#/components/parameters/transaction'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewCommit'}}}}
       responses:
@@ -507,6 +603,7 @@ paths:
       operationId: merge
       tags: [writing]
       summary: Merge a commit into a branch
+      description: 'The branch must exist. The result is that of `git merge-tree`. If the source is already merged, nothing changes. Commits without a common ancestor are refused. Each merge waits for its own round of replication.'
       parameters: [{$ref: '#/components/parameters/transaction'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewMerge'}}}}
       responses:
@@ -518,16 +615,17 @@ paths:
       operationId: showDiff
       tags: [browsing]
       summary: Show the changes of a commit
+      description: 'A page ends early after 4 MiB of patches. A diff with too many files always gets 429, so narrow it with `path`.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Compare with this revision instead of the first parent, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-        - {name: merge_base, in: query, description: Compare with the merge base of base and rev, schema: {type: boolean, default: false}}
+        - {name: merge_base, in: query, description: 'Compare like `git diff BASE...REV`. The status is 400 without common history', schema: {type: boolean, default: false}}
         - {name: patches, in: query, description: 'If false, a file has only change, old and new', schema: {type: boolean, default: true}}
-        - {name: ignore_whitespace, in: query, description: Compare like git diff -w, schema: {type: boolean, default: false}}
-        - {name: utf16, in: query, description: Compare files in UTF-16 as text, schema: {type: boolean, default: false}}
+        - {name: ignore_whitespace, in: query, description: 'Compare like `git diff -w`, which also ignores CR. A file without other changes stays in the list, with an empty `patch`', schema: {type: boolean, default: false}}
+        - {name: utf16, in: query, description: 'Compare files in UTF-16 as text. Otherwise they are binary, as in Git', schema: {type: boolean, default: false}}
       responses:
         '200':
           description: OK
@@ -551,6 +649,21 @@ paths:
       operationId: showText
       tags: [browsing]
       summary: 'Describe an entry, and decode its text'
+      description: |-
+        The entry has its details. `text`, `markdown`, `search`, `diff` and `blame` decode files alike. The first row that fits applies:
+
+        | file | `encoding` |
+        |---|---|
+        | UTF-16 with a byte order mark, or declared as UTF-16 | `utf-16le` or `utf-16be` |
+        | any other with a NUL in its first 8,000 bytes | null: the file is binary, and has no `text` |
+        | valid UTF-8, unless it is declared as ISO-2022 and uses that | `utf-8` or `utf-8-bom` |
+        | with a declared encoding | that name, in lower case |
+        | any other | the guess of uchardet, with `encoding_guessed`. If the file is mostly UTF-8, only its other lines are converted |
+
+        - The attribute `encoding` of the commit that is shown counts first, then that of HEAD, then the repository's variable `gui.encoding`. Older commits therefore follow a new declaration.
+        - `working-tree-encoding` counts like `encoding`. Git stores such files as UTF-8, so it affects only versions from before the attribute.
+        - The names are those of `iconv --list`. Unknown names, UTF-32 and EBCDIC count as no declaration. As in browsers, Shift_JIS, GB2312, EUC-KR and ISO-8859-1 include the additions of Windows.
+        - Bytes that the encoding lacks become U+FFFD. Lines end at LF, and a CR stays in the text. Only patches keep a byte order mark.
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
@@ -567,6 +680,22 @@ paths:
       operationId: showMarkdown
       tags: [browsing]
       summary: 'Render a file, or the README of a folder'
+      description: |-
+        The route follows symbolic links. A README may have any letter case, and Markdown is preferred to plain text. For the root, `.github/` and `docs/` are tried next.
+
+        Files that end in `.md`, `.markdown`, `.mdown`, `.mkd` or `.mkdn` have `html`: CommonMark with tables, task lists, strikethrough, bare URLs and footnotes. Front matter is shown as code. Tags such as `<script>`, `<style>` and `<title>` are shown as text. Other files have `text` instead, and so does Markdown beyond the limits.
+
+        The HTML contains only the following:
+
+        | part | form |
+        |---|---|
+        | elements | `a abbr b blockquote br caption cite code dd del details div dl dt em figcaption figure h1`–`h6 hr i img ins kbd li mark ol p pre q s samp small span strike strong sub summary sup table tbody td tfoot th thead tr tt u ul var wbr`, and disabled checkboxes |
+        | plain attributes | `align alt colspan dir height open rowspan start title valign width` |
+        | classes | `language-NAME` on `code`, `task-list-item`, `remote-picture` |
+        | ids | begin with `user-content-`. The heading "Get started" has `user-content-get-started` |
+        | links to other sites | `href` with `http`, `https` or `mailto`, and `rel` |
+        | links and pictures in the repository | no `href` or `src`. Build them from `data-path`, which is relative to the root and escaped like `path_escaped`, and from `data-fragment` |
+        | pictures from other sites | their `alt` text, in an `a` or `span` of the class `remote-picture` |
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
@@ -581,12 +710,13 @@ paths:
       operationId: showSearch
       tags: [browsing]
       summary: Search the content or the names of files
+      description: 'The route searches the text files at or below `path`, except for the content of LFS files. There is no index. A page ends after reading 256 MiB or 65,536 files, or guessing 1,000 encodings, so it may be empty. Beyond 2,000,000 paths the status is 429.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
-        - {name: q, in: query, required: true, description: Literal text of at most 256 bytes, schema: {type: string, minLength: 1}}
-        - {name: in, in: query, schema: {type: string, enum: [content, names], default: content}}
+        - {name: q, in: query, required: true, description: 'Literal text of at most 256 bytes, in which `+` is a space', schema: {type: string, minLength: 1}}
+        - {name: in, in: query, description: '`names` finds the paths that contain all words of `q`', schema: {type: string, enum: [content, names], default: content}}
         - {name: match_case, in: query, schema: {type: boolean, default: false}}
         - {name: limit, in: query, description: Files, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
         - {name: lines, in: query, description: Lines of each file, schema: {type: integer, minimum: 0, maximum: 1000, default: 10}}
@@ -601,11 +731,12 @@ paths:
       operationId: showBlame
       tags: [browsing]
       summary: Show the last commit of each line
+      description: 'Blame passes over the commits in `.git-blame-ignore-revs`, like `git blame --ignore-revs-file`. That file has one full id a line, and `#` begins a comment. It is read from the blamed commit, or else from HEAD. The route refuses binary files, and files of more than 8 MiB.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/filePath'}
         - {$ref: '#/components/parameters/cursor'}
-        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 2000}}
+        - {name: limit, in: query, description: 'Lines', schema: {type: integer, minimum: 1, maximum: 10000, default: 2000}}
         - {name: ignore_revs, in: query, description: Pass over the commits in .git-blame-ignore-revs, schema: {type: boolean, default: true}}
       responses:
         '200':
@@ -623,6 +754,7 @@ paths:
       operationId: downloadArchive
       tags: [browsing]
       summary: Download the files of a commit
+      description: 'The answer is what `git archive` writes.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
@@ -654,6 +786,7 @@ paths:
       operationId: listRepositories
       tags: [repositories]
       summary: List the repositories that the caller may read
+      description: 'The list is sorted by name, and omits repositories that are being created or deleted. A node without a replica may list a new one a moment late. A node that is cut off answers 503, because its list may be old.'
       parameters: [{$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200':
@@ -664,6 +797,7 @@ paths:
       operationId: createRepository
       tags: [repositories]
       summary: Create a repository
+      description: 'The repository is usable at once. Its object format is `sha1` by default, unless the first push has `sha256`. A name that is still being deleted gets 409.'
       requestBody:
         required: true
         content:
@@ -674,9 +808,9 @@ paths:
               properties:
                 name: {type: string}
                 object_format: {$ref: '#/components/schemas/ObjectFormat'}
-                default_branch: {type: string}
-                replicas: {type: integer, enum: [1, 3]}
-                reuse_name: {type: boolean}
+                default_branch: {type: string, description: 'A branch, or a full name below `refs/heads/`. Default: `main`'}
+                replicas: {type: integer, enum: [1, 3], description: 'Changes nothing, but makes the request fail with 400 if the cluster keeps fewer'}
+                reuse_name: {type: boolean, description: 'Take a former name, which needs `admin` on either name, or the reserved name of a deleted repository'}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Repository'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -686,6 +820,7 @@ paths:
       operationId: showRepository
       tags: [repositories]
       summary: Describe a repository
+      description: 'The answer includes everything that was committed before the request.'
       parameters: [{name: refs, in: query, description: Also list this many references, schema: {type: integer, minimum: 1, maximum: 10000}}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RepositoryDetails'}}}}
@@ -694,9 +829,10 @@ paths:
       operationId: changeRepository
       tags: [repositories]
       summary: Change the default branch
+      description: 'The change is one transaction. If only other branches exist, the status is 404, because clones would check out nothing.'
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [default_branch], properties: {default_branch: {type: string}}}}}
+        content: {application/json: {schema: {type: object, required: [default_branch], properties: {default_branch: {type: string, description: 'A branch, or a full name below `refs/heads/`'}}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/RepositoryDetails'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -704,11 +840,15 @@ paths:
       operationId: deleteRepository
       tags: [repositories]
       summary: Delete a repository permanently
+      description: |-
+        The answer comes when the data is gone. The status is 503 if most replicas do not confirm, or if the archive still lacks the last push. It is 409 if the repository is renamed during that wait. `force` and `without_archive` need an administrator.
+
+        To delete a repository with a name like `a/consumers/b`, add a final slash. Without it, the path names the consumer `b.git` of `a`.
       parameters:
         - {name: force, in: query, description: Also without a majority of its replicas, schema: {type: integer, enum: [0, 1]}}
         - {name: without_archive, in: query, description: Do not wait for the archive, schema: {type: integer, enum: [0, 1]}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}, reserved_by: {type: array, items: {type: string}}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}, reserved_by: {type: array, description: 'The kinds of settings that keep the name reserved, if any', items: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/log:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -716,12 +856,16 @@ paths:
       operationId: showLog
       tags: [repositories]
       summary: 'List the changes of references, newest first'
+      description: |-
+        The log has one event for each changed reference, and also answers during an import. If the push options of the events are too large, the status is 429, and the message names a `limit` that fits.
+
+        The server walks the history to find `forced`, and caches the results of long walks. A page ends early once those walks have read 200,000 commits. With `only_forced` it also ends after it has examined 1,000 events, or `limit` if that is more, so it may be empty.
       parameters:
         - {name: ref, in: query, description: 'A full name, or HEAD', schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 50}}
-        - {name: filter, in: query, description: A part of the reference or of the actor, schema: {type: string}}
-        - {name: forced, in: query, description: Report whether each event dropped commits or moved a tag, schema: {type: boolean}}
-        - {name: only_forced, in: query, description: Omit the events that were not forced, schema: {type: boolean}}
+        - {name: filter, in: query, description: 'Only events whose reference or actor contains this text, in any letter case', schema: {type: string}}
+        - {name: forced, in: query, description: 'Add `forced` to each event', schema: {type: boolean}}
+        - {name: only_forced, in: query, description: 'Add `forced`, and omit the events for which it is false', schema: {type: boolean}}
         - {$ref: '#/components/parameters/cursor'}
       responses:
         '200':
@@ -734,6 +878,20 @@ paths:
       operationId: showTransaction
       tags: [repositories]
       summary: Show the outcome of a push
+      description: |-
+        The answer reflects everything that was committed before the request.
+
+        | `state` | meaning |
+        |---|---|
+        | `committed` | The push is in the repository, at `lsn`. |
+        | `aborted` | This node refused it with `code` and `reason`, and no attempt that it received can still commit. The client may retry with the same id. |
+        | `in_flight` | An attempt is queued or in the log, or this node appended it and lost the leadership. Ask again. |
+        | `not_found` | The push was not committed. It never arrived, another node aborted it, or this node has forgotten the abort. |
+        | `too_old` | The push was not committed at the LSN `known_from` or later, but may have been before. |
+
+        A node remembers its last 1024 aborts since it started, and only for ids that clients chose.
+
+        A repository remembers all committed ids from `known_from` on, and those of the 16,384 changes of references before it. `known_from` is the beginning until there are about 16,384 entries, and then advances in the same steps on every node. If a client asks within 16,384 changes of its attempt, `too_old` therefore still means that the push was never committed.
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Outcome'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -743,6 +901,7 @@ paths:
       operationId: listConfig
       tags: [repositories]
       summary: List the configuration
+      description: 'The [variables](reference/repository_configuration.md) are in canonical spelling and byte order. `inherited` has the rules of the repository''s prefixes.'
       parameters: [{name: prefix, in: query, schema: {type: string}}]
       responses:
         '200':
@@ -760,6 +919,7 @@ paths:
       operationId: changeConfig
       tags: [repositories]
       summary: Change several variables in one transaction
+      description: 'An unsupported variable or a value of the wrong type gets 400.'
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/VariableChanges'}}}
@@ -771,7 +931,7 @@ paths:
               schema:
                 type: object
                 properties:
-                  lsn: {type: integer}
+                  lsn: {type: integer, description: '0 if nothing changed'}
                   config: {$ref: '#/components/schemas/Variables'}
                   warning: {type: string}
         default: {$ref: '#/components/responses/Error'}
@@ -781,7 +941,7 @@ paths:
       operationId: setConfig
       tags: [repositories]
       summary: Replace the values of a variable
-      description: An empty list unsets it. The status is 409 if it does not have the expected values.
+      description: 'The name of the variable may have plain slashes. An unsupported variable or a value of the wrong type gets 400.'
       requestBody:
         required: true
         content:
@@ -789,12 +949,12 @@ paths:
             schema:
               type: object
               required: [values]
-              properties: {values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
+              properties: {values: {type: array, description: 'An empty list unsets the variable', items: {type: string}}, expected: {type: array, description: 'The present values, or an empty list for an unset variable. The status is 409 if they differ', items: {type: string}}}
       responses:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer}, warning: {type: string}}}}
+            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer, description: '0 if nothing changed'}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/fork:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -802,9 +962,10 @@ paths:
       operationId: fork
       tags: [repositories]
       summary: Make a fork
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean}}}}}}
+      description: 'If a script refuses the fork, the status is 403 with the reason.'
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean, description: 'Take a former or reserved name, like a creation'}}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string, description: 'The name exists in another letter case'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/rename:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -812,6 +973,7 @@ paths:
       operationId: rename
       tags: [repositories]
       summary: Rename a repository
+      description: 'The status is 409 if the name is in use, and 403 if the rename needs `admin` on it.'
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean}}}}}
@@ -825,7 +987,7 @@ paths:
                 properties:
                   name: {type: string}
                   from: {type: string}
-                  warning: {type: string}
+                  warning: {type: string, description: 'For example, the name exists in another letter case'}
                   gains: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
                   losses: {type: array, items: {$ref: '#/components/schemas/AccessShift'}}
                   hooks_begun: {type: array, items: {type: string}}
@@ -840,9 +1002,10 @@ paths:
       operationId: repack
       tags: [repositories]
       summary: Prune and repack
+      description: 'The job prunes unreachable objects, and repacks into one pack. Only the serving node repacks, unless `unshare` is true. It skips packs that a fork shares, and those that another node may still copy.'
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer}, without_archive: {type: boolean}, unshare: {type: boolean}, lfs_without_pointers: {type: boolean}}}}}
+        content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer, description: 'For how much running time of the cluster an object must have been unreachable. Default: ten days'}, without_archive: {type: boolean, description: 'Also prune objects that are not archived yet. This needs an administrator'}, unshare: {type: boolean, description: 'Also repack the packs that a fork shares. Every replica repacks, and the job fails if one cannot'}, lfs_without_pointers: {type: boolean, description: 'Also remove the LFS files that no pointer keeps'}}}}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.
@@ -856,6 +1019,7 @@ paths:
       operationId: check
       tags: [repositories]
       summary: Look for missing and damaged objects on all replicas
+      description: 'The job writes recent objects to a pack, checks every replica, and replaces the damaged ones if another is intact and up to date. An `error` means that the check could not run. The repository is whole only if `damages` is 0 and no replica has `not_checked`.'
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
@@ -870,6 +1034,7 @@ paths:
       operationId: checkPurge
       tags: [repositories]
       summary: Find the ids for which the repository needs a purge
+      description: 'The route needs `read`. A caller that may not read the origins of a fork gets all ids that its packs may have.'
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}
@@ -882,6 +1047,7 @@ paths:
       operationId: showPurgeList
       tags: [repositories]
       summary: List the purged ids that the repository refuses
+      description: 'The route needs `admin`.'
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -891,6 +1057,7 @@ paths:
       operationId: liftPurge
       tags: [repositories]
       summary: Accept purged ids again
+      description: 'The route needs `admin`, and returns the ids that it has taken off the list. If one is not on the list, the status is 404 and nothing changes.'
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ObjectIds'}}}
@@ -903,9 +1070,10 @@ paths:
       operationId: purge
       tags: [repositories]
       summary: Remove objects permanently
+      description: '[`quorate repo purge`](using/purging.md) then calls `purge/check` for each name in `forks`, or with `--family` purges each. With `--json` it adds `forks_with_objects` to the result, and with `--family` the results of the members as `family`.'
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [objects], properties: {objects: {type: array, items: {type: string}}}}}}
+        content: {application/json: {schema: {type: object, required: [objects], properties: {objects: {type: array, description: 'Full ids of objects or LFS files', items: {type: string}}}}}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.
@@ -919,6 +1087,7 @@ paths:
       operationId: restore
       tags: [repositories]
       summary: Create the repository from one in the backup archive
+      description: 'If the job ends with an error, such as the refusal of a bucket, the same request resumes the [restore](runbooks/restoring.md).'
       requestBody:
         required: true
         content:
@@ -926,7 +1095,7 @@ paths:
             schema:
               type: object
               required: [from]
-              properties: {from: {type: string}, until_unix_micros: {type: integer}, approximate: {type: boolean}, lsn: {type: integer}, archive: {type: string}, key_file: {type: string}}
+              properties: {from: {type: string, description: 'The name of the repository in the archive'}, until_unix_micros: {type: integer, description: 'Restore the changes up to this moment'}, approximate: {type: boolean, description: 'Do not fail if a wrong clock leaves the moment uncertain'}, lsn: {type: integer, description: 'Restore the changes up to this entry'}, archive: {type: string, description: 'A former archive, as the server sees it'}, key_file: {type: string, description: 'The key of that archive, as the server sees it'}}
       responses:
         '200':
           description: One line for each step. The last has the result or an error.
@@ -949,7 +1118,8 @@ paths:
       operationId: createConsumer
       tags: [consumers]
       summary: Create a consumer
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
+      description: 'The consumer starts with the next commit. A name in use gets 409, unless that consumer was cut off. A repository has at most 64 consumers.'
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string, description: '1 to 64 characters of `A-Z a-z 0-9 . _ -`. It must not begin with `.`'}}}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -968,7 +1138,7 @@ paths:
       operationId: acknowledge
       tags: [consumers]
       summary: Acknowledge all changes up to an entry
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [lsn], properties: {lsn: {type: integer}}}}}}
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [lsn], properties: {lsn: {type: integer, description: 'An older LSN changes nothing, and an uncommitted one gets 400'}}}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Consumer'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -978,6 +1148,7 @@ paths:
       operationId: showChanges
       tags: [consumers]
       summary: Read the changes after the acknowledged one
+      description: 'The answer is empty if the wait ends without a change. Reading acknowledges nothing. An unknown consumer gets 404. One that was cut off gets 410 with `lost_first` and `lost_last`, until you create it again.'
       parameters:
         - {name: consumer, in: query, required: true, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -1002,10 +1173,10 @@ paths:
                   token: {type: string, nullable: true}
                   administrator: {type: boolean}
                   session: {type: boolean}
-                  grants: {type: array, items: {type: object, properties: {scope: {type: string}, level: {type: string}, through: {type: string}}}}
-                  may_create: {type: array, items: {type: string}}
+                  grants: {type: array, description: 'The user''s grants with their full level, except those outside of the token''s scope', items: {type: object, properties: {scope: {type: string}, level: {type: string}, through: {type: string, description: 'The subject of the grant'}}}}
+                  may_create: {type: array, description: 'The scopes in which this credential can create repositories', items: {type: string}}
                   create_on_push: {type: boolean}
-                  token_limits: {type: object, properties: {level: {type: string}, scope: {type: string}}}
+                  token_limits: {type: object, description: 'Present only if the token has any', properties: {level: {type: string}, scope: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/session:
     post:
@@ -1085,7 +1256,7 @@ paths:
                 properties:
                   name: {type: string}
                   token: {type: string, nullable: true}
-                  first: {type: boolean}
+                  first: {type: boolean, description: 'The server needed no token before'}
                   expires_unix: {type: integer, nullable: true}
                   nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
         default: {$ref: '#/components/responses/Error'}
@@ -1121,8 +1292,8 @@ paths:
                 properties:
                   deleted: {type: string}
                   nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
-                  webhooks: {type: array, items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
-                  mirrors: {type: array, items: {type: object, properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
+                  webhooks: {type: array, description: 'The webhooks that the user added. They pause until a `PATCH`, which may be empty, adopts them', items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
+                  mirrors: {type: array, description: 'The mirrors that the user added. Push mirrors pause until a `PATCH`, which may be empty, adopts them', items: {type: object, properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
                   rules: {type: array, description: The rules of branches that name the user, items: {type: object, properties: {scope: {type: string}, pattern: {type: string}}}}
                   locks: {type: array, description: The LFS locks of the user, items: {type: object, properties: {repository: {type: string}, path: {type: string}}}}
                   complete: {type: boolean, description: False if there may be further rules or locks}
@@ -1142,6 +1313,7 @@ paths:
       operationId: createToken
       tags: [access]
       summary: Create a token
+      description: 'The token expires no later than the caller''s.'
       requestBody:
         required: true
         content:
@@ -1191,6 +1363,7 @@ paths:
       operationId: addKey
       tags: [access]
       summary: Add an SSH key
+      description: 'The key expires no later than the caller''s token.'
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [name, key], properties: {name: {type: string}, key: {type: string}}}}}
@@ -1314,7 +1487,7 @@ paths:
                 authorization: {type: string, description: 'The value of the Authorization header, such as "Bearer TOKEN". Empty: none'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, warning: {type: string}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, warning: {type: string, description: 'The scope matches nothing so far or is a former name, or the host is not allowed yet'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks/{webhook}:
     parameters: [{$ref: '#/components/parameters/webhook'}]
@@ -1322,6 +1495,7 @@ paths:
       operationId: changeWebhook
       tags: [hooks]
       summary: Change a webhook, and keep its waiting events
+      description: 'Only the given members change.'
       requestBody:
         required: true
         content:
@@ -1329,9 +1503,9 @@ paths:
             schema:
               type: object
               properties:
-                url: {type: string}
-                secret: {type: string, nullable: true}
-                authorization: {type: string, nullable: true}
+                url: {type: string, description: 'The URL of a listing, sent back unaltered, keeps the user, password and query'}
+                secret: {type: string, nullable: true, description: 'Null removes it'}
+                authorization: {type: string, nullable: true, description: 'Null removes it'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
@@ -1349,6 +1523,7 @@ paths:
       operationId: redeliver
       tags: [hooks]
       summary: Deliver events again
+      description: 'The status is 409 if the webhook is paused.'
       parameters: [{name: repository, in: query, description: 'Without it, only a node with a replica can answer', schema: {type: string}}]
       requestBody:
         required: true
@@ -1367,6 +1542,7 @@ paths:
       operationId: skipEvent
       tags: [hooks]
       summary: Give up the event that has failed
+      description: 'The status is 409 if no event has failed.'
       parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
       responses:
         '200':
@@ -1399,7 +1575,7 @@ paths:
       operationId: setScript
       tags: [hooks]
       summary: Set a script
-      description: Only through the server's admin socket.
+      description: 'The route works only through the admin socket. A script that could not run gets 400. Only `post-receive` has `on_refusal`.'
       parameters: [{$ref: '#/components/parameters/scope'}]
       requestBody:
         required: true
@@ -1413,7 +1589,7 @@ paths:
       operationId: removeScript
       tags: [hooks]
       summary: Remove a script
-      description: Only through the server's admin socket.
+      description: 'The route works only through the admin socket.'
       parameters: [{$ref: '#/components/parameters/scope'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
@@ -1433,6 +1609,7 @@ paths:
       operationId: addMirror
       tags: [mirrors]
       summary: Add a mirror
+      description: 'The status is 409 if the name is in use, and 403 if the host is not allowed.'
       parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
       requestBody:
         required: true
@@ -1451,6 +1628,7 @@ paths:
       operationId: setMirror
       tags: [mirrors]
       summary: Change a mirror and keep its state
+      description: 'Only the given members change.'
       parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
       requestBody:
         required: true
@@ -1485,6 +1663,7 @@ paths:
       operationId: syncMirror
       tags: [mirrors]
       summary: Run a mirror and wait for it
+      description: 'The job continues if the client leaves. Its result is the mirror even after a failure, so check `state` and `lacks_lfs_files`.'
       parameters: [{name: repository, in: query, required: true, schema: {type: string}}]
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {force: {type: boolean}}}}}}
       responses:
@@ -1500,6 +1679,7 @@ paths:
       operationId: listPrefixRules
       tags: [repositories]
       summary: List the rules of a prefix, and of the wider and narrower ones
+      description: 'The route needs `read` on the prefix, and works like the `config` of a repository.'
       parameters: [{name: prefix, in: query, description: The beginning of the names of variables, schema: {type: string}}]
       responses:
         '200':
@@ -1517,6 +1697,7 @@ paths:
       operationId: changePrefixRules
       tags: [repositories]
       summary: Change rules of a prefix in one transaction
+      description: 'The route needs `admin` on the prefix, and works like the `config` of a repository.'
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/VariableChanges'}}}
@@ -1546,6 +1727,7 @@ paths:
       operationId: setQuota
       tags: [quotas]
       summary: Replace the limits of a scope
+      description: 'A limit that is missing or null is removed.'
       parameters: [{name: scope, in: query, required: true, schema: {type: string}}]
       requestBody:
         required: true
@@ -1559,6 +1741,7 @@ paths:
       operationId: removeQuota
       tags: [quotas]
       summary: Remove the limits of a scope
+      description: 'The status is 404 for a scope without a quota.'
       parameters: [{name: scope, in: query, required: true, schema: {type: string}}]
       responses:
         '200':
@@ -1570,8 +1753,13 @@ paths:
       operationId: showCluster
       tags: [cluster]
       summary: Describe the nodes and partitions
-      description: A page has only `partitions` and `next`.
-      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: health, in: query, description: 'Adds that member to a summary', schema: {type: boolean}}, {name: mirrors, in: query, description: 'With false, the answer lacks that member', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
+      description: |-
+        The status combines the reports of all nodes, and waits up to two seconds for one that does not answer. It also works without a majority. A page has only `partitions` and `next`.
+
+        The whole status reads every partition, and the node holds the answer in memory. For monitoring, use `summary=true`. Its cost depends on the repositories that are open or changing, and on the different sets of members. The first summary after a start may read all partitions. After a recovery, it reads each repository whose members are not its first ones, until that was opened once.
+
+        A summary has the same members and the same advice. `partitions` lists the first 200 partitions with each kind of trouble, the first 200 without any, and all that are damaged, copied or moved. The others share an item if they have the same members and troubles. Such an item has the `id` and the name of its first partition, `count` and `sleeps`.
+      parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: health, in: query, description: 'Add the member `health` to a summary. The status code is 200 whatever the verdict', schema: {type: boolean}}, {name: mirrors, in: query, description: 'False leaves out the member `mirrors`, which reads the state of every mirror', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1580,16 +1768,17 @@ paths:
       operationId: initCluster
       tags: [cluster]
       summary: Found the cluster
-      description: A node that waits to join accepts it only through its socket or from loopback.
+      description: 'A node that waits to join accepts the request only through its socket or from loopback. Before the bootstrap, all other routes but `/livez` answer 503. This one answers 503 if another node of `join` may belong to a cluster.'
       security: []
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {founded: {type: boolean}, nodes: {type: integer}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {founded: {type: boolean, description: 'False if the cluster already exists'}, nodes: {type: integer, description: 'The number of nodes that waited'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/leader:
     post:
       operationId: transferLeadership
       tags: [cluster]
       summary: Make a node the leader of a partition
+      description: 'The status is 404 if there is no such partition, 400 if the node is no voter that can lead it, and 503 if the partition has no leader.'
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [partition, node], properties: {partition: {type: integer}, node: {type: integer}}}}}
@@ -1601,6 +1790,7 @@ paths:
       operationId: moveReplica
       tags: [cluster]
       summary: Move a replica to another node
+      description: 'The node `to` must have no replica of the partition. The status is 404 if there is no such partition or node, 400 if `from` has no replica, and 409 if the replica cannot move now.'
       requestBody:
         required: true
         content:
@@ -1616,6 +1806,7 @@ paths:
       operationId: showUsage
       tags: [cluster]
       summary: Show which callers and repositories use the nodes
+      description: 'Administrators get the 100 busiest callers and repositories of each node. A node that does not answer within three seconds has only `id` and `problem`.'
       responses:
         '200':
           description: OK
@@ -1641,6 +1832,7 @@ paths:
       operationId: checkGitLab
       tags: [cluster]
       summary: Have every node test its connection to GitLab
+      description: 'The route needs an administrator. It takes up to 30 seconds, and answers 200 whatever `problems` it finds. Members that are unknown are null or absent.'
       responses:
         '200':
           description: OK
@@ -1657,18 +1849,19 @@ paths:
                         id: {type: integer}
                         answered: {type: boolean}
                         listens: {type: boolean, nullable: true}
-                        gitlab_version: {type: string, nullable: true}
+                        gitlab_version: {type: string, nullable: true, description: 'Known only if GitLab accepts the secret'}
                         newest_known_version: {type: string}
                         gitlab_is_newer: {type: boolean}
-                        clock_ahead_seconds: {type: integer, nullable: true}
+                        clock_ahead_seconds: {type: integer, nullable: true, description: 'Known only if GitLab sends a date'}
                         problems: {type: array, items: {type: string}}
-                        settings: {type: object, nullable: true, additionalProperties: {type: string}}
+                        settings: {type: object, nullable: true, additionalProperties: {type: string}, description: 'Digests are comparable only within one answer'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/replicas:
     put:
       operationId: setReplicas
       tags: [cluster]
       summary: Set the number of voters of every repository
+      description: 'The answer comes before the repositories have changed their voters.'
       requestBody:
         required: true
         content: {application/json: {schema: {type: object, required: [replicas], properties: {replicas: {type: integer, enum: [3, 5]}}}}}
@@ -1681,7 +1874,7 @@ paths:
       tags: [cluster]
       summary: Estimate whether the data would fit without a node, or with more replicas
       parameters:
-        - {name: without, in: query, schema: {type: integer}}
+        - {name: without, in: query, description: 'The id of a node', schema: {type: integer}}
         - {name: replicas, in: query, schema: {type: integer, enum: [3, 5]}}
       responses:
         '200':
@@ -1691,17 +1884,18 @@ paths:
               schema:
                 type: object
                 properties:
-                  bytes: {type: integer}
-                  missing_bytes: {type: integer}
+                  bytes: {type: integer, description: 'The space that the new replicas need'}
+                  missing_bytes: {type: integer, description: 'The space that the `short_nodes` lack in all'}
                   short_nodes: {type: array, items: {type: integer}}
-                  unknown_nodes: {type: array, items: {type: integer}}
-                  unknown_repositories: {type: integer}
+                  unknown_nodes: {type: array, description: 'The nodes that could not be checked', items: {type: integer}}
+                  unknown_repositories: {type: integer, description: 'The number of repositories that could not be checked'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/finalize:
     post:
       operationId: finalize
       tags: [cluster]
       summary: Raise the cluster version
+      description: 'Nothing changes if the version is the newest. A 503 names the nodes that are older or do not answer.'
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {before: {type: integer}, version: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1710,6 +1904,7 @@ paths:
       operationId: showRecovery
       tags: [cluster]
       summary: Summarize the survivors of a cluster without a majority
+      description: 'The answer has what `quorate recover summary` prints, for each reachable node. The status is 409 if every repository has a majority. A 503 names a node that does not take part.'
       responses:
         '200': {description: OK, content: {application/json: {schema: {type: object, properties: {summaries: {type: array, items: {type: object}}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1717,11 +1912,12 @@ paths:
       operationId: beginRecovery
       tags: [cluster]
       summary: Make the survivors a new cluster
+      description: 'The answer to a [recovery](runbooks/recovery.md) comes once the survivors agree, and then they restart. The status is 400 if a history has yet to be chosen, and 409 if every repository has a majority. A 503 names a node that does not take part.'
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, items: {type: integer}}, histories: {type: array, items: {type: string}}}}}}
+        content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, description: 'All reachable nodes', items: {type: integer}}, histories: {type: array, description: 'Choices such as `"1"` and `"group/project=4"`', items: {type: string}}}}}}
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {id: {type: string, description: 'The id of the new cluster'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/recovery/result:
     get:
@@ -1742,12 +1938,13 @@ paths:
                       type: object
                       properties:
                         id: {type: integer}
-                        error: {type: string}
+                        error: {type: string, description: 'Replaces the other members if the node does not answer'}
                         earlier_release: {type: boolean}
                         set_aside:
                           type: array
-                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean}}}
-                        unchecked: {type: integer}
+                          description: 'The node''s former replicas'
+                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean, description: 'Only a command deletes this replica'}}}
+                        unchecked: {type: integer, description: 'The number of groups that were not yet compared with the plan'}
                         differences:
                           type: array
                           items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, what: {type: string}}}
@@ -1767,20 +1964,21 @@ paths:
                 type: object
                 properties:
                   id: {type: integer}
-                  replicas: {type: integer}
-                  bytes: {type: integer}
-                  shared_bytes: {type: integer}
+                  replicas: {type: integer, description: 'Does not count the replica of the catalog'}
+                  bytes: {type: integer, description: 'An estimate that ignores replicas below 1 MiB'}
+                  shared_bytes: {type: integer, description: 'The part of `bytes` that takes no space, because forks share files'}
                   leads: {type: integer}
-                  replicas_can_move: {type: boolean}
+                  replicas_can_move: {type: boolean, description: 'The other nodes can hold all replicas of a repository'}
                   waits_for:
                     type: array
                     description: What the removal of the node waits for. Empty unless it is being removed.
-                    items: {type: object, properties: {reason: {type: string}, repositories: {type: array, items: {type: string}}}}
+                    items: {type: object, properties: {reason: {type: string, description: 'Its wording may change'}, repositories: {type: array, items: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeNode
       tags: [cluster]
       summary: Remove a node
+      description: 'The node is removed once others have its replicas, or at once if it is unreachable. Its id is never reused. The status is 409 if a group could lose its majority, or if the node runs while a needed one is down.'
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1790,6 +1988,7 @@ paths:
       operationId: keepNode
       tags: [cluster]
       summary: Take back the removal of a node
+      description: 'The status is 409 if the node is not leaving, or if it is too late.'
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1815,6 +2014,7 @@ paths:
       operationId: replaceNode
       tags: [cluster]
       summary: Give the replicas of an unreachable node to others now
+      description: 'The node stays a member. The status is 409 if it runs, no other node is free, or a group has no majority.'
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1824,6 +2024,7 @@ paths:
       operationId: discardKept
       tags: [cluster]
       summary: Delete the former replicas that a node keeps
+      description: 'The node deletes the former replicas of its `kept_partitions` and those that a recovery did not choose. It also stops reporting differences from the plan of a recovery.'
       responses:
         '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}, replicas: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1842,14 +2043,14 @@ components:
     id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/TransactionId'}}
     event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
     node: {name: node, in: path, required: true, schema: {type: integer}}
-    pageAfter: {name: after, in: query, description: 'Asks for a page in the order of partitions: 0, or the `next` of the page before', schema: {type: integer, minimum: 0}}
-    pageLimit: {name: limit, in: query, description: 'The greatest length of a page. Without `after`, it asks for the first page', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
-    rev: {name: rev, in: query, description: 'A branch, tag or commit', schema: {type: string, default: HEAD}}
-    path: {name: path, in: query, description: 'A file or folder. Without it, the top folder', schema: {type: string}}
+    pageAfter: {name: after, in: query, description: 'Ask for a page: 0, or the `next` of the previous page. Pages are in the order of partitions. A repository that exists throughout appears exactly once, even if it is renamed', schema: {type: integer, minimum: 0}}
+    pageLimit: {name: limit, in: query, description: 'The greatest length of a page, which may be shorter or empty. Without `after`, it asks for the first page', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+    rev: {name: rev, in: query, description: 'A branch, a tag, the id of a commit, or a form of gitrevisions(7) without a colon, such as `main~2`. The status is 404 if it names no commit. An abbreviated id must name a commit that a visible reference reaches, and so must a full id if `uploadpack.allowAnySHA1InWant` is false. `main^{/PATTERN}` takes the patterns of rules, with their limits, and searches the first 64 KiB of each message', schema: {type: string, default: HEAD}}
+    path: {name: path, in: query, description: 'A file or folder, without wildcards. Default: the root. A `+` is a plus sign, unless the path exists only with a space there. `%2B` and `%20` are unambiguous', schema: {type: string}}
     filePath: {name: path, in: query, required: true, schema: {type: string}}
-    cursor: {name: cursor, in: query, description: The member next of the previous page, schema: {type: string}}
-    scope: {name: scope, in: query, schema: {$ref: '#/components/schemas/Scope'}}
-    transaction: {name: Quorate-Transaction, in: header, description: Makes a repeat safe, schema: {$ref: '#/components/schemas/TransactionId'}}
+    cursor: {name: cursor, in: query, description: 'The member `next` of the previous page. It replaces `rev` and `base`, so a push between two pages changes nothing. Repeat the other parameters', schema: {type: string}}
+    scope: {name: scope, in: query, description: 'Default: `*`', schema: {$ref: '#/components/schemas/Scope'}}
+    transaction: {name: Quorate-Transaction, in: header, description: 'Makes a repeat safe for the next 16,384 changes of the repository. The repeat of a committed write gets the first answer without its `messages`. The server recognizes a repeat by its id and its references, and does not compare files or messages. Without the header, the server chooses an id', schema: {$ref: '#/components/schemas/TransactionId'}}
     gitProtocol: {name: Git-Protocol, in: header, schema: {type: string, example: 'version=2'}}
   responses:
     Error:
@@ -1874,10 +2075,10 @@ components:
         state: {type: string, enum: [none, unfinished, finished]}
         object_format: {$ref: '#/components/schemas/ObjectFormat'}
         head: {type: string}
-        warning: {type: string}
+        warning: {type: string, description: 'The name exists in another letter case'}
         head_changed_here: {type: boolean}
-        refs: {type: array, items: {type: object, properties: {ref: {type: string}, id: {type: string, nullable: true}, changed_here: {type: boolean}}}}
-        next: {type: string, nullable: true}
+        refs: {type: array, items: {type: object, properties: {ref: {type: string}, id: {type: string, nullable: true, description: 'Null for an imported reference that was deleted here'}, changed_here: {type: boolean}}}}
+        next: {type: string, nullable: true, description: 'The `first` of the next page'}
     AccessShift:
       type: object
       properties:
@@ -1889,34 +2090,41 @@ components:
       type: object
       properties:
         code: {type: string}
-        message: {type: string, description: 'For people. It names the fields of the request in double quotes'}
+        message: {type: string, description: 'For people. It names fields in double quotes, with the value if that matters, as in `"credential": null`. So do the `reason` and `warning` of a mirror or a webhook. The `quorate` command replaces them by its flags, and the web UI by its labels. A message names a flag only in the command for another task'}
         field: {type: string, description: 'The member of the body, or the parameter of the query, to correct or add. Absent if the error is about no single one'}
         lost_first: {type: integer, description: With status 410}
         lost_last: {type: integer, description: With status 410}
         path: {type: string, description: The file of a refused commit}
         path_escaped: {type: string}
         found: {type: string, nullable: true, description: What the branch or the file has in place of the expected id}
-        conflicts: {type: array, description: Of a merge, items: {type: object, properties: {path: {type: string}, path_escaped: {type: string}}}}
+        conflicts: {type: array, description: 'Up to 1,000 conflicts of a merge', items: {type: object, properties: {path: {type: string}, path_escaped: {type: string}}}}
     LfsLink: {type: object, properties: {href: {type: string}, header: {type: object, additionalProperties: {type: string}}, expires_in: {type: integer}}}
-    JobLine: {type: object, properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}}
-    TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$'}
+    JobLine:
+      description: |-
+        A job reports when it waits for its turn, and waits a few seconds if the repository was just reopened. After 10 seconds without progress, the server repeats the last line to keep the connection alive. The job ends safely within about a second if the client disconnects, and also when the server stops or the repository is deleted.
+
+        After a temporary error, a job reports `waiting:` with the cause and tries again. When it has failed for ten minutes without progress, it ends with that cause. The code is `outcome_unknown` if the job may have changed something.
+      type: object
+      properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}
+    TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$', description: '32 hexadecimal digits that the client never uses for anything else'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
     RefValue: {type: string, nullable: true, description: 'An object id, or "ref: NAME". Null if the reference does not exist'}
-    Repository: {type: object, properties: {name: {type: string}, warning: {type: string}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
+    Repository: {type: object, properties: {name: {type: string}, warning: {type: string, description: 'The new name exists in another letter case'}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
     RepositoryDetails:
       type: object
+      description: '`head` may name a branch that does not exist yet'
       properties:
         name: {type: string}
         partition: {type: integer}
         object_format: {$ref: '#/components/schemas/ObjectFormat'}
         head: {$ref: '#/components/schemas/RefValue'}
-        ref_version: {type: integer}
-        applied: {type: integer}
+        ref_version: {type: integer, description: 'The LSN of the last change of references, HEAD or configuration'}
+        applied: {type: integer, description: 'The LSN of the snapshot'}
         description: {type: string, description: 'The variable gitweb.description, or empty'}
         may_configure: {type: boolean, description: Whether the caller may change the configuration}
         forked_from: {type: string}
         is_mirror: {$ref: '#/components/schemas/IsMirror'}
-        mirror_count: {type: integer, description: Only for a caller who may list the mirrors}
+        mirror_count: {type: integer, description: 'The mirrors of both directions. Present only for a caller who may list them'}
         former_names: {type: array, items: {type: string}}
         storage: {$ref: '#/components/schemas/Storage'}
         refs:
@@ -1926,17 +2134,18 @@ components:
             properties: {ref: {type: string}, id: {$ref: '#/components/schemas/RefValue'}, actor: {type: string}, time_unix_micros: {type: integer}}
     Storage:
       type: object
+      description: 'The object files on the node that answers. The numbers come from directory listings, and omit the objects of the last few seconds, which are still in memory'
       properties:
-        bytes: {type: integer}
-        files: {type: integer}
+        bytes: {type: integer, description: 'The size of the packs and of Git''s indexes over them'}
+        files: {type: integer, description: 'The number of those files and of loose objects'}
         packs: {type: integer}
-        objects: {type: integer}
-        last_joined_unix_micros: {type: integer, nullable: true}
-        upkeep: {type: string, enum: [none, when_idle, soon]}
-        packs_to_join: {type: integer}
-        loose_objects: {type: integer}
-        objects_not_indexed: {type: integer}
-        lfs_files: {type: integer}
+        objects: {type: integer, description: 'An object that is in two packs counts twice'}
+        last_joined_unix_micros: {type: integer, nullable: true, description: 'The last repack. Null if there was none'}
+        upkeep: {type: string, enum: [none, when_idle, soon], description: 'Whether housekeeping has something to do. `when_idle` is when pushes pause, or up to two hours later if it gains little'}
+        packs_to_join: {type: integer, description: 'Pending work of housekeeping'}
+        loose_objects: {type: integer, description: 'Pending work of housekeeping'}
+        objects_not_indexed: {type: integer, description: 'Pending work of housekeeping. A repository with few objects is not indexed'}
+        lfs_files: {type: integer, description: 'The members above do not count LFS files'}
         lfs_bytes: {type: integer}
         shared_bytes: {type: integer, description: The part of the packs and LFS files that other repositories on the node have too. Only for server administrators.}
     Event:
@@ -1944,13 +2153,13 @@ components:
       properties:
         lsn: {type: integer}
         transaction: {$ref: '#/components/schemas/TransactionId'}
-        actor: {type: string}
+        actor: {type: string, description: 'The author of the change'}
         time_unix_micros: {type: integer}
         ref: {type: string}
         old: {$ref: '#/components/schemas/RefValue'}
         new: {$ref: '#/components/schemas/RefValue'}
         push_options: {type: array, items: {type: string}}
-        forced: {type: boolean, nullable: true, description: Null if the commits that would show it are gone or unreadable}
+        forced: {type: boolean, nullable: true, description: 'True if a tag moved or another reference lost commits, which `quorate repo log` marks `(forced)`. False for a fast-forward, a creation, a deletion or a change of HEAD. Null, or `(perhaps forced)`, if the new commit was pruned or purged, or a commit is unreadable'}
     Outcome:
       type: object
       properties:
@@ -1974,6 +2183,7 @@ components:
         lost_last: {type: integer}
     Change:
       type: object
+      description: '`head`, `config`, `lfs_files` and `lfs_locks` are present only if they changed'
       properties:
         lsn: {type: integer}
         transaction: {$ref: '#/components/schemas/TransactionId'}
@@ -1986,8 +2196,8 @@ components:
         config:
           type: array
           items: {type: object, properties: {name: {type: string}, old: {type: array, items: {type: string}}, new: {type: array, items: {type: string}}}}
-        lfs_files: {type: array, items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
-        lfs_locks: {type: array, items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
+        lfs_files: {type: array, description: '`old` and `new` have `oid` and `size`. The member is omitted for users from whom the repository hides references', items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
+        lfs_locks: {type: array, description: '`old` and `new` are locks', items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
     LfsFilePage:
       type: object
       properties:
@@ -1995,7 +2205,7 @@ components:
           type: array
           items:
             type: object
-            properties: {oid: {type: string}, size: {type: integer}, added_unix_micros: {type: integer, nullable: true}, path: {type: string, nullable: true}}
+            properties: {oid: {type: string}, size: {type: integer}, added_unix_micros: {type: integer, nullable: true, description: 'Null for a missing file'}, path: {type: string, nullable: true, description: 'Null if no reference reaches the file'}}
         next_cursor: {type: string}
     LfsLock:
       type: object
@@ -2025,35 +2235,38 @@ components:
         objects_removed: {type: integer}
         lfs_files_removed: {type: integer}
         lfs_bytes_removed: {type: integer}
-        prune_error: {type: string, nullable: true, description: Why pruning has failed. The packs are joined all the same.}
-        waits_for_archive: {type: boolean}
+        prune_error: {type: string, nullable: true, description: 'Why pruning has failed. The job repacks all the same, and `quorate repo gc` exits with 1'}
+        waits_for_archive: {type: boolean, description: 'Objects were kept because they are not archived yet'}
         waits_for_version: {type: boolean, description: Nothing is removed by age before cluster version 7.}
         clock_doubt: {type: string, nullable: true, description: Always null.}
     CheckResult:
       type: object
       properties:
-        packs: {type: integer}
-        objects: {type: integer}
-        damages: {type: integer}
-        incomplete: {type: string}
-        replacing: {type: boolean}
+        packs: {type: integer, description: 'The count on the node that answers'}
+        objects: {type: integer, description: 'The count on the node that answers'}
+        damages: {type: integer, description: 'The number of faults that remain'}
+        incomplete: {type: string, description: 'Why the check could not follow the references to their end'}
+        replacing: {type: boolean, description: 'The node that answers is damaged. It refuses requests for the repository until it has a copy'}
         list:
           type: array
+          description: 'The first 100 faults of each node'
           items:
             type: object
-            properties: {kind: {type: string, enum: [pack, reference, object, lfs_file]}, name: {type: string}, reason: {type: string}, node: {type: integer}}
+            properties: {kind: {type: string, enum: [pack, reference, object, lfs_file], description: '`pack`: a byte of a pack or index, or an object''s hash, is wrong. `reference`: its object is missing, or a branch does not name a commit. `object`: a needed object is missing. `lfs_file`: the hash is wrong'}, name: {type: string}, reason: {type: string}, node: {type: integer}}
         mended:
           type: array
+          description: 'The LFS files that were repaired'
           items: {type: object, properties: {kind: {type: string}, name: {type: string}, reason: {type: string}, node: {type: integer}}}
         lfs:
           type: object
           properties:
             files: {type: integer}
-            missing: {type: integer}
-            missing_list: {type: array, items: {type: object, properties: {oid: {type: string}, path: {type: string}}}}
+            missing: {type: integer, description: 'The number of pointers whose file is missing. They are not damage'}
+            missing_list: {type: array, description: 'The first 100 of them', items: {type: object, properties: {oid: {type: string}, path: {type: string}}}}
         replicas:
           type: array
-          items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean}, not_checked: {type: string}}}
+          description: 'The node that answers comes first'
+          items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean, description: 'The replica was damaged, and is now an intact copy'}, not_checked: {type: string, description: 'Why the replica was not checked'}}}
     ObjectIds:
       type: object
       required: [objects]
@@ -2062,27 +2275,28 @@ components:
     PurgeResult:
       type: object
       properties:
-        objects: {type: integer}
+        objects: {type: integer, description: 'Includes the commits and trees that had to go with the named objects'}
         lfs_files: {type: integer}
-        missed_nodes: {type: array, items: {type: integer}}
+        missed_nodes: {type: array, description: 'The nodes that may still have the bytes', items: {type: integer}}
         remembered: {type: boolean, description: Whether the cluster version allows purge lists}
         forks: {type: array, items: {type: string}, description: The members of the family that the caller may read}
-        hidden_forks: {type: integer}
-        set_aside: {type: array, items: {type: object, properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
-        other_set_aside: {type: integer}
-        archive: {type: object, properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}, keeps_versions: {type: boolean, nullable: true}}}
+        hidden_forks: {type: integer, description: 'The number of members that the caller may not read'}
+        set_aside: {type: array, description: 'The former replicas of the repository, which a purge does not reach', items: {type: object, properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
+        other_set_aside: {type: integer, description: 'The number of former replicas of other repositories that a recovery did not choose'}
+        archive: {type: object, properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}, keeps_versions: {type: boolean, nullable: true, description: 'The archive''s bucket has versioning. Null if the server could not find out'}}}
         reached:
           type: array
           items: {type: object, properties: {object: {type: string}, references: {type: array, items: {type: string}}}}
-          description: 'If present, nothing was removed'
+          description: 'The objects that references still reach. If the member is present, nothing was removed'
     RestoreResult:
       type: object
+      description: '`lsn` and `unix_micros` describe the last restored change'
       properties:
         changes: {type: integer}
         lsn: {type: integer}
         unix_micros: {type: integer}
         warnings: {type: array, items: {type: string}}
-        incomplete: {type: string}
+        incomplete: {type: string, description: 'Why the repository may not be as it was, for example after damage'}
         first_omitted:
           type: object
           description: The first change after the moment, if the archive has one
@@ -2101,6 +2315,7 @@ components:
         next: {$ref: '#/components/schemas/Next'}
     TreeEntry:
       type: object
+      description: '`target`, `url`, `lfs` and their companions need `details=true`'
       properties:
         name: {type: string}
         path: {type: string}
@@ -2114,8 +2329,8 @@ components:
         target_path: {type: string, description: 'Where a link leads, if that is in the commit'}
         target_path_escaped: {type: string}
         target_type: {type: string, enum: [file, folder, submodule]}
-        url: {type: string, nullable: true, description: 'Of a submodule, as written. It may have any scheme'}
-        lfs: {type: object, description: Of an LFS pointer, properties: {oid: {type: string}, size: {type: integer}}}
+        url: {type: string, nullable: true, description: 'The URL of a submodule in `.gitmodules`. Its scheme is not checked'}
+        lfs: {type: object, description: 'Present for an LFS pointer', properties: {oid: {type: string}, size: {type: integer}}}
     FileText:
       type: object
       properties:
@@ -2126,18 +2341,18 @@ components:
         text: {type: string, nullable: true, description: Plain text. Escape it before you show it as HTML}
         encoding: {type: string, nullable: true, description: 'In lower case, such as utf-8, utf-8-bom, utf-16le or shift_jis'}
         encoding_guessed: {type: boolean}
-        cut: {type: boolean}
+        cut: {type: boolean, description: 'The text is truncated'}
     Document:
       type: object
       properties:
         path: {type: string, nullable: true, description: The file that is shown}
         path_escaped: {type: string, nullable: true}
-        html: {type: string, nullable: true, description: 'Safe as the content of a div: nothing in it runs or loads. See docs/reference/browsing.md'}
+        html: {type: string, nullable: true, description: 'Safe as the content of a `div`: nothing in it runs or loads. Every other string is plain text that you must escape'}
         problem: {type: string, nullable: true, description: Why Markdown has text in place of html}
     FoundFiles:
       type: object
       properties:
-        skipped: {type: integer, description: Files that were too large to search}
+        skipped: {type: integer, description: 'The number of files of more than 8 MiB that this page has left out'}
         files:
           type: array
           items:
@@ -2146,9 +2361,10 @@ components:
               path: {type: string}
               path_escaped: {type: string}
               type: {type: string, enum: [file, folder, link, submodule]}
-              line_count: {type: integer, description: Of all lines that match}
+              line_count: {type: integer, description: 'The number of all lines that match'}
               lines:
                 type: array
+                description: '`before` and `after` have about 200 bytes each, and `cut` is true if the line is longer'
                 items: {type: object, properties: {number: {type: integer}, before: {type: string}, match: {type: string}, after: {type: string}, cut: {type: boolean}}}
     Person:
       type: object
@@ -2156,19 +2372,20 @@ components:
       properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, nullable: true}, timezone: {type: string}}
     Commit:
       type: object
+      description: 'Its texts are converted to UTF-8, and names follow the `.mailmap` of HEAD. The subject, names and addresses are truncated to 1 KiB'
       properties:
         id: {type: string}
         tree: {type: string}
-        parents: {type: array, items: {type: string}}
+        parents: {type: array, description: 'The first 256', items: {type: string}}
         author: {$ref: '#/components/schemas/Person'}
         committer: {$ref: '#/components/schemas/Person'}
         subject: {type: string}
         message: {type: string}
-        message_cut: {type: boolean}
+        message_cut: {type: boolean, description: 'The message has more than 32 KiB'}
         path: {type: string, description: With follow. The name of the file in this commit}
         path_escaped: {type: string}
-        refs: {type: array, description: With refs. The first 10, items: {type: object, properties: {ref: {type: string}, ref_escaped: {type: string}}}}
-        ref_count: {type: integer}
+        refs: {type: array, description: 'With `refs=true`: the first 10 branches and tags that point at the commit', items: {type: object, properties: {ref: {type: string}, ref_escaped: {type: string}}}}
+        ref_count: {type: integer, description: 'The number of all such references'}
     CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
     FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, description: If the patch needed another one than UTF-8}, encoding_guessed: {type: boolean}}}
     FileChange:
@@ -2178,19 +2395,20 @@ components:
         old: {$ref: '#/components/schemas/FileVersion'}
         new: {$ref: '#/components/schemas/FileVersion'}
         binary: {type: boolean}
-        too_large: {type: boolean}
+        too_large: {type: boolean, description: 'The patch has more than 1 MiB, or the versions exceed a limit. In the second case `added` and `removed` are 0'}
         added: {type: integer}
         removed: {type: integer}
-        patch: {type: string, nullable: true, description: Null with binary or too_large}
+        patch: {type: string, nullable: true, description: 'The hunks. Null with `binary` or `too_large`'}
         windows_1252_lines: {type: array, description: 'The lines of the patch that were converted from any encoding except UTF-16, counted from 0', items: {type: integer}}
     IgnoredRevisions:
       type: object
       nullable: true
+      description: 'Null without a list'
       properties:
         commit: {type: string, description: The commit that has the list}
         path: {type: string}
-        count: {type: integer}
-        bad_lines: {type: array, description: The first 10 lines that are neither an id nor a comment, items: {type: integer}}
+        count: {type: integer, description: 'The number of its ids'}
+        bad_lines: {type: array, description: 'The numbers of the first 10 lines that are neither an id nor a comment. Such lines have no effect', items: {type: integer}}
     BlameRun:
       type: object
       properties:
@@ -2200,35 +2418,35 @@ components:
         path: {type: string, description: The name of the file in this commit}
         path_escaped: {type: string}
         original_line: {type: integer, description: The number of the first line in this commit}
-        previous: {type: object, nullable: true, description: The file in the parent, properties: {commit: {type: string}, path: {type: string}, path_escaped: {type: string}}}
+        previous: {type: object, nullable: true, description: 'The commit and path for a blame before this commit. Null if this commit added the file', properties: {commit: {type: string}, path: {type: string}, path_escaped: {type: string}}}
     IdOrNull: {type: string, nullable: true, description: An object id. Null stands for no reference or file}
     NewPerson:
       type: object
       required: [name, email]
-      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer}, timezone: {type: string, default: '+0000'}}
+      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, description: 'Default: now'}, timezone: {type: string, default: '+0000'}}
     BranchWrite:
-      description: Needs branch, or the percent-encoded branch_escaped
+      description: 'The request needs `branch` or `branch_escaped`. `old` is the id that the branch must have, or null if it must not exist. Without `old`, any value is accepted. The default `author` is the user''s name without an address, and the default `committer` is the author with the present time.'
       type: object
       properties:
-        branch: {type: string}
+        branch: {type: string, description: 'A name, or a full name below `refs/heads/`'}
         branch_escaped: {type: string}
         old: {$ref: '#/components/schemas/IdOrNull'}
-        message: {type: string}
+        message: {type: string, description: 'A merge has the default `Merge ''SOURCE'' into ''BRANCH''`'}
         author: {$ref: '#/components/schemas/NewPerson'}
         committer: {$ref: '#/components/schemas/NewPerson'}
     FileAction:
-      description: Needs path or path_escaped
+      description: 'The action needs `path` or `path_escaped`. `old_blob` is the id that the file must have before this action, or null if there must be no file. The route `tree` and the header `Quorate-Blob` report that id.'
       type: object
       properties:
-        action: {type: string, enum: [write, create, update, move, delete, chmod], default: write}
+        action: {type: string, enum: [write, create, update, move, delete, chmod], default: write, description: '`write` creates or replaces a file. `create` and `move` fail if `path` is an existing file. All three fail if it is a folder or a submodule. `update`, `move` and `chmod` need an existing file. `delete` takes a file or a folder'}
         path: {type: string}
         path_escaped: {type: string}
-        from: {type: string}
+        from: {type: string, description: 'The old path of a `move`'}
         from_escaped: {type: string}
-        content: {type: string}
-        content_base64: {type: string, format: byte}
-        executable: {type: boolean}
-        keep_folder: {type: boolean, description: 'Refuse a folder at `path`. Default: true for write, create and move'}
+        content: {type: string, description: 'This or `content_base64` is required for `write`, `create` and `update`, and optional for `move`'}
+        content_base64: {type: string, format: byte, description: 'It may have line breaks and lack its padding. Wrong padding gets 400'}
+        executable: {type: boolean, description: 'Required for `chmod`. Without it a file keeps its mode'}
+        keep_folder: {type: boolean, description: 'With false, `create` and `move` replace a folder or a submodule at `path`, with all its files. With true, `delete` answers 409 for one. Default: true for `write`, `create` and `move`'}
         old_blob: {$ref: '#/components/schemas/IdOrNull'}
     NewCommit:
       allOf:
@@ -2236,16 +2454,16 @@ components:
         - type: object
           required: [message, files]
           properties:
-            start: {type: string}
+            start: {type: string, description: 'The revision from which a new branch starts. It is required for a new branch, unless that is the repository''s first or `old` is null. Without it the commit has no parent'}
             start_escaped: {type: string}
-            apply_attributes: {type: boolean, default: true}
-            files: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/FileAction'}}
+            apply_attributes: {type: boolean, default: true, description: 'False stores the given bytes instead of what `git add` would. `messages` warns where they differ'}
+            files: {type: array, minItems: 1, maxItems: 1000, description: 'The actions are applied in their order', items: {$ref: '#/components/schemas/FileAction'}}
     NewMerge:
       description: Needs source or source_escaped
       allOf:
         - {$ref: '#/components/schemas/BranchWrite'}
         - type: object
-          properties: {source: {type: string}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], default: never}}
+          properties: {source: {type: string, description: 'A revision'}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], default: never, description: '`never` always makes a merge commit. `allow` fast-forwards if possible. `only` fails unless it can fast-forward'}}
     RefMoves:
       type: object
       required: [refs]
@@ -2258,14 +2476,15 @@ components:
             type: object
             required: [old, new]
             properties: {ref: {type: string}, ref_escaped: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, new: {$ref: '#/components/schemas/IdOrNull'}}
-    Written: {type: object, properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer}, messages: {type: string}}}
+    Written: {type: object, properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer, description: 'The entry in the repository''s log, or 0 if nothing had to change'}, messages: {type: string, description: 'Warnings, and the output of rules and scripts'}}}
     BranchWritten:
+      description: '`commit` is the new value of the branch, and `old` the one before'
       allOf:
         - {$ref: '#/components/schemas/Written'}
         - {type: object, properties: {commit: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, ref: {type: string}, ref_escaped: {type: string}}}
     Level: {type: string, enum: [read, write, admin]}
     Scope: {type: string, description: 'A repository, a prefix that ends with a slash, or *'}
-    NodesNotTold: {type: array, items: {type: integer}, description: The nodes that could not be reached}
+    NodesNotTold: {type: array, items: {type: integer}, description: 'The nodes that are unreachable or cannot apply a change that takes rights away. The node that answers may be among them'}
     User:
       type: object
       properties:
@@ -2285,7 +2504,7 @@ components:
         scope: {$ref: '#/components/schemas/Scope'}
         created_unix: {type: integer}
         expires_unix: {type: integer, nullable: true}
-        last_used_unix: {type: integer, nullable: true}
+        last_used_unix: {type: integer, nullable: true, description: 'Rounded down to a day'}
         suspended: {type: boolean}
     Grant:
       type: object
@@ -2298,21 +2517,21 @@ components:
       type: object
       properties:
         name: {type: string}
-        url: {type: string, description: Without its user and password}
+        url: {type: string, description: 'It has `…@` in place of a user and password, and `?…` in place of a query. With the parameter `repository`, it is empty unless the caller administers the scope'}
         scope: {$ref: '#/components/schemas/Scope'}
-        signed: {type: boolean}
+        signed: {type: boolean, description: 'The webhook has a secret'}
         has_authorization: {type: boolean}
         warning: {type: string, description: Only in the answer to a change}
         on_refusal: {$ref: '#/components/schemas/OnRefusal'}
         created_unix: {type: integer}
-        owner: {type: string, nullable: true}
+        owner: {type: string, nullable: true, description: 'Null if no user is known to have added the webhook, or the user was deleted'}
         deleted_owner: {type: string, nullable: true, description: 'If it is set, the webhook is paused until a change adopts it'}
-        delivered: {type: integer}
-        waiting: {type: integer}
+        delivered: {type: integer, description: 'An LSN'}
+        waiting: {type: integer, description: 'The number of pushes'}
         attempts: {type: integer}
         next_unix: {type: integer, nullable: true}
         reason: {type: string, nullable: true}
-        refused: {type: integer}
+        refused: {type: integer, description: 'The number of skipped events'}
         last_refused: {type: object, nullable: true, properties: {lsn: {type: integer}, reason: {type: string}}}
     Variables:
       type: array
@@ -2321,7 +2540,7 @@ components:
         properties:
           name: {type: string}
           values: {type: array, items: {type: string}}
-          unknown: {type: array, items: {type: string}}
+          unknown: {type: array, description: 'The users and groups of a rule that no longer exist', items: {type: string}}
           scope: {type: string, description: The prefix that has this rule}
     VariableChanges:
       type: object
@@ -2332,7 +2551,7 @@ components:
           items:
             type: object
             required: [name, values]
-            properties: {name: {type: string}, values: {type: array, items: {type: string}}, expected: {type: array, items: {type: string}}}
+            properties: {name: {type: string}, values: {type: array, items: {type: string}}, expected: {type: array, description: 'The present values, or an empty list for an unset variable. Send it to avoid overwriting another client''s change', items: {type: string}}}
     QuotaLimits:
       type: object
       properties:
@@ -2361,8 +2580,8 @@ components:
             state: {type: string, enum: [ok, unchecked, late, partial, failing, stopped, paused]}
             running: {type: boolean}
             reason: {type: string, nullable: true}
-            last_success_unix: {type: integer, nullable: true}
-            success_age_seconds: {type: integer}
+            last_success_unix: {type: integer, nullable: true, description: 'Null without a known success'}
+            success_age_seconds: {type: integer, description: 'Without a known success, it counts from the creation'}
             next_unix: {type: integer, nullable: true}
             warning: {type: string}
             lacks_lfs_files: {type: boolean}
@@ -2374,9 +2593,9 @@ components:
         - type: object
           properties:
             scope: {type: string}
-            used_bytes: {type: integer}
+            used_bytes: {type: integer, description: 'Omits the unmeasured repositories'}
             used_repositories: {type: integer}
-            unmeasured_repositories: {type: integer}
+            unmeasured_repositories: {type: integer, description: 'The number of repositories whose nodes do not answer'}
             largest_bytes: {type: integer}
             largest_repository: {type: string, nullable: true}
     Script:
@@ -2390,115 +2609,121 @@ components:
     Cluster:
       type: object
       properties:
-        id: {type: string}
+        id: {type: string, description: 'The cluster''s identity, which only a recovery changes'}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
         next: {type: integer, nullable: true}
-        advice: {type: array, items: {type: string}}
-        replicas: {type: integer}
-        version: {type: integer}
+        advice: {type: array, description: 'What an operator must do, the most urgent first', items: {type: string}}
+        replicas: {type: integer, description: 'The number of voters that each repository should have'}
+        version: {type: integer, description: 'The cluster version'}
         version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
         health:
           type: object
+          description: 'The verdict that `quorate cluster health` and the web UI show. The wording of its texts may change'
           properties:
-            healthy: {type: boolean}
-            troubles: {type: array, items: {type: string}}
-            tolerance: {type: string}
-            stops: {type: string}
-            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, troubles: {type: array, items: {type: string}}}}}
-            partitions: {type: array, items: {type: object, properties: {id: {type: integer}, trouble: {type: string}}}}
+            healthy: {type: boolean, description: '`troubles` is empty'}
+            troubles: {type: array, description: 'A phrase for each reason why the cluster is not healthy. If there is no other, the node also asks all nodes for the result of a recovery', items: {type: string}}
+            tolerance: {type: string, description: 'A sentence on the failures of nodes and zones that the cluster would survive now'}
+            stops: {type: string, description: 'A phrase that names the answering nodes that may be stopped, one at a time'}
+            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, troubles: {type: array, description: 'Omits the node''s links to nodes that do not answer', items: {type: string}}}}}
+            partitions: {type: array, description: 'Each item of the summary that has a trouble', items: {type: object, properties: {id: {type: integer}, trouble: {type: string}}}}
         mirrors:
           type: object
+          description: 'Present if there are any'
           properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, lacking_lfs_files: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
         transfers:
           type: array
+          description: 'The copies to the node that was asked'
           items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
     Node:
       type: object
+      description: 'Nullable members are null if the node does not answer'
       properties:
         id: {type: integer}
         http: {type: string}
         peer: {type: string}
         zone: {type: string}
-        release: {type: string, nullable: true}
-        alive: {type: boolean}
-        stopping: {type: boolean}
-        leaving: {type: boolean}
-        drained: {type: boolean}
+        release: {type: string, nullable: true, description: 'The release that the node runs'}
+        alive: {type: boolean, description: 'The node that was asked can reach this one'}
+        stopping: {type: boolean, description: 'The node has announced its stop'}
+        leaving: {type: boolean, description: 'The node is being removed, and its replicas move to other nodes'}
+        drained: {type: boolean, description: 'The node''s replicas move to other nodes, but it stays in the cluster'}
         read_replica: {type: boolean}
-        hold: {type: array, items: {type: string}}
-        outside_leader_zones: {type: boolean}
-        problems: {type: array, items: {type: string}}
-        troubles: {type: array, items: {type: string}, description: Each makes `cluster health` fail}
-        unanswered: {type: array, items: {type: string}}
-        handicaps: {type: array, items: {type: object, properties: {kind: {type: string}, what: {type: string}}}}
-        sync_micros: {type: integer, nullable: true}
+        hold: {type: array, description: 'The prefixes and names that a read replica holds. An empty list stands for all', items: {type: string}}
+        outside_leader_zones: {type: boolean, description: 'The node reports that it is in none of the leader zones'}
+        problems: {type: array, description: 'Why the node does not lead now, such as a wrong clock', items: {type: string}}
+        troubles: {type: array, items: {type: string}, description: 'What an operator must repair on the node. Each text makes `cluster health` fail'}
+        unanswered: {type: array, description: 'What the node has not reported although it is connected: `archive`, `damage`, `health`, `links`, `partitions`, `process` or `everything`. The other members then report nothing about that', items: {type: string}}
+        handicaps: {type: array, description: 'Why the node leaves leading to others', items: {type: object, properties: {kind: {type: string, description: '`slow`, `far`, `flapping` or `recovering`'}, what: {type: string}}}}
+        sync_micros: {type: integer, nullable: true, description: 'The typical recent sync of the node''s slowest volume. Null if unknown'}
         links:
           type: array
+          description: 'What the node has measured of each other node. Empty if it does not answer'
           items:
             type: object
             properties:
               node: {type: integer}
-              round_trip_micros: {type: integer, nullable: true}
-              losses: {type: integer}
+              round_trip_micros: {type: integer, nullable: true, description: 'Null without an answer'}
+              losses: {type: integer, description: 'The losses of contact within five minutes'}
               flapping: {type: boolean}
-              ports: {type: array, items: {type: object, properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
-        join: {type: boolean, nullable: true}
-        spare_bytes: {type: integer, nullable: true}
-        disk: {type: object, nullable: true, properties: {used_bytes: {type: integer}, free_bytes: {type: integer}}}
-        fenced_partitions: {type: array, items: {type: integer}}
-        damaged_partitions: {type: array, items: {type: integer}, nullable: true}
-        kept_partitions: {type: array, items: {type: integer}, nullable: true}
-        disputed_partitions: {type: array, items: {type: integer}, nullable: true}
-        scrubbed_since_unix_micros: {type: integer, nullable: true}
-        unreachable: {type: array, items: {type: integer}, nullable: true}
-        events: {type: array, items: {type: object, properties: {time_unix_micros: {type: integer}, what: {type: string}}}}
+              ports: {type: array, description: 'The ports that the node has checked: `HTTP` or `gRPC`', items: {type: object, properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
+        join: {type: boolean, nullable: true, description: 'The node was started with `--join`'}
+        spare_bytes: {type: integer, nullable: true, description: 'What can be written to the node''s fullest disk before it refuses pushes'}
+        disk: {type: object, nullable: true, description: 'The file system that has the least free space. `free_bytes` includes the reserve', properties: {used_bytes: {type: integer}, free_bytes: {type: integer}}}
+        fenced_partitions: {type: array, description: 'The partitions whose replica on the node stopped serving because of damage or a failed read', items: {type: integer}}
+        damaged_partitions: {type: array, description: 'The partitions in which a request, a check or scrubbing has found damage on the node that no copy has replaced, also before a restart. Partition 1 stands for the node''s store: after a wrong checksum until the process ends, and after another failed read for ten minutes', items: {type: integer}, nullable: true}
+        kept_partitions: {type: array, description: 'The partitions of which the node keeps a former replica, because that has changes which the group lacks. `GET /api/v1/cluster/recovery/result` lists what a recovery did not choose', items: {type: integer}, nullable: true}
+        disputed_partitions: {type: array, description: 'The partitions in which a second check has refused the node''s last pruning', items: {type: integer}, nullable: true}
+        scrubbed_since_unix_micros: {type: integer, nullable: true, description: 'All packs of the node were checked since then. Null before the first complete pass'}
+        unreachable: {type: array, description: 'The nodes that this node cannot reach', items: {type: integer}, nullable: true}
+        events: {type: array, description: 'The last ten faults that the node''s process has met within a day, such as a damaged log', items: {type: object, properties: {time_unix_micros: {type: integer}, what: {type: string}}}}
     Partition:
       type: object
       properties:
-        id: {type: integer}
-        leader: {type: integer}
+        id: {type: integer, description: '1 is the meta partition'}
+        leader: {type: integer, description: 'A node, or 0 if unknown. A repository that is not in use has no open replica, and shows the node that led last'}
         voters: {type: array, items: {type: integer}}
         learners: {type: array, items: {type: integer}}
-        applied: {type: integer}
-        fenced: {type: boolean}
+        applied: {type: integer, description: 'The position of the replica on the node that was asked, or 0 if that node has none'}
+        fenced: {type: boolean, description: 'The replica on the node that was asked stopped serving. Damage in a closed partition may show only when it is opened'}
         repositories: {type: array, items: {type: string}}
-        available: {type: boolean}
-        majority: {type: integer}
-        replicas_missing: {type: integer}
-        count: {type: integer}
-        sleeps: {type: boolean}
+        available: {type: boolean, description: 'A majority of the voters can be reached. A change of voters also needs a majority of the former ones. If that is missing, `voters` lists those'}
+        majority: {type: integer, description: 'The votes that the partition needs. A removed node is not listed, but counts here until its vote is replaced'}
+        replicas_missing: {type: integer, description: 'How many voters the partition lacks of the cluster''s `replicas`. With the default and fewer than three nodes, one voter is enough. Voters that cannot be reached count as missing'}
+        count: {type: integer, description: 'The number of partitions that an item of a summary stands for'}
+        sleeps: {type: boolean, description: 'None of those partitions is open, and they were not read. `leader` is any voter, and `applied` is 0'}
         replicas: {type: array, items: {$ref: '#/components/schemas/Replica'}}
-        move: {type: object, nullable: true, properties: {from: {type: integer}, to: {type: integer}}}
+        move: {type: object, nullable: true, description: 'An ordered move that has not ended', properties: {from: {type: integer}, to: {type: integer}}}
     Replica:
       type: object
       properties:
         node: {type: integer}
         votes: {type: boolean}
-        behind: {type: integer, nullable: true}
-        copy: {type: object, properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
+        behind: {type: integer, nullable: true, description: 'How many entries the replica lacks, as the leader knows. Null if no leader answers'}
+        copy: {type: object, description: 'The node is copying the state of the partition from another one', properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
     UpgradeFinalizer:
       type: object
       nullable: true
+      description: 'Null if the cluster uses the newest version that this node supports'
       properties:
-        to: {type: integer}
-        time_unix_micros: {type: integer, nullable: true}
-        waiting: {type: array, items: {type: string}}
+        to: {type: integer, description: 'The next version'}
+        time_unix_micros: {type: integer, nullable: true, description: 'The time of the automatic rise. Null while the nodes in `held_back_by` prevent it'}
+        waiting: {type: array, description: 'The protections that begin with the rise', items: {type: string}}
         held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
     ArchiveStatus:
       type: object
       properties:
-        behind_seconds: {type: integer}
-        unknown: {type: string, nullable: true}
+        behind_seconds: {type: integer, description: 'The age of the oldest unarchived change'}
+        unknown: {type: string, nullable: true, description: 'Why more may be missing'}
         nodes_without: {type: array, items: {type: integer}}
-        not_expired: {type: string, nullable: true}
+        not_expired: {type: string, nullable: true, description: 'Why old files stay'}
         rehearsals:
           type: object
           properties:
-            interval_seconds: {type: integer}
+            interval_seconds: {type: integer, description: '0 if rehearsals are off'}
             oldest_seconds: {type: integer}
-            pending: {type: integer}
+            pending: {type: integer, description: 'A number of repositories'}
             failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
             without_room: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
         failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}

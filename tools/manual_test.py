@@ -19,6 +19,22 @@ LOGGING = """logger_.Info(is_up ? "u" "p" : "down", {{"node", F(a, ")")}, {"why"
 void Report(int, std::string_view event = "default") { logger.Log(x ? Severity::kInfo : Severity::kError, event, {}); }
 Report(Count("other"), "passed");
 """
+OPENAPI = """tags: [{name: things}]
+paths:
+  /a/{id}:
+    parameters: [{name: id, in: path, schema: {type: string}}]
+    post:
+      tags: [things]
+      summary: Do it
+      description: See [b](using/b.md)
+      parameters: [{$ref: '#/components/parameters/c'}, {name: n, in: query, schema: {type: integer, minimum: 1, maximum: 1000}}]
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/A'}}}}
+      responses: {'200': {description: OK}}
+components:
+  parameters: {c: {name: c, in: query, description: Shared, schema: {type: boolean, default: false}}}
+  schemas:
+    A: {allOf: [{required: [list], properties: {list: {items: {type: object, properties: {x: {enum: [y, z], nullable: true, description: a|b}}}}}}]}
+"""
 PROGRAM = """#!/bin/sh
 [ "$1" = --help ] && exec printf 'Top.\\nUsage: q SUBCOMMAND\\n\\nSubcommands:\\n  run, go                     Run.\\n'
 cat <<'END'
@@ -59,6 +75,7 @@ class ManualTest(unittest.TestCase):
         (self.tree / METRICS).write_text("Prose.\n| `quorate_a{peer}` | counter | Old. | A note. |\n")
         self.write("src/b/b.cc", LOGGING)
         self.write(EVENTS, "| `up`, `down` | | | Both. |\n| `passed`, `default` | warn | old | |\n")
+        self.write("docs/openapi.yaml", OPENAPI)
         self.assertEqual(self.complaint("references.py"), "")
 
     def test_notes_survive_and_new_metrics_are_added(self) -> None:
@@ -71,6 +88,17 @@ class ManualTest(unittest.TestCase):
         self.generate()
         expected = "| `up`, `down` | info | node, why | Both. |\n| `passed`, `default` | info, error | | |\n"
         self.assertEqual((self.tree / EVENTS).read_text(), expected)
+
+    def test_the_api_has_its_routes_parameters_and_members(self) -> None:
+        self.generate()
+        page = (self.tree / "docs/reference/http_api.md").read_text()
+        for text in [
+            "## Things\n\n### `POST /a/{id}`\n\nDo it.\n\nSee [b](../using/b.md).\n",
+            "| `n` | integer | Range: 1 to 1,000. |\n\n[Common parameters](#common-parameters): `c`.\n\n**Body** [A](#a).\n",
+            "| `c` | boolean | Shared. Default: `false`. |\n",
+            "| `list` | list of object | Required. |\n| `list[].x` | `y`, `z` or null | a\\|b. |\n",
+        ]:
+            self.assertIn(text, page)
 
     def test_the_commands_follow_the_help_of_each_release_of_cli11(self) -> None:
         self.generate()
@@ -107,6 +135,8 @@ class ManualTest(unittest.TestCase):
             ("src/b/b.cc", '"why"', '"reason"', "out of date"),
             ("src/b/b.cc", '"why"', "key", "do not have the form"),
             ("src/b/b.cc", ", event, ", ", Name(), ", "is not a literal"),
+            ("docs/openapi.yaml", "Do it", "Undo it", "out of date"),
+            ("docs/openapi.yaml", "[things]", "[other]", "needs one of the tags"),
         ]:
             before = (self.tree / name).read_text()
             (self.tree / name).write_text(before.replace(old, new))

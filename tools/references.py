@@ -5,6 +5,7 @@ page                    where to edit
 configuration_keys.md   the comments of packaging/quorate.toml
 metrics.md              the help texts in src/. The page keeps its order and notes: move a new metric from its end to a section
 log_events.md           the page has the meanings: add a row for a new event. Severities and fields come from src/
+http_api.md             docs/openapi.yaml
 commands.md             the texts of --help
 """
 
@@ -15,7 +16,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 
-from reference_pages import commands, keys, log_events, metrics  # noqa: E402
+from reference_pages import commands, http_api, keys, log_events, metrics  # noqa: E402
 from reference_pages.source import SourceError, read  # noqa: E402
 
 FOLDER = Path("docs/reference")
@@ -30,6 +31,7 @@ def main() -> None:
         "configuration_keys.md": keys.keys_page,
         "metrics.md": metrics.metrics_page,
         "log_events.md": log_events.events_page,
+        "http_api.md": http_api.api_page,
     }
     if options.program:
         pages["commands.md"] = lambda: commands.commands_page(options.program)

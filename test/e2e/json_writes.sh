@@ -185,7 +185,7 @@ test_expect_success 'grants and hidden references apply' '
   gives 404 merges "$(object branch main source secret/x)" && gives 404 commits "$(commit copy "$(file x)" start "${secret:0:10}")"'
 
 test_expect_success 'the command of the manual makes a commit' '
-  TOKEN=$bob && eval "$(grep "^curl " "$source_dir/docs/reference/writing.md" | sed "s#https://git.example.org#$url#")" &&
+  TOKEN=$bob && eval "$(grep "^curl .*/commits$" "$source_dir/docs/using/api.md" | sed "s#https://git.example.org#$url#")" &&
   git clone --quiet "${url/:\/\//://bob:$bob@}/team/tool.git" tool && same "$(cat tool/notes/today.md) $(git -C tool log --format="%an %s")" "Hello bob Add a note"'
 
 test_done

@@ -809,7 +809,7 @@ paths:
                 name: {type: string}
                 object_format: {$ref: '#/components/schemas/ObjectFormat'}
                 default_branch: {type: string, description: 'A branch, or a full name below `refs/heads/`. Default: `main`'}
-                replicas: {type: integer, enum: [1, 3], description: 'Changes nothing, but makes the request fail with 400 if the cluster keeps fewer'}
+                replicas: {type: integer, minimum: 1, maximum: 5, description: 'Changes nothing, but makes the request fail with 400 if the cluster keeps fewer'}
                 reuse_name: {type: boolean, description: 'Take a former name, which needs `admin` on either name, or the reserved name of a deleted repository'}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Repository'}}}}

@@ -50,6 +50,12 @@ class Page(Browser):
     def wait_in_window(self, element: str) -> None:
         self.wait("((box) => box?.bottom > 0 && box.top < innerHeight)(document.getElementById(arguments[0])?.getBoundingClientRect())", element)
 
+    def move_to(self, selector: str) -> dict[str, object]:
+        """Scrolls to the element, and returns the action that moves a pointer to its middle."""
+        self.run("one(arguments[0]).scrollIntoView({block: 'nearest'})", selector)
+        box = self.value("one(arguments[0]).getBoundingClientRect().toJSON()", selector)
+        return {"type": "pointerMove", "x": round(box["x"] + box["width"] / 2), "y": round(box["y"] + box["height"] / 2)}
+
     def enter(self, text: str) -> None:
         self.paste(text)
         self.press(ENTER)

@@ -156,8 +156,7 @@ def alerts_are_rendered(page: Page) -> None:
 
 
 def tap(page: Page, line: int) -> None:
-    target = page.value("one(`#L${arguments[0]} .number`)", line)
-    steps = [{"type": "pointerMove", "origin": target, "x": 0, "y": 0}, {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
+    steps = [page.move_to(f"#L{line} .number"), {"type": "pointerDown", "button": 0}, {"type": "pointerUp", "button": 0}]
     page.call("/actions", {"actions": [{"type": "pointer", "id": "finger", "parameters": {"pointerType": "touch"}, "actions": steps}]})
 
 

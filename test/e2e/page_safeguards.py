@@ -99,7 +99,7 @@ def ordinary_repository_is_created_found_and_deleted(page: Page) -> None:
         assert page.texts(".repositories a") == [name]
         show(page, f"{name}.git/-/delete")
         color = page.value("getComputedStyle(one('.danger')).backgroundColor")
-        move = {"type": "pointerMove", "x": 0, "y": 0, "origin": page.value("one('.danger')")}
+        move = page.move_to(".danger")
         page.call("/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
         assert page.value("getComputedStyle(one('.danger:hover')).backgroundColor") == color
         page.submit("Delete repository", {f"Type {name} to confirm": name})

@@ -76,7 +76,7 @@ void PrintMirrorWarning(const Json& mirror) {
 }
 
 // Empty if there is nothing to say.
-std::string MirrorTroubleOf(const Json& mirror) {
+std::string MirrorFailureOf(const Json& mirror) {
   const std::string state = Text(mirror, "state");
   const std::string command = fmt::format(
       "quorate mirror sync {} {}", ShellWord(Text(mirror, "repository")), Text(mirror, "name"));
@@ -106,8 +106,8 @@ void PrintMirrors(const Json& mirrors, std::size_t count_max) {
           Text(mirror, "last_success_unix") == "-" ? "none known"
                                                    : MirrorAgeText(mirror, "success_age_seconds"),
           (Text(mirror, "direction") == "push" ? "to " : "from ") + Text(mirror, "url"));
-    if (const std::string trouble = MirrorTroubleOf(mirror); !trouble.empty()) {
-      Print("  {}\n", trouble);
+    if (const std::string reason = MirrorFailureOf(mirror); !reason.empty()) {
+      Print("  {}\n", reason);
     }
     if (mirror.contains("warning")) {
       Print("  warning: {}\n", MirrorText(mirror, "warning"));
@@ -187,8 +187,8 @@ Status MirrorSet(ApiClient& client, const MirrorArguments& arguments) {
       key != "-" && !(arguments.url.empty() && arguments.private_key.empty())) {
     Print("This key must be allowed there:\n{}\n", key);
   }
-  if (const std::string trouble = MirrorTroubleOf(answer); !trouble.empty()) {
-    Print("It does not run yet: {}\n", trouble);
+  if (const std::string reason = MirrorFailureOf(answer); !reason.empty()) {
+    Print("It does not run yet: {}\n", reason);
   }
   PrintMirrorWarning(answer);
   return Ok();
@@ -223,8 +223,8 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
           Text(answer, "lfs_files_copied"));
     PrintMirrorWarning(answer);
   }
-  const std::string trouble = MirrorTroubleOf(answer);
-  if (trouble.empty() && arguments.strict && answer.value("lacks_lfs_files", false)) {
+  const std::string reason = MirrorFailureOf(answer);
+  if (reason.empty() && arguments.strict && answer.value("lacks_lfs_files", false)) {
     if (!answer.value("lfs", true)) {
       return Error(
           Code::kConflict,
@@ -235,7 +235,7 @@ Status MirrorSync(ApiClient& client, const MirrorArguments& arguments) {
                  fmt::format("LFS files are missing; `quorate lfs list {} --missing` names them",
                              ShellWord(arguments.repository)));
   }
-  return trouble.empty() ? Ok() : Error(Code::kConflict, trouble);
+  return reason.empty() ? Ok() : Error(Code::kConflict, reason);
 }
 
 Status MirrorRemove(ApiClient& client, const MirrorArguments& arguments) {

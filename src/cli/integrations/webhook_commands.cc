@@ -49,7 +49,7 @@ bool IsPausedWebhook(const Json& webhook) {
 }
 
 // Empty if the webhook neither fails nor is paused.
-std::string WebhookTroubleOf(const Json& webhook, const std::string& repository) {
+std::string WebhookFailureOf(const Json& webhook, const std::string& repository) {
   if (IsPausedWebhook(webhook)) {
     return fmt::format(
         "paused, because its owner {} was deleted; `quorate webhook set {} --adopt` resumes it",
@@ -117,7 +117,7 @@ void PrintFailures(const Json& failures, const Json& errors) {
   }
   for (const Json& failure : failures) {
     Print("{:<20} {:<24} {}\n", Text(failure, "name"), Text(failure, "repository"),
-          WebhookTroubleOf(failure, Text(failure, "repository")));
+          WebhookFailureOf(failure, Text(failure, "repository")));
   }
   for (const Json& error : errors) {
     Print("{:<20} {:<24} unknown: {}\n", "-", Text(error, "repository"), Text(error, "message"));
@@ -211,9 +211,9 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
         Text(webhook, "url");  // Empty: the caller does not administer its scope.
     Print("{:<20} {:<24} {:<40} {}\n", Text(webhook, "name"), middle, url.empty() ? "-" : url,
           Text(webhook, "owner"));
-    if (const std::string trouble = WebhookTroubleOf(webhook, arguments.repository);
-        !trouble.empty()) {
-      Print("{:<20} {}\n", "", trouble);
+    if (const std::string reason = WebhookFailureOf(webhook, arguments.repository);
+        !reason.empty()) {
+      Print("{:<20} {}\n", "", reason);
     }
     if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
       Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",

@@ -1758,7 +1758,7 @@ paths:
 
         The whole status reads every partition, and the node holds the answer in memory. For monitoring, use `summary=true`. Its cost depends on the repositories that are open or changing, and on the different sets of members. The first summary after a start may read all partitions. After a recovery, it reads each repository whose members are not its first ones, until that was opened once.
 
-        A summary has the same members and the same advice. `partitions` lists the first 200 partitions with each kind of trouble, the first 200 without any, and all that are damaged, copied or moved. The others share an item if they have the same members and troubles. Such an item has the `id` and the name of its first partition, `count` and `sleeps`.
+        A summary has the same members and the same advice. `partitions` lists the first 200 partitions with each condition, the first 200 without any, and all that are damaged, copied or moved. The others share an item if they have the same members and condition. Such an item has the `id` and the name of its first partition, `count` and `sleeps`.
       parameters: [{name: summary, in: query, description: 'Partitions that are alike may share an item', schema: {type: boolean}}, {name: health, in: query, description: 'Add the member `health` to a summary. The status code is 200 whatever the verdict', schema: {type: boolean}}, {name: mirrors, in: query, description: 'False leaves out the member `mirrors`, which reads the state of every mirror', schema: {type: boolean}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Cluster'}}}}
@@ -1939,7 +1939,6 @@ paths:
                       properties:
                         id: {type: integer}
                         error: {type: string, description: 'Replaces the other members if the node does not answer'}
-                        earlier_release: {type: boolean}
                         set_aside:
                           type: array
                           description: 'The node''s former replicas'
@@ -2606,6 +2605,14 @@ components:
         bytes: {type: integer}
         on_refusal: {$ref: '#/components/schemas/OnRefusal'}
         created_unix: {type: integer}
+    Condition:
+      type: object
+      properties:
+        code: {type: string, description: 'The stable name of the fault. It is a heading in the runbooks'}
+        severity: {type: string, enum: [error, warning], description: 'An error makes `cluster health` fail'}
+        subject: {type: string, description: '`node ID`, `partition ID` for the first of those affected, `archive` or `cluster`'}
+        text: {type: string, description: 'A phrase that describes the fault. Its wording may change'}
+        remedy: {type: string, description: 'What an operator must do'}
     Cluster:
       type: object
       properties:
@@ -2613,6 +2620,7 @@ components:
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
         partitions: {type: array, items: {$ref: '#/components/schemas/Partition'}}
         next: {type: integer, nullable: true}
+        conditions: {type: array, description: 'The faults that need attention, the most urgent first', items: {$ref: '#/components/schemas/Condition'}}
         advice: {type: array, description: 'What an operator must do, the most urgent first', items: {type: string}}
         replicas: {type: integer, description: 'The number of voters that each repository should have'}
         version: {type: integer, description: 'The cluster version'}
@@ -2623,10 +2631,10 @@ components:
           description: 'The verdict that `quorate cluster health` and the web UI show. The wording of its texts may change'
           properties:
             healthy: {type: boolean, description: '`troubles` is empty'}
-            troubles: {type: array, description: 'A phrase for each reason why the cluster is not healthy. If there is no other, the node also asks all nodes for the result of a recovery', items: {type: string}}
+            troubles: {type: array, description: 'A phrase for each reason why the cluster is not healthy: the text of each condition that is an error', items: {type: string}}
             tolerance: {type: string, description: 'A sentence on the failures of nodes and zones that the cluster would survive now'}
             stops: {type: string, description: 'A phrase that names the answering nodes that may be stopped, one at a time'}
-            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, troubles: {type: array, description: 'Omits the node''s links to nodes that do not answer', items: {type: string}}}}}
+            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, needed_by: {type: string, nullable: true, description: 'A repository, or the catalog, that would have no majority without the node. Null: the node may be stopped'}, troubles: {type: array, description: 'Omits the node''s links to nodes that do not answer', items: {type: string}}}}}
             partitions: {type: array, description: 'Each item of the summary that has a trouble', items: {type: object, properties: {id: {type: integer}, trouble: {type: string}}}}
         mirrors:
           type: object

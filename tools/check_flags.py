@@ -20,11 +20,11 @@ ALLOWED = {
     "service/push/first_push.cc": "--object-format --reuse-name",
     # For an operator who starts, repairs or restores a node.
     "archive/format/roster.cc": "--skip-failing",
-    "cluster/cluster_advice.cc": "--data --join --prune --unshare --zone",
     "cluster/disk/disk_fault.cc": "--accept-damaged-wal --accept-loss --data --join",
     "cluster/joiner.cc": "--advertise --help --join --peer --read-replica",
     "cluster/node_opening.cc": "--join",
     "cluster/other_nodes.cc": "--join",
+    "health/checks.cc": "--data --join --prune --unshare --zone",
     # In the whole command for another task. No field of the refused request helps.
     "access/people.cc": "--admin",
     "access/renaming.cc": "--scope",

@@ -5,6 +5,7 @@ page                    where to edit
 configuration_keys.md   the comments of packaging/quorate.toml
 metrics.md              the help texts in src/. The page keeps its order and notes: move a new metric from its end to a section
 log_events.md           the page has the meanings: add a row for a new event. Severities and fields come from src/
+conditions.md           the comments at the checks in src/. --check also compares the codes with the headings of docs/runbooks
 http_api.md             docs/openapi.yaml
 commands.md             the texts of --help
 """
@@ -16,7 +17,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 
-from reference_pages import commands, http_api, keys, log_events, metrics  # noqa: E402
+from reference_pages import commands, conditions, http_api, keys, log_events, metrics  # noqa: E402
 from reference_pages.source import SourceError, read  # noqa: E402
 
 FOLDER = Path("docs/reference")
@@ -31,6 +32,7 @@ def main() -> None:
         "configuration_keys.md": keys.keys_page,
         "metrics.md": metrics.metrics_page,
         "log_events.md": log_events.events_page,
+        "conditions.md": conditions.conditions_page,
         "http_api.md": http_api.api_page,
     }
     if options.program:
@@ -46,6 +48,8 @@ def main() -> None:
                 problems.append(f"{FOLDER / name} is out of date: run {remedy}")
         except (SourceError, OSError) as error:
             problems.append(str(error))
+    if options.check and not problems:
+        problems = conditions.compare_with_runbooks()
     sys.exit("\n".join(problems) or None)
 
 

@@ -151,5 +151,5 @@ quorate_module(cli UNOPTIMIZED
     import/lfs_complaints_test.cc
     import/plan_test.cc
     import/tasks_test.cc
-  DEPS base http_client git access health
+  DEPS base http_client git access
   EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)

@@ -84,12 +84,23 @@ TEST_F(CommandsTest, TheLogContinuesAfterAPageThatEndsEarly) {
 
 TEST_F(CommandsTest, AnItemOfASummaryCountsForAllItsPartitions) {
   const env::HttpReply summary = {R"({"partitions":[{"id":1,"leader":1},
-      {"id":2,"leader":1,"repositories":["a"],"replicas_missing":1,"count":900}]})"};
-  EXPECT_EQ(Call({"cluster", "health"}, {summary}), 1);
-  EXPECT_THAT(printed_, HasSubstr("a and 899 more have too few replicas"));
+      {"id":2,"leader":1,"repositories":["a"],"replicas_missing":1,"count":900}],"health":{"partitions":[{"id":2}]}})"};
   EXPECT_EQ(Call({"cluster", "status"}, {summary}), 0);
   EXPECT_THAT(printed_, HasSubstr("901 partitions, 900 of them in trouble. 899 are not shown"));
   EXPECT_THAT(printed_, HasSubstr("900 of 901 partitions are short"));
+}
+
+TEST_F(CommandsTest, HealthPrintsTheConditionsOrElseTheAdvice) {
+  const std::string verdict = R"({"health":{"healthy":true},"advice":["Do it."])";
+  const env::HttpReply coded = {
+      verdict +
+      R"(,"conditions":[{"code":"a_b","severity":"warning","text":"odd","remedy":"Look."}]})"};
+  EXPECT_EQ(Call({"cluster", "health"}, {coded}), 0);
+  EXPECT_THAT(printed_, testing::EndsWith("\nwarning a_b: odd\n  Look.\n"));
+  EXPECT_EQ(Call({"cluster", "health", "--json"}, {coded}), 0);
+  EXPECT_EQ(Json::parse(printed_)["conditions"][0]["code"], "a_b");
+  EXPECT_EQ(Call({"cluster", "health"}, {{verdict + "}"}}), 0);
+  EXPECT_THAT(printed_, testing::EndsWith("\nDo it.\n"));
 }
 
 TEST_F(CommandsTest, GcFailsIfItCouldNotPrune) {
@@ -202,8 +213,8 @@ TEST_F(CommandsTest, ATransferIsRepeatedAndFailsIfTheNodeNeverLeads) {
 }
 
 TEST_F(CommandsTest, ADrainFailsWhileAMajorityNeedsTheNode) {
-  const std::string status = R"({"nodes":[{"id":1,"alive":true},{"id":2,"alive":true}],
-                                 "partitions":[{"id":2,"voters":[1,2,3]}]})";
+  const std::string status =
+      R"({"nodes":[{"id":2}],"health":{"nodes":[{"id":2,"needed_by":"a"}]}})";
   EXPECT_EQ(Call({"cluster", "drain", "2"}, {{"{}"}, {R"({"replicas":1})"}, {status}}), 1);
   EXPECT_THAT(printed_, HasSubstr("do not stop node 2 yet"));
 }

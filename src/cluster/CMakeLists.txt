@@ -3,11 +3,11 @@ find_package(nlohmann_json REQUIRED)
 quorate_module(cluster COLD SIMULATED_TESTS
   HEADERS
     cluster_admin.h
-    cluster_advice.h
     cluster_services.h
     cluster_status.h
     common/archive_link.h
     common/change_journal.h
+    common/condition.h
     common/descriptions.h
     common/finding.h
     common/format_choice.h
@@ -198,7 +198,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer_windows.h
   SOURCES
     cluster_admin.cc
-    cluster_advice.cc
     cluster_services.cc
     cluster_status.cc
     common/init_request.cc

@@ -67,10 +67,15 @@ class ClusterClockTest : public ClusterTest {
     EXPECT_TRUE(Eventually([&] { return txn::AwaitSnapshot(node.node->meta()).has_value(); }));
     return std::chrono::floor<std::chrono::hours>(node.node->running_time().Passed().value());
   }
-  bool Advises(std::size_t index, const std::string& text) {
-    const std::vector<std::string> advice = nodes_[index]->node->admin().DescribeCluster()->advice;
-    return std::ranges::any_of(
-        advice, [&](const std::string& one) { return one.find(text) != std::string::npos; });
+  bool HasCondition(std::size_t index, const std::string& text) {
+    const ClusterDescription cluster = nodes_[index]->node->admin().DescribeCluster().value();
+    const auto has_text = [&](const Condition& one) {
+      return one.text.find(text) != std::string::npos;
+    };
+    return std::ranges::any_of(cluster.nodes, [&](const NodeDescription& node) {
+      return std::ranges::any_of(node.problems, has_text) ||
+             (node.process && std::ranges::any_of(node.process->conditions, has_text));
+    });
   }
   // Then all nodes restart.
   void RunFor(std::chrono::days time) {
@@ -201,9 +206,10 @@ TEST_F(ClusterClockTest, NoStampIsBehindTheLeader) {
 TEST_F(ClusterClockTest, ANodeThatStartsWithAWrongClockSaysSo) {
   Replicate("a");
   Restart(0, std::chrono::days(20));
-  EXPECT_TRUE(Eventually([&] { return Advises(1, "its clock is 20 days ahead of other nodes"); }));
+  EXPECT_TRUE(
+      Eventually([&] { return HasCondition(1, "its clock is 20 days ahead of other nodes"); }));
   Restart(0, std::chrono::days(0));
-  EXPECT_TRUE(Eventually([&] { return !Advises(1, "clock"); }));
+  EXPECT_TRUE(Eventually([&] { return !HasCondition(1, "clock"); }));
 }
 
 TEST_F(ClusterClockTest, SleepingGroupsArePrunedAndRepackedOnAllNodes) {

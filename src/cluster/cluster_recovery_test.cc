@@ -89,11 +89,15 @@ class SnapshotTest : public ClusterTest {
     EXPECT_TRUE(Eventually([&] { return ReportOf(0).unchecked + ReportOf(1).unchecked == 0; }));
     return ReportOf(0).differences.size() + ReportOf(1).differences.size();
   }
-  std::string Advice() {
+  std::string ReportedFaults() {
     std::string all;
     const ClusterDescription cluster = nodes_[0]->node->admin().DescribeCluster().value();
-    for (const std::string& one : cluster.advice) {
-      all += one + "\n";
+    for (const NodeDescription& node : cluster.nodes) {
+      for (const Condition& one : node.process.value_or(ProcessDescription()).conditions) {
+        all += one.text + "\n";
+      }
+      all +=
+          node.findings && !node.findings->kept.empty() ? "pushes that the repository lacks\n" : "";
     }
     return all;
   }
@@ -113,7 +117,7 @@ TEST_F(SnapshotTest, ARecoveryUsesTheNewerLearnerAndReportsAWrongResult) {
 
   EXPECT_EQ(Read(*nodes_[0], "a", "k"), "2");
   EXPECT_EQ(CountDifferences(), 1U);
-  EXPECT_THAT(Advice(),
+  EXPECT_THAT(ReportedFaults(),
               testing::HasSubstr("differs from its plan: (catalog of repositories) lacks"));
   ASSERT_TRUE(nodes_[0]->node->admin().DiscardKept(plan.groups.front().from));
   EXPECT_EQ(CountDifferences(), 0U);
@@ -148,8 +152,9 @@ TEST_F(SnapshotTest, WhatARecoveryDoesNotChooseStaysUntilItIsDiscarded) {
               testing::UnorderedElementsAre("(catalog of repositories)", "first", "second",
                                             testing::StartsWith("(partition ")));
   const std::string folder = Data(0) + "/partitions/unchosen-" + std::to_string(beyond.value);
-  EXPECT_THAT(Advice(), testing::HasSubstr("second in " + folder));
-  EXPECT_THAT(Advice(), testing::Not(testing::HasSubstr("pushes that the repository lacks")));
+  EXPECT_THAT(ReportedFaults(), testing::HasSubstr("second in " + folder));
+  EXPECT_THAT(ReportedFaults(),
+              testing::Not(testing::HasSubstr("pushes that the repository lacks")));
   EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(folder + "/HEAD"); }));
   EXPECT_TRUE(std::filesystem::exists(Data(0) + "/partitions/unchosen-" + unknown));
 

@@ -7,7 +7,6 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
-#include "cluster/liveness/clock_watch.h"
 #include "cluster/partition/partition_calls.h"
 #include "cluster/partition/removal_witness.h"
 #include "cluster/placement/first_members.h"
@@ -225,7 +224,7 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                 .woken_max =
                     static_cast<std::size_t>(CountUnfinishedMax(base_.options.open_partitions_max)),
                 .awaits_repair = std::bind_front(&Scrubber::AwaitsRepair, &local_.scrubber),
-                .ask_troubles = std::bind_front(&ClusterServices::AskForTroubles, this)}),
+                .ask_conditions = std::bind_front(&ClusterServices::AskForConditions, this)}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -291,17 +290,11 @@ void ClusterServices::RegisterCalls() {
              [this](const Call&) { return std::to_string(base_.version.own()); });
   rpc.Handle({internal::kDescribeNode}, Pool::kWatch,
              [this](const Call&) { return EncodeWholeReport(local_.report(), health_.Here()); });
-  const auto recovery = [this] {
-    return ReportRecovery(base_.records, base_.data, local_.catalog);
-  };
-  rpc.Handle({internal::kDescribeRecovery}, Pool::kWatch,
-             [recovery](const Call&) { return EncodeFields(recovery()); });
-  rpc.Handle({internal::kDescribeProcess}, Pool::kNone, [this, recovery](const Call&) {
-    ProcessDescription process = base_.options.describe_process();
-    WarnOfClock(base_.env.wall, process.warnings);
-    WarnOfRecovery(recovery(), self_, process.warnings);
-    return EncodeProcess(process);
+  rpc.Handle({internal::kDescribeRecovery}, Pool::kWatch, [this](const Call&) {
+    return EncodeFields(ReportRecovery(base_.records, base_.data, local_.catalog));
   });
+  rpc.Handle({internal::kDescribeProcess}, Pool::kNone,
+             [this](const Call&) { return EncodeProcess(base_.options.describe_process()); });
 }
 
 // docs/reference/metrics.md lists the names.
@@ -641,23 +634,24 @@ bool ClusterServices::ReachesMostVoters() const {
   return std::ranges::count_if(voters, is_reached) > std::ssize(voters) / 2;
 }
 
-Arrival::Troubles ClusterServices::AskForTroubles(const std::vector<NodeId>& others) const {
+Arrival::ReplicaConditions ClusterServices::AskForConditions(
+    const std::vector<NodeId>& others) const {
   NodeReports reports = AskForReports(network_.links, others);
   reports.emplace(self_, local_.report());
-  Arrival::Troubles troubles;
+  Arrival::ReplicaConditions conditions;
   for (const auto& [node, report] : reports) {
     for (const PartitionId partition : report.fenced) {
-      troubles.damaged[partition].insert(node);
+      conditions.damaged[partition].insert(node);
     }
     const ReplicaFindings findings = report.findings.value_or(ReplicaFindings());
     for (const PartitionId partition : findings.damaged) {
-      troubles.damaged[partition].insert(node);
+      conditions.damaged[partition].insert(node);
     }
     for (const TransferDescription& copy : report.copies) {
-      troubles.copying.insert(copy.partition);
+      conditions.copying.insert(copy.partition);
     }
   }
-  return troubles;
+  return conditions;
 }
 
 }  // namespace quorate::cluster

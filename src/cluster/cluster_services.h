@@ -155,7 +155,7 @@ class ClusterServices {
   void GiveUpIfRemoved();
   bool ReachesLeader() const;
   bool ReachesMostVoters() const;
-  Arrival::Troubles AskForTroubles(const std::vector<NodeId>& others) const;
+  Arrival::ReplicaConditions AskForConditions(const std::vector<NodeId>& others) const;
   Status Announce();
 
   const Base base_;

@@ -85,6 +85,30 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   return findings;
 }
 
+Conditions DecodeConditions(const proto::ProcessDescription& message) {
+  Conditions conditions;
+  for (const proto::ProcessDescription::Condition& one : message.conditions()) {
+    conditions.push_back({one.code(), one.is_warning() ? Severity::kWarning : Severity::kError,
+                          one.text(), one.remedy()});
+  }
+  if (!conditions.empty()) {
+    return conditions;
+  }
+  const std::string remedy = "Correct what the node reports. It sends a code after its upgrade.";
+  for (const std::string& text : message.error_texts()) {
+    // `uncoded_error`: A node of release 0.4.0 reports a refused certificate, or a recovery that differs from its plan.
+    conditions.push_back({"uncoded_error", Severity::kError, text, remedy});
+  }
+  for (const std::string& text : message.warning_texts()) {
+    // `uncoded_warning`: A node of release 0.4.0 reports a warning about its certificates, clock, disk or recovery.
+    conditions.push_back({"uncoded_warning", Severity::kWarning, text, remedy});
+    if (text.starts_with("finds that the result of the recovery differs")) {
+      conditions.back() = {"uncoded_error", Severity::kError, text, remedy};
+    }
+  }
+  return conditions;
+}
+
 // The inner value is missing if the node writes no archive.
 std::optional<std::optional<ArchiveDescription>> DecodeArchive(const std::string& answer) {
   std::optional<ArchiveDescription> archive = DecodeFields<ArchiveDescription>(answer);
@@ -314,8 +338,7 @@ std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answe
   }
   return ProcessDescription{
       .release = message->release(),
-      .warnings = {message->warnings().begin(), message->warnings().end()},
-      .troubles = {message->troubles().begin(), message->troubles().end()},
+      .conditions = DecodeConditions(*message),
       .stopping = message->stopping(),
       .gitlab_address = message->gitlab_address(),
       .gitlab_writes = {message->gitlab_writes().begin(), message->gitlab_writes().end()}};
@@ -327,8 +350,15 @@ std::string EncodeProcess(const ProcessDescription& process) {
   message.set_stopping(process.stopping);
   message.set_gitlab_address(process.gitlab_address);
   message.mutable_gitlab_writes()->Add(process.gitlab_writes.begin(), process.gitlab_writes.end());
-  message.mutable_warnings()->Add(process.warnings.begin(), process.warnings.end());
-  message.mutable_troubles()->Add(process.troubles.begin(), process.troubles.end());
+  for (const Condition& condition : process.conditions) {
+    proto::ProcessDescription::Condition& added = *message.add_conditions();
+    added.set_code(condition.code);
+    added.set_is_warning(condition.severity == Severity::kWarning);
+    added.set_text(condition.text);
+    added.set_remedy(condition.remedy);
+    *(added.is_warning() ? message.add_warning_texts() : message.add_error_texts()) =
+        condition.text;
+  }
   return message.SerializeAsString();
 }
 
@@ -420,7 +450,7 @@ void AddReports(const NodeReports& reports, ClusterDescription& cluster) {
   }
   for (NodeDescription& node : cluster.nodes) {
     if (node.alive && !reports.contains(node.id)) {
-      node.unanswered = {"everything"};
+      node.unanswered = {kWholeReportTopic};
     }
   }
   AddArchiveFailures(reports, cluster);

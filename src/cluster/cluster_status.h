@@ -3,7 +3,7 @@
 //
 //   Node::DescribeCluster() ─► AskForReports() ─► every other node: Node::Impl::Report()
 //                           ─► AskForGroups(), for those without a replica here
-//                           ─► AddReports() ─► Advise() of cluster_advice.h
+//                           ─► AddReports() ─► health::FindConditions()
 //
 // AddReports() is pure.
 #pragma once

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/cluster_advice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/status_summary.h"
@@ -14,7 +13,6 @@ namespace quorate::cluster {
 namespace {
 
 using testing::ElementsAre;
-using testing::HasSubstr;
 using testing::IsEmpty;
 
 constexpr std::uint64_t kAmpleSpace = std::uint64_t{100} << 30;
@@ -37,59 +35,11 @@ class ClusterStatusTest : public testing::Test {
     reports_.erase(node);
   }
   PartitionDescription& partition() { return cluster_.partitions.front(); }
-  std::vector<std::string> Advice() {
-    AddReports(reports_, cluster_);
-    return Advise(cluster_);
-  }
 
   static constexpr PartitionId kPartition{7};
   ClusterDescription cluster_;
   NodeReports reports_;
 };
-
-TEST_F(ClusterStatusTest, FormerVolumesReturnOneAtATime) {
-  for (const std::size_t index : {1U, 2U}) {
-    NodeDescription& former = cluster_.nodes[index];
-    former.peer_address = "git" + std::to_string(former.id.value) + ":7081";
-    NodeDescription successor = former;
-    successor.id = NodeId{former.id.value + 2};
-    former.alive = false;
-    reports_.erase(former.id);
-    cluster_.nodes.push_back(successor);
-  }
-
-  const std::vector<std::string> advice = Advice();
-
-  EXPECT_THAT(advice, testing::Contains(HasSubstr("there: return one former volume")));
-  EXPECT_THAT(advice, testing::Contains(HasSubstr("node 4 runs under its name git2:7081")));
-  EXPECT_THAT(advice, testing::Contains(HasSubstr("Return one volume at a time")));
-}
-
-TEST_F(ClusterStatusTest, FiveReplicasAreMissedOnThreeNodes) {
-  cluster_.replicas = 5;
-
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("add nodes, or run `quorate cluster replicas 3`")));
-  EXPECT_EQ(partition().replicas_missing, 2U);
-  EXPECT_EQ(partition().majority, 2U);
-}
-
-TEST_F(ClusterStatusTest, AFailedBackupIsReportedOnceWithItsNodes) {
-  for (auto& [node, report] : reports_) {
-    report.archive.emplace().failing.emplace_back("the archive", "no space");
-  }
-  reports_[NodeId{2}].archive->failing.emplace_back("art", "damaged");
-
-  EXPECT_THAT(Advice(), ElementsAre("Not archived: the archive (no space; on nodes 1, 2, 3).",
-                                    "Not archived: art (damaged; on node 2)."));
-}
-
-TEST_F(ClusterStatusTest, AWholeClusterNeedsNobody) {
-  EXPECT_THAT(Advice(), IsEmpty());
-  EXPECT_TRUE(partition().available);
-  EXPECT_EQ(partition().replicas_missing, 0U);
-  EXPECT_EQ(partition().replicas.size(), 3U);
-  EXPECT_EQ(partition().replicas[0].behind, std::nullopt) << "no node leads the group";
-}
 
 class OneStatusCall final : public HeldCalls {
  public:
@@ -120,6 +70,37 @@ TEST_F(ClusterStatusTest, OneCallDescribesANode) {
   EXPECT_THAT(got.findings.value().damaged, ElementsAre(kPartition));
   EXPECT_EQ(got.process.value().release, "9.9");
   EXPECT_TRUE(got.health);
+}
+
+std::vector<std::string> DescribeEach(const Conditions& conditions) {
+  std::vector<std::string> lines;
+  for (const Condition& one : conditions) {
+    lines.push_back(std::string(NameOf(one.severity)) + " " + one.code + ": " + one.text);
+  }
+  return lines;
+}
+
+// Release 0.4.0 has the warnings in field 2, and the errors in field 6.
+TEST(ProcessDescriptionTest, ConditionsArriveUnchangedAndAlsoAsTexts) {
+  const std::string bytes =
+      EncodeProcess({.conditions = {{"a_b", Severity::kError, "fails", "Fix it."},
+                                    {"c_d", Severity::kWarning, "warns"}}});
+  const Conditions got = DecodeProcess(bytes).value().conditions;
+  EXPECT_THAT(DescribeEach(got), ElementsAre("error a_b: fails", "warning c_d: warns"));
+  EXPECT_EQ(got.at(0).remedy, "Fix it.");
+  EXPECT_THAT(bytes, testing::StartsWith("\x12\x05warns\x32\x05"
+                                         "fails"));
+}
+
+TEST(ProcessDescriptionTest, TextsWithoutCodesKeepTheirSeverity) {
+  const std::string differs = "finds that the result of the recovery differs from its plan";
+  const std::string bytes =
+      "\x12\x05warns\x32\x05"
+      "fails\x12" +
+      std::string(1, static_cast<char>(differs.size())) + differs;
+  EXPECT_THAT(DescribeEach(DecodeProcess(bytes).value().conditions),
+              ElementsAre("error uncoded_error: fails", "warning uncoded_warning: warns",
+                          "error uncoded_error: " + differs));
 }
 
 TEST_F(ClusterStatusTest, WhatTheOneCallLacksIsUnanswered) {
@@ -194,8 +175,8 @@ TEST_F(ClusterStatusTest, EachUnreadablePartIsShown) {
     cluster_ = before;
     reports_ = OneStatusCall(EncodeFields(parts)).Ask();
     reports_.insert(others.begin(), others.end());
-    EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Node 2 is connected, but"))) << name;
-    EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre(topic));
+    AddReports(reports_, cluster_);
+    EXPECT_THAT(cluster_.nodes[1].unanswered, ElementsAre(topic)) << name;
   }
 }
 
@@ -247,24 +228,6 @@ TEST_F(ClusterStatusTest, TheLeaderKnowsHowFarTheOthersAre) {
   EXPECT_EQ(partition().replicas[2].copy->bytes_done, 1U);
 }
 
-TEST_F(ClusterStatusTest, ALostNodeIsNamed) {
-  Lose(NodeId{3});
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Not reachable: node 3.")));
-  EXPECT_TRUE(partition().available);
-  EXPECT_EQ(partition().replicas_missing, 1U);
-}
-
-TEST_F(ClusterStatusTest, ALostMajorityComesFirst) {
-  Lose(NodeId{2});
-  Lose(NodeId{3});
-  reports_[NodeId{1}].spare_bytes = 0;
-  EXPECT_THAT(Advice(), ElementsAre(testing::AllOf(HasSubstr("Most replicas of partition 7"),
-                                                   HasSubstr("start nodes 2 and 3 again")),
-                                    HasSubstr("Node 1 refuses pushes"),
-                                    HasSubstr("--prune now`, add a node, delete a repository")));
-  EXPECT_FALSE(partition().available);
-}
-
 TEST_F(ClusterStatusTest, AChangeOfVotersNeedsTheFormerMajorityToo) {
   consensus::ConfState members;
   members.voters = {FirstReplicaId(NodeId{1}), FirstReplicaId(NodeId{2}),
@@ -278,34 +241,9 @@ TEST_F(ClusterStatusTest, AChangeOfVotersNeedsTheFormerMajorityToo) {
   Lose(NodeId{2});
   ShowStalledChange(members, is_alive, partition());
 
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Most replicas of partition 7")));
+  AddReports(reports_, cluster_);
   EXPECT_FALSE(partition().available);
   EXPECT_THAT(partition().learners, ElementsAre(NodeId{3}));
-}
-
-TEST_F(ClusterStatusTest, NodesWithTroubleOfTheirOwnAreNamed) {
-  reports_[NodeId{1}].joins = false;
-  reports_[NodeId{2}].spare_bytes = 300 << 20;
-  reports_[NodeId{3}].fenced = {PartitionId{7}, PartitionId{9}};
-  EXPECT_THAT(Advice(),
-              ElementsAre(HasSubstr("Node 1 runs without --join"),
-                          HasSubstr("Node 2 will refuse pushes after another 300 MiB"),
-                          HasSubstr("Node 3 does not serve its data of partitions 7 and 9")));
-}
-
-TEST_F(ClusterStatusTest, AFencedDirectoryNeedsAPerson) {
-  reports_[NodeId{3}].fenced = {kMetaPartition};
-  EXPECT_THAT(Advice(), testing::Contains(HasSubstr("`quorate cluster remove-node 3`")));
-}
-
-TEST_F(ClusterStatusTest, ANodeThatStandsAloneNeedsNoJoin) {
-  cluster_.nodes.resize(1);
-  partition().voters = {NodeId{1}};
-  reports_ = {
-      {NodeId{1},
-       {.groups = {}, .copies = {}, .fenced = {}, .spare_bytes = kAmpleSpace, .joins = false}}};
-  EXPECT_THAT(Advice(), IsEmpty());
-  EXPECT_EQ(partition().replicas_missing, 0U);
 }
 
 TEST(ClusterMetricsTest, CountReplicasThatAreFarBehind) {
@@ -319,37 +257,6 @@ TEST(ClusterMetricsTest, CountReplicasThatAreFarBehind) {
   EXPECT_EQ(metrics.Value("quorate_partitions_led"), 2);
   EXPECT_EQ(metrics.Value("quorate_replicas_behind"), 2);
   EXPECT_EQ(metrics.Value("quorate_partition_copies"), 3);
-}
-
-TEST_F(ClusterStatusTest, ACutLinkIsNotTakenForALostNode) {
-  Lose(NodeId{3});
-  reports_[NodeId{1}].faults.unreachable = std::vector{NodeId{3}};
-  reports_[NodeId{2}].faults.unreachable.emplace();
-  EXPECT_THAT(Advice(), testing::ElementsAre(testing::HasSubstr("Node 1 does not reach node 3")));
-
-  reports_[NodeId{2}].faults.unreachable = std::vector{NodeId{3}};
-  EXPECT_THAT(Advice(), testing::ElementsAre(testing::HasSubstr("Not reachable: node 3")));
-}
-
-TEST_F(ClusterStatusTest, AReadReplicaIsNoThirdNodeAndNeedsNoArchive) {
-  cluster_.nodes.back().read_replica = true;
-  partition().voters = {NodeId{1}};
-  reports_[NodeId{1}].archive = reports_[NodeId{2}].archive = ArchiveDescription();
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Two nodes tolerate no failure")));
-  EXPECT_EQ(partition().replicas_missing, 0U);
-}
-
-TEST_F(ClusterStatusTest, AnAbsentReadReplicaIsNamed) {
-  cluster_.nodes.push_back(
-      {.id = NodeId{4}, .http_address = "", .peer_address = "", .read_replica = true});
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("Node 4, a read replica, is not reachable")));
-}
-
-TEST_F(ClusterStatusTest, LeaderZonesWithoutANodeAreReported) {
-  for (NodeDescription& node : cluster_.nodes) {
-    node.outside_leader_zones = true;
-  }
-  EXPECT_THAT(Advice(), ElementsAre(HasSubstr("cluster.leader_zones")));
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ class ClusterSummaryTest : public ClusterTest {
     const ClusterDescription cluster = node.admin().DescribeCluster().value();
     std::vector<PartitionDescription> here = node.DescribePartitions().value();
     std::erase_if(here, [](const PartitionDescription& one) { return one.voters.empty(); });
-    return std::tuple(VerdictsOf(cluster.partitions), VerdictsOf(here), cluster.advice);
+    return std::tuple(VerdictsOf(cluster.partitions), VerdictsOf(here));
   }
 
   // The cluster keeps working, so only a summary between two equal readings has an expected value.
@@ -114,8 +114,7 @@ class ClusterSummaryTest : public ClusterTest {
     EXPECT_TRUE(Eventually([&node] {
       const auto before = ReadAll(node);
       const auto shortest = VerdictsOf(node.SummarizeCluster(0)->partitions);
-      const auto summary = std::tuple(shortest, VerdictsOf(node.SummarizeReplicas()),
-                                      node.SummarizeCluster(5)->advice);
+      const auto summary = std::tuple(shortest, VerdictsOf(node.SummarizeLocally().partitions));
       if (before != ReadAll(node)) {
         return false;
       }

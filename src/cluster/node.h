@@ -174,9 +174,10 @@ class Node {
   Result<StoredRepository> ReadStored(PartitionId partition) const;
   // In the order of ids, the meta partition first. Blocks.
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
-  // Those with a replica here. Sleeping ones are counted by their members. Blocks.
-  std::vector<PartitionDescription> SummarizeReplicas() const;
-  // Like ClusterAdmin::DescribeCluster(), but beyond the first `listed` partitions with the same troubles, those that
+  // Asks no other node, and leaves out the faults that others report of themselves. The summary has the partitions with
+  // a replica here, and counts sleeping ones by their members. Blocks.
+  ClusterDescription SummarizeLocally() const;
+  // Like ClusterAdmin::DescribeCluster(), but beyond the first `listed` partitions with the same condition, those that
   // are alike share a description.
   Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
   // At most `count` partitions of ClusterAdmin::DescribeCluster(). REQUIRES: count > 0.

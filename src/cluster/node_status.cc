@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/cluster_advice.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/recovery_result.h"
@@ -65,14 +64,17 @@ bool Reaches(NodeId self, OtherNodes* others, NodeId node) {
   return node == self || (others != nullptr && others->links()->IsAlive(node));
 }
 
-void WarnOfShortages(const Housekeeping& housekeeping, const Repositories& repositories,
-                     std::vector<std::string>& warnings) {
+void CheckShortages(const Housekeeping& housekeeping, const Repositories& repositories,
+                    Conditions& conditions) {
   int left = 3;
   for (const auto& [partition, reason] : housekeeping.ListShortages()) {
     if (left > 0 && repositories.HasReplica(partition)) {
       --left;
-      warnings.push_back(
-          fmt::format("cannot free the space of partition {}: {}", partition.value, reason));
+      // `space_not_freed`: A node with a full disk lacks the space to repack or prune a repository.
+      conditions.push_back(
+          {"space_not_freed", Severity::kWarning,
+           fmt::format("cannot free the space of partition {}: {}", partition.value, reason),
+           "Free other space on the disk, or enlarge it."});
     }
   }
 }
@@ -182,10 +184,10 @@ NodeReport Node::Impl::Report() const {
   }
   report.archive = archive_.Describe();
   report.process = options_.describe_process();
-  WarnOfClock(env_.wall, report.process->warnings);
-  WarnOfRecovery(ReportRecovery(*records_, *data_, *catalog_), id(), report.process->warnings);
+  CheckClock(env_.wall, report.process->conditions);
+  CheckRecovery(ReportRecovery(*records_, *data_, *catalog_), id(), report.process->conditions);
   if (report.spare_bytes == 0U) {
-    WarnOfShortages(*housekeeping_, *repositories_, report.process->warnings);
+    CheckShortages(*housekeeping_, *repositories_, report.process->conditions);
   }
   for (const std::shared_ptr<Partition>& open : registry_.List()) {
     if (open->transactions().status().fenced) {
@@ -265,6 +267,7 @@ ClusterDescription Node::Impl::BeginDescription() const {
       others_->services().AddHealth(cluster.nodes.back());
     }
   }
+  cluster.is_removed = FindNode(cluster, id()) == nullptr;
   return cluster;
 }
 
@@ -278,7 +281,7 @@ Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& c
   if (others_ != nullptr) {
     AskForGroups(*others_->links(), id(), not_here, reports);
   }
-  // A group that no node has yet is not in trouble.
+  // A group that no node has yet has no fault.
   std::erase_if(cluster.partitions, [&](const PartitionDescription& partition) {
     const auto has_it = [&partition](const auto& one) {
       return std::ranges::count(one.second.groups, partition.id, &GroupReport::partition) > 0;
@@ -304,12 +307,9 @@ Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& c
                   [&](const auto& replica) { return is_removed(replica.node); });
   }
   cluster.version = version_.in_use();
-  if (!is_removed(id())) {
+  if (!cluster.is_removed) {
     cluster.finalization = QUORATE_TRY(finalizer_->Describe());
   }
-  cluster.advice = is_removed(id()) ? std::vector<std::string>{"This node was removed from its cluster. To join again, start it "
-                                                      "with an empty data directory."}
-                           : Advise(cluster);
   return Ok();
 }
 

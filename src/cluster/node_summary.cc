@@ -89,12 +89,23 @@ std::vector<PartitionDescription> Node::Impl::DescribeDivided(GroupCensus::Query
   return partitions;
 }
 
-std::vector<PartitionDescription> Node::Impl::SummarizeReplicas() const {
+ClusterDescription Node::Impl::SummarizeLocally() const {
+  ClusterDescription cluster = BeginDescription();
   const std::vector<PartitionId> damaged = repositories_->ListDamaged();
-  std::vector<PartitionDescription> partitions =
+  cluster.partitions =
       DescribeDivided({.single = {damaged.begin(), damaged.end()}, .only_here = true}, {});
-  std::erase_if(partitions, [](const PartitionDescription& one) { return one.voters.empty(); });
-  return partitions;
+  std::erase_if(cluster.partitions,
+                [](const PartitionDescription& one) { return one.voters.empty(); });
+  AddReports({{id(), Report()}}, cluster);
+  for (NodeDescription& node : cluster.nodes) {
+    if (node.id != id()) {
+      node.problems = {};
+      node.handicaps = {};
+      node.links = {};
+      node.unanswered = {};
+    }
+  }
+  return cluster;
 }
 
 Result<ClusterDescription> Node::Impl::SummarizeCluster(std::size_t listed) const {
@@ -120,7 +131,7 @@ Result<ClusterDescription> Node::Impl::SummarizeCluster(std::size_t listed) cons
   query.kind_of = [&](const GroupCensus::Members& members) {
     PartitionDescription description = DescribeSleeping(members, reports);
     AddReplicas(cluster, description);
-    return KindOfTrouble(description);
+    return KindOfCondition(description);
   };
   cluster.partitions = DescribeDivided(std::move(query), reports);
   QUORATE_TRY(FinishDescription(reports, cluster));
@@ -147,8 +158,8 @@ Result<ClusterDescription> Node::SummarizeCluster(std::size_t listed) const {
   return impl_->SummarizeCluster(listed);
 }
 
-std::vector<PartitionDescription> Node::SummarizeReplicas() const {
-  return impl_->SummarizeReplicas();
+ClusterDescription Node::SummarizeLocally() const {
+  return impl_->SummarizeLocally();
 }
 
 }  // namespace quorate::cluster

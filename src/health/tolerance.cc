@@ -4,68 +4,72 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
-#include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
-#include "health/status_json.h"
+#include "cluster/status_summary.h"
+#include "health/checks.h"
 
 namespace quorate::health {
 namespace {
 
 // A sync that hangs counts with its age.
-constexpr std::uint64_t kWorkingSyncMicrosMax = 3'000'000;
+constexpr std::chrono::seconds kWorkingSyncMax(3);
 
-using NodeSet = std::set<std::uint64_t>;
-using NodeLinks = std::map<std::uint64_t, NodeSet>;
+using cluster::ClusterDescription;
+using NodeSet = std::set<NodeId>;
+using NodeLinks = std::map<NodeId, NodeSet>;
 
 struct Quorum {
   NodeSet voters{};
   NodeSet sound{};
-  std::uint64_t majority = 0;
+  std::size_t majority = 0;
 
   friend auto operator<=>(const Quorum&, const Quorum&) = default;
 };
-// Each with its first partition. Thousands of partitions share a few.
-using Quorums = std::map<Quorum, const Json*>;
+// Each quorum maps to its first partition. Thousands of partitions share a few.
+using Quorums = std::map<Quorum, const cluster::PartitionDescription*>;
 
-// By node: those that it reaches and that reach it, itself included. Only nodes that take pushes.
-NodeLinks FindLinks(const Json& status) {
+// Maps each node that takes pushes to those with a link in both directions, and to itself.
+NodeLinks FindLinks(const ClusterDescription& cluster) {
   NodeSet usable;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (Answers(node) && HindranceOf(node).empty() &&
-        NumberOf(node, "sync_micros") <= kWorkingSyncMicrosMax) {
-      usable.insert(NumberOf(node, "id"));
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    if (node.alive && node.unanswered.empty() && !(node.process && node.process->stopping) &&
+        node.spare_bytes != 0U && node.sync_time <= kWorkingSyncMax) {
+      usable.insert(node.id);
     }
   }
   NodeLinks links;
-  for (const std::uint64_t node : usable) {
+  for (const NodeId node : usable) {
     links.emplace(node, usable);
   }
-  for (const Json& node : MemberOf(status, "nodes")) {
-    for (const Json& other : MemberOf(node, "unreachable")) {
-      links[NumberOf(node, "id")].erase(other.get<std::uint64_t>());
-      links[other.get<std::uint64_t>()].erase(NumberOf(node, "id"));
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    for (const NodeId other : node.unreachable.value_or(std::vector<NodeId>())) {
+      links[node.id].erase(other);
+      links[other].erase(node.id);
     }
   }
   return links;
 }
 
-Quorums FindQuorums(const Json& status) {
-  const auto broken = FindBroken(status);
+Quorums FindQuorums(const ClusterDescription& cluster) {
+  std::map<NodeId, std::set<PartitionId>> broken;
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    broken.emplace(node.id, ListBroken(node));
+  }
   Quorums quorums;
-  for (const Json& partition : MemberOf(status, "partitions")) {
-    Quorum quorum{.majority = MajorityOf(partition)};
-    for (const Json& replica : MemberOf(partition, "replicas")) {
-      if (!replica.value("votes", false)) {
+  for (const cluster::PartitionDescription& partition : cluster.partitions) {
+    Quorum quorum{.majority = partition.majority};
+    for (const cluster::ReplicaDescription& replica : partition.replicas) {
+      if (!replica.votes) {
         continue;
       }
-      const std::uint64_t node = NumberOf(replica, "node");
-      quorum.voters.insert(node);
-      if (broken.contains(node) && !broken.at(node).contains(NumberOf(partition, "id")) &&
-          !Lags(replica)) {
-        quorum.sound.insert(node);
+      quorum.voters.insert(replica.node);
+      if (!broken[replica.node].contains(partition.id) && !Lags(replica)) {
+        quorum.sound.insert(replica.node);
       }
     }
     quorums.emplace(std::move(quorum), &partition);
@@ -74,24 +78,23 @@ Quorums FindQuorums(const Json& status) {
 }
 
 bool Survives(const Quorum& quorum, const NodeLinks& links, const NodeSet& failed) {
-  return std::ranges::any_of(quorum.sound, [&](std::uint64_t leader) {
-    const auto is_reached = [&](std::uint64_t voter) {
+  return std::ranges::any_of(quorum.sound, [&](NodeId leader) {
+    const auto is_reached = [&](NodeId voter) {
       return !failed.contains(voter) && links.at(leader).contains(voter);
     };
     return !failed.contains(leader) && links.contains(leader) &&
-           static_cast<std::uint64_t>(std::ranges::count_if(quorum.sound, is_reached)) >=
-               quorum.majority;
+           std::cmp_greater_equal(std::ranges::count_if(quorum.sound, is_reached), quorum.majority);
   });
 }
 
-// The fewest failures, `failed` included, that stop the partition.
+// Returns the fewest failures, `failed` included, that stop the partition.
 std::size_t CountFatalFailures(const Quorum& quorum, const NodeLinks& links,
                                const NodeSet& failed) {
   if (!Survives(quorum, links, failed)) {
     return failed.size();
   }
   std::size_t fewest = quorum.sound.size();
-  for (auto next = quorum.sound.upper_bound(failed.empty() ? 0 : *failed.rbegin());
+  for (auto next = quorum.sound.upper_bound(failed.empty() ? NodeId() : *failed.rbegin());
        next != quorum.sound.end(); ++next) {
     NodeSet more = failed;
     more.insert(*next);
@@ -100,11 +103,12 @@ std::size_t CountFatalFailures(const Quorum& quorum, const NodeLinks& links,
   return fewest;
 }
 
-std::string DescribeZones(const Json& status, const Quorums& quorums, const NodeLinks& links) {
+std::string DescribeZones(const ClusterDescription& cluster, const Quorums& quorums,
+                          const NodeLinks& links) {
   std::map<std::string, NodeSet> zones;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (!node.value("read_replica", false)) {
-      zones[node.value("zone", "")].insert(NumberOf(node, "id"));
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    if (!node.read_replica) {
+      zones[node.zone].insert(node.id);
     }
   }
   if (zones.size() < 2) {
@@ -123,46 +127,28 @@ std::string DescribeZones(const Json& status, const Quorums& quorums, const Node
 
 }  // namespace
 
-Status CheckMayStop(const Json& status, std::uint64_t node) {
-  const Json& nodes = MemberOf(status, "nodes");
-  if (std::none_of(nodes.begin(), nodes.end(),
-                   [node](const Json& one) { return NumberOf(one, "id") == node; })) {
-    return Error(Code::kNotFound, fmt::format("there is no node {}", node));
-  }
-  const NodeLinks links = FindLinks(status);
-  for (const auto& [quorum, partition] : FindQuorums(status)) {
-    if (quorum.voters.contains(node) && !Survives(quorum, links, {node})) {
-      return Error(Code::kUnavailable,
-                   fmt::format("node {} may not be stopped now: {} would have no majority",
-                               LabelOfNode(status, node), NameOf(*partition)));
-    }
-  }
-  return Ok();
-}
-
-std::string DescribeTolerance(const Json& status) {
-  const Quorums quorums = FindQuorums(status);
-  const NodeLinks links = FindLinks(status);
+Tolerance JudgeTolerance(const ClusterDescription& cluster) {
+  const Quorums quorums = FindQuorums(cluster);
+  const NodeLinks links = FindLinks(cluster);
+  Tolerance tolerance{.sentence = "The status lists no partition."};
   std::size_t fatal = std::numeric_limits<std::size_t>::max();
-  const Json* weakest = nullptr;
   for (const auto& [quorum, partition] : quorums) {
+    for (const NodeId voter : quorum.voters) {
+      if (!Survives(quorum, links, {voter})) {
+        tolerance.needed_by.emplace(voter, NameOf(*partition));
+      }
+    }
     if (const std::size_t count = CountFatalFailures(quorum, links, {}); count < fatal) {
       fatal = count;
-      weakest = partition;
+      tolerance.sentence =
+          fatal == 0   ? fmt::format("Too few voters of {} are usable now.", NameOf(*partition))
+          : fatal == 1 ? fmt::format("The failure of one node can now stop {}.", NameOf(*partition))
+                       : fmt::format("Every partition now survives the failure of any {}{}.",
+                                     fatal == 2 ? "one node" : fmt::format("{} nodes", fatal - 1),
+                                     DescribeZones(cluster, quorums, links));
     }
   }
-  if (weakest == nullptr) {
-    return "The status lists no partition.";
-  }
-  if (fatal == 0) {
-    return fmt::format("Too few voters of {} are usable now.", NameOf(*weakest));
-  }
-  if (fatal == 1) {
-    return fmt::format("The failure of one node can now stop {}.", NameOf(*weakest));
-  }
-  return fmt::format("Every partition now survives the failure of any {}{}.",
-                     fatal == 2 ? "one node" : fmt::format("{} nodes", fatal - 1),
-                     DescribeZones(status, quorums, links));
+  return tolerance;
 }
 
 }  // namespace quorate::health

@@ -1,20 +1,22 @@
-// Which failures the cluster would survive now, by the answer to GET /api/v1/cluster.
+// JudgeTolerance() computes which failures a cluster would survive now.
 //
 // A voter counts only if its node takes pushes, and its replica is intact and current. A partition survives if one such
 // voter reaches a majority of them.
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <string>
 
-#include "base/result.h"
-#include "health/json_members.h"
+#include "cluster/common/descriptions.h"
 
 namespace quorate::health {
 
-// Ok if every partition with a vote on this node survives without it.
-Status CheckMayStop(const Json& status, std::uint64_t node);
-// One line on the failures of nodes, and of zones if there are several.
-std::string DescribeTolerance(const Json& status);
+struct Tolerance {
+  std::string sentence;  // It describes the failures of nodes, and of zones if there are several.
+  // Each node that may not be stopped maps to the name of a partition that would not survive that.
+  std::map<NodeId, std::string> needed_by{};
+};
+
+Tolerance JudgeTolerance(const cluster::ClusterDescription& cluster);
 
 }  // namespace quorate::health

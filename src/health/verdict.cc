@@ -3,86 +3,92 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cstdint>
-#include <set>
+#include <algorithm>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
-#include "health/status_json.h"
+#include "cluster/status_summary.h"
+#include "health/checks.h"
 #include "health/tolerance.h"
-#include "health/troubles.h"
 
 namespace quorate::health {
 namespace {
 
-// Stopping a node that is down does no harm, but listing it would suggest that the cluster can spare one more.
-std::string DescribeStops(const Json& status) {
-  std::vector<std::string> may_stop;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (Answers(node) && CheckMayStop(status, NumberOf(node, "id"))) {
-      may_stop.push_back(LabelOfNode(node));
-    }
+void AddOnce(const std::string& text, std::vector<std::string>& texts) {
+  if (std::ranges::count(texts, text) == 0) {
+    texts.push_back(text);
   }
-  return may_stop.empty()
-             ? "no node may be stopped without an outage"
-             : fmt::format("one of these nodes may be stopped now: {}", fmt::join(may_stop, ", "));
 }
 
-// Failing to reach a node that does not answer is that node's trouble.
-Json WithoutLinksTo(const std::set<std::uint64_t>& silent, const Json& node) {
-  Json rest = node;
-  rest["unreachable"] = Json::array();
-  rest["links"] = Json::array();
-  for (const Json& id : MemberOf(node, "unreachable")) {
-    if (!silent.contains(id.get<std::uint64_t>())) {
-      rest["unreachable"].push_back(id);
+// Returns the texts of all errors, or of those with one subject.
+std::vector<std::string> ListErrors(const cluster::Conditions& conditions,
+                                    std::string_view subject = "") {
+  std::vector<std::string> texts;
+  for (const cluster::Condition& one : conditions) {
+    if (one.severity == cluster::Severity::kError && (subject.empty() || one.subject == subject)) {
+      AddOnce(one.text, texts);
     }
   }
-  for (const Json& link : MemberOf(node, "links")) {
-    if (!silent.contains(NumberOf(link, "node"))) {
-      rest["links"].push_back(link);
-    }
-  }
-  return rest;
-}
-
-Json JudgeNodes(const Json& status) {
-  std::set<std::uint64_t> silent;
-  for (const Json& node : MemberOf(status, "nodes")) {
-    if (!Answers(node)) {
-      silent.insert(NumberOf(node, "id"));
-    }
-  }
-  Json nodes = Json::array();
-  for (const Json& node : MemberOf(status, "nodes")) {
-    nodes.push_back({{"id", NumberOf(node, "id")},
-                     {"answers", Answers(node)},
-                     {"troubles", FindTroublesOfNode(WithoutLinksTo(silent, node))}});
-  }
-  return nodes;
-}
-
-Json ListPartitionsInTrouble(const Json& status) {
-  Json partitions = Json::array();
-  for (const Json& partition : MemberOf(status, "partitions")) {
-    if (std::string trouble = TroubleOf(partition); !trouble.empty()) {
-      partitions.push_back({{"id", NumberOf(partition, "id")}, {"trouble", std::move(trouble)}});
-    }
-  }
-  return partitions;
+  return texts;
 }
 
 }  // namespace
 
-Result<Json> Judge(const Json& status, const AskForRecoveryResult& ask) {
-  std::vector<std::string> troubles = FindTroubles(status);
-  if (troubles.empty()) {  // Otherwise a node that hangs would delay the verdict a second time.
-    troubles = FindTroublesOfRecovery(QUORATE_TRY(ask()));
+void AddConditions(const cluster::ClusterDescription& cluster,
+                   const cluster::Conditions& conditions, Json& status) {
+  std::vector<std::string> advice;
+  status["conditions"] = Json::array();
+  for (const cluster::Condition& one : conditions) {
+    status["conditions"].push_back({{"code", one.code},
+                                    {"severity", cluster::NameOf(one.severity)},
+                                    {"subject", one.subject},
+                                    {"text", one.text},
+                                    {"remedy", one.remedy}});
+    for (const std::string& sentence : one.advice) {
+      AddOnce(sentence, advice);
+    }
   }
-  return Json{{"healthy", troubles.empty()},    {"troubles", troubles},
-              {"stops", DescribeStops(status)}, {"tolerance", DescribeTolerance(status)},
-              {"nodes", JudgeNodes(status)},    {"partitions", ListPartitionsInTrouble(status)}};
+  status["advice"] = advice;
+  for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
+    const cluster::NodeDescription& node = cluster.nodes[i];
+    status["nodes"][i]["problems"] = ListErrors(node.problems);
+    status["nodes"][i]["troubles"] =
+        ListErrors(node.process ? node.process->conditions : cluster::Conditions());
+  }
+}
+
+Json DescribeVerdict(const cluster::ClusterDescription& cluster,
+                     const cluster::Conditions& conditions) {
+  const Tolerance tolerance = JudgeTolerance(cluster);
+  Json nodes = Json::array();
+  std::vector<std::string> may_stop;
+  for (const cluster::NodeDescription& node : cluster.nodes) {
+    const bool is_needed = tolerance.needed_by.contains(node.id);
+    nodes.push_back({{"id", node.id.value},
+                     {"answers", Answers(node)},
+                     {"troubles", ListErrors(conditions, SubjectOf(node.id))},
+                     {"needed_by", is_needed ? Json(tolerance.needed_by.at(node.id)) : Json()}});
+    // Stopping a node that is down does no harm, but listing it would suggest that the cluster can spare one more.
+    if (Answers(node) && !is_needed) {
+      may_stop.push_back(LabelOf(node));
+    }
+  }
+  Json partitions = Json::array();
+  for (const cluster::PartitionDescription& partition : cluster.partitions) {
+    if (const cluster::PartitionCheck* const check = FindFailedCheck(partition)) {
+      partitions.push_back({{"id", partition.id.value}, {"trouble", check->phrase}});
+    }
+  }
+  const std::vector<std::string> errors = ListErrors(conditions);
+  return {{"healthy", errors.empty()},
+          {"troubles", errors},
+          {"stops", may_stop.empty() ? "no node may be stopped without an outage"
+                                     : fmt::format("one of these nodes may be stopped now: {}",
+                                                   fmt::join(may_stop, ", "))},
+          {"tolerance", tolerance.sentence},
+          {"nodes", nodes},
+          {"partitions", partitions}};
 }
 
 }  // namespace quorate::health

@@ -1,17 +1,20 @@
-// The verdict on a cluster: the member `health` of GET /api/v1/cluster (docs/openapi.yaml).
+// These functions derive all members of GET /api/v1/cluster that report faults from the cluster's conditions.
 #pragma once
 
-#include <functional>
+#include <nlohmann/json.hpp>
 
-#include "base/result.h"
-#include "health/json_members.h"
+#include "cluster/common/condition.h"
+#include "cluster/common/descriptions.h"
 
 namespace quorate::health {
 
-// Returns the answer to GET /api/v1/cluster/recovery/result.
-using AskForRecoveryResult = std::function<Result<Json>()>;
+using Json = nlohmann::ordered_json;
 
-// Calls `ask` only if the status shows no trouble, and then fails if that does.
-Result<Json> Judge(const Json& status, const AskForRecoveryResult& ask);
+// Adds `conditions` and `advice` to the status, and `problems` and `troubles` to each of its nodes.
+void AddConditions(const cluster::ClusterDescription& cluster,
+                   const cluster::Conditions& conditions, Json& status);
+// Returns the member `health`.
+Json DescribeVerdict(const cluster::ClusterDescription& cluster,
+                     const cluster::Conditions& conditions);
 
 }  // namespace quorate::health

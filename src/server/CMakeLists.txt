@@ -109,7 +109,7 @@ quorate_module(server COLD
     serve/server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive exporter service mirror http gitlab cli
+  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive exporter service mirror health http gitlab cli
   PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

@@ -4,6 +4,7 @@ usage: page_cluster.py URL TOKEN_OF_AN_ADMINISTRATOR TOKEN_OF_A_WRITER PROGRAM P
 """
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -26,8 +27,9 @@ def agrees_with_the_command(page: Page) -> bool:
     command = [PROGRAM, "cluster", "health", "--server", URL]
     ran = subprocess.run(command, env=os.environ | {"QUORATE_TOKEN": ADMINISTRATOR}, capture_output=True, text=True, check=False)
     stops, tolerance = ran.stdout.removeprefix("the cluster is healthy; ").splitlines()[:2]
-    troubles = ran.stderr.strip().partition("not healthy: ")[2].split("; ") if ran.returncode else []
-    said = ["the cluster is not healthy" if ran.returncode else "the cluster is healthy", *troubles, tolerance, stops]
+    printed = re.findall(r"^error (\w+): (.*)\n  (.*)", ran.stdout.replace("`", ""), re.MULTILINE)
+    errors = [f"{text} {code}{remedy}" for code, text, remedy in printed]
+    said = ["the cluster is not healthy" if ran.returncode else "the cluster is healthy", *errors, tolerance, stops]
     page.click("Check again")
     return [text.lower().rstrip(".") for text in page.texts(".verdict :is(h2, li, p)")] == [text.lower().rstrip(".") for text in said]
 
@@ -86,8 +88,11 @@ def view_leads_with_the_verdict(page: Page) -> None:
 
 
 def unchecked_things_are_not_called_fine(page: Page) -> None:
-    answer_with(page, "Object.assign(status.health, {healthy: false, troubles: ['<img src=x> has no leader']})")
+    unhealthy = "Object.assign(status.health, {healthy: false, troubles: ['<img src=x> has no leader']})"
+    answer_with(page, unhealthy + "; delete status.conditions")  # As release 0.4.0 does.
     assert page.texts(".verdict.bad li") == ["<img src=x> has no leader"]
+    answer_with(page, unhealthy + "; status.conditions = [{code: '<b>', severity: 'error', text: '<i>', remedy: '<u>'}]")
+    assert page.texts(".verdict.bad li") == ["<i> <b><u>"]
     answer_with(page, "")
     page.run("window.fake = () => Response.json({error: {message: 'It <i>fails.'}}, {status: 503}); one('main').focus()")
     page.press(TAB + ENTER)
@@ -142,7 +147,7 @@ def move_shows_its_progress(page: Page) -> None:
 def lost_node_changes_the_verdict(page: Page) -> None:
     os.kill(int(NODE_3), signal.SIGKILL)
     page.wait("/node 3 .* does not answer/.test(one('.verdict.bad')?.textContent)")
-    page.until(lambda: agrees_with_the_command(page), "the troubles of the command")
+    page.until(lambda: agrees_with_the_command(page), "the conditions of the command")
     assert "The failure of one node can now stop" in page.texts(".verdict")[0]
     assert "3 (" not in page.texts(".verdict p")[-1], "a node that is down is not offered to be stopped"
     assert page.texts("[data-head=State]")[2] == "does not answer" and page.texts("[data-head=Disk]")[2] == "unknown"

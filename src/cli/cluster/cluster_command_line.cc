@@ -51,6 +51,7 @@ void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
       ->add_option("--stop", arguments.stop,
                    "Exit with 0 if this node may be stopped now, healthy or not.")
       ->check(CLI::PositiveNumber);
+  health->add_flag("--json", arguments.json, "Print the verdict and the conditions as JSON.");
 }
 
 void AddClusterReplicas(CommandLine& line, CLI::App& cluster, ClusterArguments& arguments) {

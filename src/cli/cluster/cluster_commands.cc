@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,8 +15,6 @@
 #include "cli/common/answers.h"
 #include "cli/common/terminal.h"
 #include "env/wait.h"
-#include "health/status_json.h"
-#include "health/troubles.h"
 
 namespace quorate::cli {
 namespace {
@@ -28,7 +25,7 @@ constexpr int kStoppedMax = 15;
 // A status in which this partition has an item of its own, unless it was deleted.
 Result<Json> FetchClusterWith(ApiClient& client, std::uint64_t partition) {
   Json status = QUORATE_TRY(FetchCluster(client));
-  if (!health::ListsAllPartitions(status)) {
+  if (!ListsAllPartitions(status)) {
     const Json page = QUORATE_TRY(
         Ask(client, "GET", fmt::format("/api/v1/cluster?after={}&limit=1", partition - 1)));
     status["partitions"] = MemberOf(page, "partitions");
@@ -45,17 +42,6 @@ bool Leads(const Json& status, std::uint64_t partition, std::uint64_t node) {
 
 std::string NodePath(std::uint64_t node) {
   return "/api/v1/cluster/nodes/" + std::to_string(node);
-}
-
-// Null if the answer to GET /api/v1/cluster does not list it.
-const Json* FindNode(const Json& status, std::uint64_t node) {
-  const auto nodes = status.find("nodes");
-  if (nodes == status.end()) {
-    return nullptr;
-  }
-  const auto found = std::ranges::find_if(
-      *nodes, [node](const Json& one) { return one.value("id", std::uint64_t{0}) == node; });
-  return found == nodes->end() ? nullptr : &*found;
 }
 
 Status CheckStillDrained(ApiClient& client, std::uint64_t node) {
@@ -99,9 +85,9 @@ void WarnOfFewNodes(const Json& status, std::uint64_t leaving) {
     Print(
         "fewer than three nodes remain: one disk will acknowledge pushes, and its node must not "
         "fail\n");
-  } else if (std::cmp_less(remaining, health::ReplicasOf(status))) {
+  } else if (std::cmp_less(remaining, NumberOf(status, "replicas"))) {
     Print("fewer than {} nodes remain: repositories will survive the failure of only one\n",
-          health::ReplicasOf(status));
+          NumberOf(status, "replicas"));
   }
 }
 
@@ -164,10 +150,10 @@ std::size_t AwaitFormedCluster(ApiClient& client, std::size_t expected) {
   env::Retry retry({.pause = std::chrono::milliseconds(100), .timeout = std::chrono::seconds(30)});
   std::size_t nodes = 0;
   for (bool formed = false; !formed && retry.Pause();) {
-    const Result<Json> status = FetchCluster(client);
+    const Result<Json> status = FetchCluster(client, {.health = true});
     if (status) {
       nodes = status->value("nodes", Json::array()).size();
-      formed = nodes >= expected && health::FindTroubles(*status).empty();
+      formed = nodes >= expected && MemberOf(MemberOf(*status, "health"), "healthy") == true;
     }
   }
   return nodes;
@@ -218,7 +204,7 @@ std::string DescribeRemoval(const Json& status, std::uint64_t node) {
       return std::ranges::count(partition.value(list, Json::array()), Json(node)) > 0;
     };
     if (has_node("voters") || has_node("learners")) {
-      held += health::CountOf(partition);
+      held += CountOf(partition);
       if (stuck.empty() && !partition.value("available", true)) {
         stuck = fmt::format("; partition {} has no majority", Text(partition, "id"));
       }
@@ -291,34 +277,6 @@ Status ClusterKeepNode(ApiClient& client, std::uint64_t node) {
   return Ok();
 }
 
-std::string WarnOfStop(const Json& status, std::uint64_t node) {
-  std::size_t needing = 0;
-  std::set<std::uint64_t> missed;
-  for (const Json& partition : status.value("partitions", Json::array())) {
-    auto others = partition.value("voters", std::vector<std::uint64_t>());
-    if (std::erase(others, node) == 0) {
-      continue;
-    }
-    const std::size_t running = std::erase_if(others, [&status](std::uint64_t other) {
-      const Json* const listed = FindNode(status, other);
-      return listed != nullptr && listed->value("alive", false);
-    });
-    if (running < health::MajorityOf(partition)) {
-      needing += health::CountOf(partition);
-      missed.insert(others.begin(), others.end());
-    }
-  }
-  if (needing == 0) {
-    return "";
-  }
-  std::string warning = fmt::format(
-      "do not stop node {} yet: {} of its partitions would have no majority", node, needing);
-  for (const std::uint64_t other : missed) {
-    warning += fmt::format("; node {} cannot be reached", other);
-  }
-  return warning;
-}
-
 Status ClusterDrain(ApiClient& client, std::uint64_t node) {
   QUORATE_TRY(client.Request("POST", NodePath(node) + "/drain", ""));
   const Json load = QUORATE_TRY(WaitUntilEmpty(client, node, Emptying::kDrain));
@@ -326,9 +284,10 @@ Status ClusterDrain(ApiClient& client, std::uint64_t node) {
     Print(
         "node {} leads no partition. Its replicas stay unless another node is free to take them\n",
         node);
-    const std::string warning = WarnOfStop(QUORATE_TRY(FetchCluster(client)), node);
-    if (!warning.empty()) {
-      return Error(Code::kUnavailable, warning);
+    const Json status = QUORATE_TRY(FetchCluster(client, {.health = true}));
+    if (const std::string name = QUORATE_TRY(ReadNeededBy(status, node)); !name.empty()) {
+      return Error(Code::kUnavailable,
+                   fmt::format("do not stop node {} yet: {} would have no majority", node, name));
     }
   } else {
     Print("node {} is drained\n", node);
@@ -373,12 +332,9 @@ Status ClusterReplace(ApiClient& client, std::uint64_t node) {
 }
 
 Result<bool> HasMoved(const Json& status, const OrderedReplica& order) {
-  const Json nodes = status.value("nodes", Json::array());
   const Json partitions = status.value("partitions", Json::array());
-  const auto has_id = [](std::uint64_t id) {
-    return [id](const Json& one) { return one.value("id", std::uint64_t{0}) == id; };
-  };
-  const auto partition = std::ranges::find_if(partitions, has_id(order.partition));
+  const auto partition = std::ranges::find_if(
+      partitions, [&order](const Json& one) { return NumberOf(one, "id") == order.partition; });
   if (partition == partitions.end()) {
     return true;  // It was deleted.
   }
@@ -387,8 +343,8 @@ Result<bool> HasMoved(const Json& status, const OrderedReplica& order) {
       std::ranges::count(voters, Json(order.from)) == 0) {
     return true;
   }
-  const auto node = std::ranges::find_if(nodes, has_id(order.to));
-  if (node == nodes.end() || !node->value("alive", false)) {
+  const Json* const node = FindNode(status, order.to);
+  if (node == nullptr || !node->value("alive", false)) {
     return Error(Code::kUnavailable,
                  fmt::format("node {} cannot be reached. The replica of partition {} moves if the "
                              "node is back within a day of the command",

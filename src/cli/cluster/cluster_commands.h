@@ -26,8 +26,6 @@ Status ClusterKeepNode(ApiClient& client, std::uint64_t node);
 std::string DescribeRemoval(const Json& status, std::uint64_t node);
 // The reasons in the answer to GET /api/v1/cluster/nodes/ID, as lines.
 std::vector<std::string> DescribeWaits(const Json& load);
-// A line, if partitions need the node for their majority. Otherwise empty.
-std::string WarnOfStop(const Json& status, std::uint64_t node);
 
 // Returns when the node leads nothing, and its replicas are elsewhere if there is space for them.
 Status ClusterDrain(ApiClient& client, std::uint64_t node);

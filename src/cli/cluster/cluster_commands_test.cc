@@ -84,16 +84,6 @@ TEST(ClusterCommandsTest, ARemovalNamesTheRepositoriesOfEachReason) {
             (std::vector<std::string>{"one", "a, b, c and 2 more: two"}));
 }
 
-TEST(ClusterCommandsTest, ADrainWarnsIfAMajorityNeedsTheNode) {
-  Json status = StatusWith({1, 2, 4}, nullptr);
-  EXPECT_EQ(WarnOfStop(status, 2),
-            "do not stop node 2 yet: 1 of its partitions would have no majority; node 1 cannot be "
-            "reached");
-  EXPECT_EQ(WarnOfStop(status, 3), "") << "it has no vote";
-  status["nodes"][0]["alive"] = true;
-  EXPECT_EQ(WarnOfStop(status, 2), "");
-}
-
 TEST(ClusterCommandsTest, TheOldestCheckOfPacksIsKnownOnlyIfAllNodesReportOne) {
   const std::chrono::system_clock::time_point now(std::chrono::hours(30));
   Json status = StatusWith({1, 4}, nullptr);

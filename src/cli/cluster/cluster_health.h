@@ -1,4 +1,4 @@
-// The command `quorate cluster health`. It prints the verdict of health/verdict.h.
+// The command `quorate cluster health`. It prints the server's verdict and conditions.
 #pragma once
 
 #include <chrono>
@@ -12,6 +12,7 @@ namespace quorate::cli {
 struct HealthArguments {
   std::chrono::seconds wait{0};  // For a good answer.
   std::uint64_t stop = 0;        // Asks only whether this node may be stopped; 0: none.
+  bool json = false;
 };
 
 // Ok: the cluster is healthy, or the node may be stopped. Otherwise the error has the first reason.

@@ -5,14 +5,12 @@
 #include "cli/cluster/cluster_room.h"
 #include "cli/cluster/fetch_status.h"
 #include "cli/common/terminal.h"
-#include "health/status_json.h"
-#include "health/tolerance.h"
 
 namespace quorate::cli {
 namespace {
 
 std::string DescribeReplicaProgress(const Json& status) {
-  const std::uint64_t replicas = health::ReplicasOf(status);
+  const std::uint64_t replicas = NumberOf(status, "replicas");
   std::uint64_t nodes = 0;
   for (const Json& node : MemberOf(status, "nodes")) {
     nodes += node.value("read_replica", false) || node.value("leaving", false) ? 0U : 1U;
@@ -25,8 +23,8 @@ std::string DescribeReplicaProgress(const Json& status) {
   std::size_t done = 0;
   for (const Json& partition : MemberOf(status, "partitions")) {
     if (!MemberOf(partition, "repositories").empty()) {
-      all += health::CountOf(partition);
-      done += MemberOf(partition, "voters").size() == replicas ? health::CountOf(partition) : 0;
+      all += CountOf(partition);
+      done += MemberOf(partition, "voters").size() == replicas ? CountOf(partition) : 0;
     }
   }
   return done == all ? ""
@@ -38,7 +36,7 @@ std::string DescribeReplicaProgress(const Json& status) {
 
 Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
   if (replicas == 0) {
-    PrintReplicas(QUORATE_TRY(FetchCluster(client)));
+    PrintReplicas(QUORATE_TRY(FetchCluster(client, {.health = true})));
     return Ok();
   }
   if (replicas > 3) {
@@ -52,8 +50,8 @@ Status ClusterReplicas(ApiClient& client, std::uint64_t replicas) {
 }
 
 void PrintReplicas(const Json& status) {
-  Print("Replicas wanted: {}.{}\n", health::ReplicasOf(status), DescribeReplicaProgress(status));
-  Print("{}\n", health::DescribeTolerance(status));
+  Print("Replicas wanted: {}.{}\n", NumberOf(status, "replicas"), DescribeReplicaProgress(status));
+  Print("{}\n", Text(MemberOf(status, "health"), "tolerance"));
 }
 
 }  // namespace quorate::cli

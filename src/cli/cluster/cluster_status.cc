@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -12,8 +13,6 @@
 #include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
-#include "health/status_json.h"
-#include "health/troubles.h"
 
 namespace quorate::cli {
 namespace {
@@ -72,7 +71,7 @@ void PrintMeasurements(const Json& nodes) {
     }
     if (!links.empty()) {
       fmt::print("{}", std::exchange(gap, ""));
-      Print("On node {}: sync {}; round trip {}.\n", health::LabelOfNode(node),
+      Print("On node {}: sync {}; round trip {}.\n", LabelOfNode(node),
             MillisecondsOf(node, "sync_micros"), links);
     }
     for (const Json& handicap : node.value("handicaps", Json::array())) {
@@ -95,7 +94,7 @@ void PrintPartition(const Json& partition) {
 
 // Reads them in pages unless the status has them all.
 Status VisitPartitions(ApiClient& client, const Json& status, const ItemVisitor& visit) {
-  if (!health::ListsAllPartitions(status)) {
+  if (!ListsAllPartitions(status)) {
     return ForEachPartition(client, visit);
   }
   for (const Json& partition : MemberOf(status, "partitions")) {
@@ -104,21 +103,25 @@ Status VisitPartitions(ApiClient& client, const Json& status, const ItemVisitor&
   return Ok();
 }
 
-// Of many partitions it shows the catalog and the first ones that are in trouble.
-void PrintSummary(const Json& partitions) {
+// Of many partitions it shows the catalog and the first ones that have a condition.
+void PrintSummary(const Json& partitions, const Json& health) {
+  std::set<std::uint64_t> with_condition;
+  for (const Json& partition : MemberOf(health, "partitions")) {
+    with_condition.insert(NumberOf(partition, "id"));
+  }
   std::size_t shown = 0;
-  std::size_t in_trouble = 0;
+  std::size_t affected = 0;
   for (const Json& partition : partitions) {
-    const bool has_trouble = !health::TroubleOf(partition).empty();
-    in_trouble += has_trouble ? health::CountOf(partition) : 0;
-    if (shown == 0 || (has_trouble && shown < kRowsMax)) {
+    const bool has_condition = with_condition.contains(NumberOf(partition, "id"));
+    affected += has_condition ? CountOf(partition) : 0;
+    if (shown == 0 || (has_condition && shown < kRowsMax)) {
       PrintPartition(partition);
       ++shown;
     }
   }
-  const std::uint64_t all = health::CountPartitions(partitions);
+  const std::uint64_t all = CountPartitions(partitions);
   Print("\n{} partitions, {} of them in trouble. {} are not shown; `--all` lists them.\n", all,
-        in_trouble, all - shown);
+        affected, all - shown);
 }
 
 void PrintCopies(const Json& partitions) {
@@ -138,9 +141,8 @@ void PrintShortage(const Json& partitions) {
   const auto is_short = [](const Json& partition) {
     return partition.value("replicas_missing", 0) > 0;
   };
-  if (const auto count = health::CountPartitions(partitions, is_short); count > 0) {
-    Print("\n{} of {} partitions are short of replicas.\n", count,
-          health::CountPartitions(partitions));
+  if (const auto count = CountPartitions(partitions, is_short); count > 0) {
+    Print("\n{} of {} partitions are short of replicas.\n", count, CountPartitions(partitions));
   }
 }
 
@@ -241,7 +243,7 @@ std::string DescribeScrubbing(const Json& status, std::chrono::system_clock::tim
 }
 
 Status ClusterStatus(ApiClient& client, bool json, bool all) {
-  const Json document = QUORATE_TRY(FetchClusterAndMirrors(client));
+  const Json document = QUORATE_TRY(FetchCluster(client, {.mirrors = true, .health = !json}));
   if (json) {
     return PrintJsonWithList(document, "partitions", [&](const ItemVisitor& visit) {
       return VisitPartitions(client, document, visit);
@@ -250,10 +252,10 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   const Json partitions = document.value("partitions", Json::array());
   PrintNodes(document.value("nodes", Json::array()));
   PrintPartitionHeads();
-  if (all || health::CountPartitions(partitions) <= kRowsMax) {
+  if (all || CountPartitions(partitions) <= kRowsMax) {
     QUORATE_TRY(VisitPartitions(client, document, PrintPartition));
   } else {
-    PrintSummary(partitions);
+    PrintSummary(partitions, MemberOf(document, "health"));
   }
   PrintCopies(partitions);
   PrintShortage(partitions);

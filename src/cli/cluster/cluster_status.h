@@ -10,7 +10,7 @@
 
 namespace quorate::cli {
 
-// Without `all`, the text of a large cluster lists only the partitions that are in trouble.
+// Without `all`, the text of a large cluster lists only the partitions that have a condition.
 Status ClusterStatus(ApiClient& client, bool json, bool all);
 // The lines of `cluster status` about the cluster version, from the answer to GET /api/v1/cluster.
 std::string DescribeVersion(const Json& status);

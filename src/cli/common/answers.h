@@ -8,15 +8,19 @@
 
 #include "base/result.h"
 #include "cli/common/api_client.h"
-#include "health/json_members.h"
 
 namespace quorate::cli {
 
 using Json = nlohmann::json;
-using health::List;
-using health::MemberOf;
-using health::NumberOf;
-using health::Text;
+
+// Returns a member of an object without copying it. A missing one is null, which counts as an empty list.
+const Json& MemberOf(const Json& object, const char* name);
+// Returns 0 if the member is missing.
+std::uint64_t NumberOf(const Json& object, const char* name);
+// Returns a member as text, or "-" if it is missing or null.
+std::string Text(const Json& object, const char* field);
+// Returns a list as "ann,bob", or "-" if it is empty.
+std::string List(const Json& object, const char* field);
 
 // ApiClient::Request() for an answer that is an object. kInternal: it is none.
 Result<Json> Ask(ApiClient& client, std::string_view method, std::string_view target,

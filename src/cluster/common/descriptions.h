@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/common/condition.h"
 #include "cluster/common/replica_count.h"
 
 namespace quorate::cluster {
@@ -54,7 +55,7 @@ struct PartitionDescription {
   std::size_t replicas_missing = 0;       // Voters that are not reachable, or not there yet.
   std::optional<MoveDescription> move{};  // That a person has ordered, until it ends.
 
-  // Only in a summary. The description stands for so many partitions with the same members and troubles, and has the
+  // Only in a summary. The description stands for so many partitions with the same members and condition, and has the
   // id and the name of the first.
   std::size_t count = 1;
   bool sleeps =
@@ -85,9 +86,8 @@ struct ReplicaFindings {
 // What the program around a node reports of itself.
 struct ProcessDescription {
   std::string release{};
-  std::vector<std::string> warnings{};  // Sentences without their subject, the node.
-  std::vector<std::string> troubles{};  // The same, but the cluster is not healthy.
-  bool stopping = false;                // It has announced its stop, and still serves.
+  Conditions conditions{};  // The node has raised these itself.
+  bool stopping = false;    // It has announced its stop, and still serves.
   std::string
       gitlab_address{};  // Where it takes gRPC calls: tcp://HOST:PORT or tls://HOST:PORT; empty: nowhere.
   std::vector<std::string>
@@ -136,6 +136,9 @@ struct LinkDescription {
   bool to_read_replica = false;
 };
 
+// NodeDescription::unanswered has this topic if a connected node has sent no report.
+inline constexpr const char* kWholeReportTopic = "everything";
+
 struct NodeDescription {
   NodeId id;
   std::string http_address;
@@ -147,8 +150,8 @@ struct NodeDescription {
   bool drained = false;  // The same, but it remains a member.
   bool read_replica = false;
   std::vector<std::string> hold{};  // NodeOptions::hold of a read replica.
-  // Why it does not lead groups now, such as "its disk is almost full".
-  std::vector<std::string> problems{};
+  // These conditions keep the node from leading, such as "its disk is almost full".
+  Conditions problems{};
   // The handicaps that the node has reported lately.
   std::vector<Handicap> handicaps{};
   std::optional<std::chrono::microseconds> sync_time{};
@@ -243,8 +246,8 @@ struct ClusterDescription {
   std::size_t replicas = kDefaultReplicas;      // Node::replicas()
   std::uint32_t version = 1;                    // cluster_version.h
   std::optional<FinalizationDescription>
-      finalization{};               // Nothing: this release knows no newer version.
-  std::vector<std::string> advice;  // What a person must do.
+      finalization{};       // Nothing: this release knows no newer version.
+  bool is_removed = false;  // The describing node is no longer a member.
 };
 
 // Null if it is no member.

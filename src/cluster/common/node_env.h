@@ -98,7 +98,7 @@ class PartitionCount {
   }
 
   Mutex mutex_;
-  Condition changed_;
+  quorate::Condition changed_;
   int present_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -130,7 +130,7 @@ class Node::Impl {
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
   Result<ClusterDescription> DescribeCluster() const;
   Result<PartitionPage> DescribePartitionsAfter(PartitionId after, std::size_t count) const;
-  std::vector<PartitionDescription> SummarizeReplicas() const;
+  ClusterDescription SummarizeLocally() const;
   Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
 
  private:

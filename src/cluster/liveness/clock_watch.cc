@@ -27,9 +27,12 @@ std::optional<microseconds> JudgeClock(const std::vector<microseconds>& ahead_of
   return is_split && !is_far(ahead) ? *std::ranges::find_if(ahead_of_others, is_far) : ahead;
 }
 
-void WarnOfClock(const env::WallClock& clock, std::vector<std::string>& warnings) {
+void CheckClock(const env::WallClock& clock, Conditions& conditions) {
   if (const std::optional<std::string> difference = clock.Warning()) {
-    warnings.push_back("may have the wrong time: " + *difference);
+    // `clock_doubted`: A node may have the wrong time.
+    conditions.push_back({"clock_doubted", Severity::kWarning,
+                          "may have the wrong time: " + *difference,
+                          "Check the clock of its machine."});
   }
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/common/condition.h"
 #include "cluster/common/node_env.h"
 #include "env/wall_clock.h"
 
@@ -19,8 +20,8 @@ namespace quorate::cluster {
 std::optional<std::chrono::microseconds> JudgeClock(
     const std::vector<std::chrono::microseconds>& ahead_of_others);
 
-// Adds the difference, if there is one, to ProcessDescription::warnings.
-void WarnOfClock(const env::WallClock& clock, std::vector<std::string>& warnings);
+// Adds a condition if the clock may be wrong.
+void CheckClock(const env::WallClock& clock, Conditions& conditions);
 
 class ClockWatch {
  public:

@@ -64,19 +64,26 @@ Fitness HealthReport::fitness() const {
   return HasHandicap(handicaps, Handicap::kRecovering) ? Fitness::kUnproven : Fitness::kHandicapped;
 }
 
-std::vector<std::string> HealthReport::Problems() const {
-  std::vector<std::string> problems;
+Conditions HealthReport::Problems() const {
+  Conditions problems;
   if (Differs(ahead)) {
-    problems.push_back(fmt::format("its clock is {:.1f} s {} most others",
-                                   static_cast<double>(std::abs(ahead)) / 1e6,
-                                   ahead > 0 ? "ahead of" : "behind"));
+    // `clock_skewed`: A node does not lead, because its clock differs from most others by more than a second.
+    problems.push_back(
+        {"clock_skewed", Severity::kError,
+         fmt::format("its clock is {:.1f} s {} most others",
+                     static_cast<double>(std::abs(ahead)) / 1e6, ahead > 0 ? "ahead of" : "behind"),
+         "Synchronize the clocks of all nodes."});
   }
   if (HasBadDisk()) {
-    problems.push_back(disk_problem.empty() ? "a write of its log took more than a second"
-                                            : disk_problem);
+    // `disk_stalled`: A node does not lead, because its disk hangs or takes more than a second for a write.
+    problems.push_back(
+        {"disk_stalled", Severity::kError,
+         disk_problem.empty() ? "a write of its log took more than a second" : disk_problem,
+         "Check the disk, and what else writes to it."});
   }
   if (full_disk) {
-    problems.emplace_back("its disk is almost full");
+    problems.push_back({"disk_full", Severity::kError, "its disk is almost full",
+                        "Free space on the disk, or enlarge it."});
   }
   return problems;
 }

@@ -46,8 +46,8 @@ struct HealthReport {
   bool HasBadDisk() const { return hung_disk || (slow_log && !all_slow); }
   bool MayLead() const;
   Fitness fitness() const;
-  // Why it may not lead: sentences without a subject, such as "its disk is almost full".
-  std::vector<std::string> Problems() const;
+  // Returns the conditions that keep the node from leading, such as "its disk is almost full".
+  Conditions Problems() const;
 };
 
 // The answer to the call kReportHealth.

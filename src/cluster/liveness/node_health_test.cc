@@ -28,8 +28,11 @@ TEST(HealthReportTest, SaysWhatIsWrong) {
   EXPECT_TRUE(HealthReport().MayLead());
   const HealthReport report{.ahead = -5'200'000, .full_disk = true};
   EXPECT_FALSE(report.MayLead());
-  EXPECT_EQ(report.Problems(), (std::vector<std::string>{"its clock is 5.2 s behind most others",
-                                                         "its disk is almost full"}));
+  const Conditions problems = report.Problems();
+  ASSERT_EQ(problems.size(), 2U);
+  EXPECT_EQ(problems[0].code + ": " + problems[0].text,
+            "clock_skewed: its clock is 5.2 s behind most others");
+  EXPECT_EQ(problems[1].code + ": " + problems[1].text, "disk_full: its disk is almost full");
 }
 
 TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {

@@ -137,7 +137,7 @@ TEST_F(PeerTableTest, NodesThatAreAllSlowAndFarStayFit) {
   nodes_[3].report.hung_disk = true;
   nodes_[3].report.disk_problem = "its volume hangs";
   Pass(1);
-  EXPECT_EQ(nodes_[1].table.FindReport(NodeId{3})->Problems().at(0), "its volume hangs");
+  EXPECT_EQ(nodes_[1].table.FindReport(NodeId{3})->Problems().at(0).text, "its volume hangs");
   EXPECT_EQ(RankOf(3).risk, ForwardingRank::Risk::kFails);
 }
 

@@ -65,7 +65,7 @@ class LaggingReplicas {
   void NoteNoOtherServes(PartitionId partition);
   // The leader is about to remove the replica, and repeats that until it has. Returns since how long.
   std::chrono::nanoseconds NoteLeaving(PartitionId partition);
-  // The election that wakes the group again is no sign of trouble.
+  // The election that wakes the group again is no sign of a fault.
   void NoteAsleep(PartitionId partition);
   // A copy of so many bytes did not fit. 0: it may fit now.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);

@@ -377,7 +377,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::chrono::nanoseconds packs_dropped_{0};                 // When DropRefusedPacks() last did.
 
   Mutex fetching_mutex_;  // Guards what follows.
-  Condition fetched_;
+  quorate::Condition fetched_;
   std::set<Sha256Digest> fetching_
       QUORATE_GUARDED_BY(fetching_mutex_);  // Packs that a thread is copying from another node.
 

@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kPatienceWithStarts(10);
 // The check of a suspect replica needs the answer of every voter, and one of those may have failed.
 constexpr std::chrono::minutes kPatienceWithChecks(2);
 constexpr std::chrono::milliseconds kPauseWhileWaiting(500);
-constexpr std::chrono::seconds kTroublesAskedEvery(5);
+constexpr std::chrono::seconds kConditionsAskedEvery(5);
 constexpr std::chrono::seconds kLeaderlessMax(20);
 
 Error Waiting(std::string reason) {
@@ -215,16 +215,16 @@ Status Arrival::ExamineSleeping(const std::vector<NodeId>& witnesses, const Grou
 void Arrival::LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debtor& self,
                                const Groups& groups) {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  if (pending_.empty() || now < std::max(asks_troubles_at_, begun_ + kTroublesAskedEvery)) {
+  if (pending_.empty() || now < std::max(asks_conditions_at_, begun_ + kConditionsAskedEvery)) {
     return;
   }
-  asks_troubles_at_ = now + kTroublesAskedEvery;
-  const Troubles troubles = deps_.ask_troubles(witnesses);
+  asks_conditions_at_ = now + kConditionsAskedEvery;
+  const ReplicaConditions conditions = deps_.ask_conditions(witnesses);
   for (const auto& [partition, group] : groups) {
     if (partition == kMetaPartition || !pending_.contains(partition)) {
       continue;
     }
-    if (const std::string why = WhyHopeless(group, self, troubles); !why.empty()) {
+    if (const std::string why = WhyHopeless(group, self, conditions); !why.empty()) {
       deps_.env.logger.Warn("readiness does not wait for a partition",
                             {{"partition", partition.value}, {"reason", why}});
       pending_.erase(partition);
@@ -234,9 +234,9 @@ void Arrival::LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debto
 
 // Empty: waiting may help.
 std::string Arrival::WhyHopeless(const SurveyedGroup& group, const Debtor& self,
-                                 const Troubles& troubles) {
-  const auto damaged = troubles.damaged.find(group.partition);
-  const bool has_damage = damaged != troubles.damaged.end();
+                                 const ReplicaConditions& conditions) {
+  const auto damaged = conditions.damaged.find(group.partition);
+  const bool has_damage = damaged != conditions.damaged.end();
   const auto all_voters = [&](const auto& holds) {
     return std::ranges::all_of(
         group.voters, [&](NodeId voter) { return !self.alive.contains(voter) || holds(voter); });
@@ -255,7 +255,7 @@ std::string Arrival::WhyHopeless(const SurveyedGroup& group, const Debtor& self,
   const bool is_awake =
       has_damage || pending.is_woken || deps_.registry.Find(group.partition) != nullptr;
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  if (!is_awake || group.leader != NodeId{} || troubles.copying.contains(group.partition)) {
+  if (!is_awake || group.leader != NodeId{} || conditions.copying.contains(group.partition)) {
     pending.leaderless_since.reset();
     return "";
   }

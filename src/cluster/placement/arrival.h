@@ -38,7 +38,7 @@ namespace quorate::cluster {
 class Arrival {
  public:
   // What the nodes report of their replicas.
-  struct Troubles {
+  struct ReplicaConditions {
     std::map<PartitionId, std::set<NodeId>> damaged{};  // Or fenced.
     std::set<PartitionId> copying{};
   };
@@ -61,7 +61,7 @@ class Arrival {
     std::size_t woken_max;
     std::function<bool(PartitionId, bool counts_checks)> awaits_repair;  // Scrubber::AwaitsRepair()
     // Asks this node and these others. Blocks.
-    std::function<Troubles(const std::vector<NodeId>&)> ask_troubles;
+    std::function<ReplicaConditions(const std::vector<NodeId>&)> ask_conditions;
   };
   explicit Arrival(Deps deps);
 
@@ -96,7 +96,8 @@ class Arrival {
   Status ExamineSleeping(const std::vector<NodeId>& witnesses, const Groups& sleeping);
   void LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debtor& self,
                         const Groups& groups);
-  std::string WhyHopeless(const SurveyedGroup& group, const Debtor& self, const Troubles& troubles);
+  std::string WhyHopeless(const SurveyedGroup& group, const Debtor& self,
+                          const ReplicaConditions& conditions);
 
   const Deps deps_;
   const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
@@ -106,7 +107,7 @@ class Arrival {
   std::size_t taken_ = 1;
   std::map<PartitionId, Pending> pending_;
   std::chrono::nanoseconds examines_at_{0};
-  std::chrono::nanoseconds asks_troubles_at_{0};
+  std::chrono::nanoseconds asks_conditions_at_{0};
 
   std::atomic<bool> is_complete_{false};
   mutable Mutex mutex_;

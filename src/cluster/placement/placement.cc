@@ -182,7 +182,10 @@ void Placement::LogFitness(Fitness fitness) {
     return;
   }
   const HealthReport health = deps_.health.Here();
-  std::vector<std::string> problems = health.Problems();
+  std::vector<std::string> problems;
+  for (const Condition& problem : health.Problems()) {
+    problems.push_back(problem.text);
+  }
   for (const Handicap& handicap : health.handicaps) {
     problems.push_back(handicap.what);
   }

@@ -179,17 +179,19 @@ RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& 
   return report;
 }
 
-void WarnOfRecovery(const RecoveryReport& report, NodeId node, std::vector<std::string>& warnings) {
+void CheckRecovery(const RecoveryReport& report, NodeId node, Conditions& conditions) {
   std::vector<std::string> differences;
   differences.reserve(report.differences.size());
   for (const RecoveryReport::Difference& one : report.differences) {
     differences.push_back(one.repository + " " + one.what);
   }
   if (!differences.empty()) {
-    warnings.push_back(fmt::format(
+    const std::string text = fmt::format(
         "finds that the result of the recovery differs from its plan: {}. Keep all data "
         "directories, and restore or push what is missing. Then run `quorate cluster discard {}`",
-        JoinSome(std::move(differences)), node.value));
+        JoinSome(std::move(differences)), node.value);
+    // `recovery_differs`: A node finds that the result of a recovery differs from its plan.
+    conditions.push_back({"recovery_differs", Severity::kError, text, "Restore what is missing."});
   }
   std::vector<std::string> unchosen;
   for (const RecoveryReport::SetAside& one : report.set_aside) {
@@ -198,11 +200,13 @@ void WarnOfRecovery(const RecoveryReport& report, NodeId node, std::vector<std::
     }
   }
   if (!unchosen.empty()) {
-    warnings.push_back(
-        fmt::format("has set aside what a recovery did not choose: {}. `git clone` reads each "
-                    "folder, and `git lfs fetch --all` then gets its LFS files. They stay until "
-                    "`quorate cluster discard {}` deletes them",
-                    JoinSome(std::move(unchosen)), node.value));
+    const std::string text = fmt::format(
+        "has set aside what a recovery did not choose: {}. `git clone` reads each folder, and `git "
+        "lfs fetch --all` then gets its LFS files. They stay until `quorate cluster discard {}` "
+        "deletes them",
+        JoinSome(std::move(unchosen)), node.value);
+    // `recovery_set_aside`: A node has set aside data that a recovery did not choose.
+    conditions.push_back({"recovery_set_aside", Severity::kWarning, text, "Copy what you need."});
   }
 }
 

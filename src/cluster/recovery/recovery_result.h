@@ -7,6 +7,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/common/condition.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
@@ -54,7 +55,7 @@ class RecoveryCheck {
 // Neither blocks.
 RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& data,
                               const Catalog& catalog);
-// For the status: ProcessDescription::warnings.
-void WarnOfRecovery(const RecoveryReport& report, NodeId node, std::vector<std::string>& warnings);
+// Adds the conditions that a recovery has left on `node`.
+void CheckRecovery(const RecoveryReport& report, NodeId node, Conditions& conditions);
 
 }  // namespace quorate::cluster

@@ -129,7 +129,7 @@ class ReplicaProvisioner {
   std::atomic<bool> stopping_{false};
 
   mutable Mutex mutex_;  // Guards what follows.
-  Condition ended_;
+  quorate::Condition ended_;
   // Requests for votes that have arrived before their replica was created. The oldest give way.
   std::deque<raft::Message> held_ QUORATE_GUARDED_BY(mutex_);
   // `by` is the node that has asked last.

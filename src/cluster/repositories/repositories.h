@@ -287,7 +287,7 @@ class Repositories {
   env::Gauge& open_gauge_;
 
   mutable Mutex mutex_;  // Guards the members below. Locked before the catalog's.
-  Condition idle_;
+  quorate::Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
   // The slots of creations that have no record yet. Until one has a partition, its slot has a number that no partition gets.
   std::map<std::string, PartitionId> adding_ QUORATE_GUARDED_BY(mutex_);

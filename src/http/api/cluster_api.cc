@@ -10,6 +10,7 @@
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/recovery/recovery_file.h"
+#include "health/checks.h"
 #include "health/verdict.h"
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
@@ -18,14 +19,8 @@
 namespace quorate::http {
 namespace {
 
-// Of each kind of trouble. `quorate cluster status` shows as many rows.
+// A summary lists so many partitions with each condition. `quorate cluster status` shows as many rows.
 constexpr std::size_t kListedInSummary = 200;
-
-std::string OwnAddress(const Frontend& frontend) {
-  const HttpOptions& options = frontend.options;
-  const std::string& host = options.public_host.empty() ? options.host : options.public_host;
-  return options.advertised.empty() ? JoinHostPort(host, frontend.port.load()) : options.advertised;
-}
 
 template <class T>
 Json OrNull(const std::optional<T>& value) {
@@ -54,8 +49,7 @@ Json DescribeDisk(const std::optional<cluster::DiskDescription>& disk) {
   return disk ? Json{{"used_bytes", disk->used_bytes}, {"free_bytes", disk->free_bytes}} : Json();
 }
 
-Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node) {
-  const bool own = node.id == frontend.services.deps.node.id();
+Json DescribeNode(const cluster::NodeDescription& node) {
   Json events = Json::array();
   for (const cluster::NodeEvent& event : node.events) {
     events.push_back({{"time_unix_micros", event.time}, {"what", event.what}});
@@ -66,8 +60,8 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
   }
   const cluster::ReplicaFindings findings = node.findings.value_or(cluster::ReplicaFindings());
   return {{"id", node.id.value},
-          {"http", own ? OwnAddress(frontend) : node.http_address},
-          {"peer", node.peer_address.empty() ? frontend.options.peer_address : node.peer_address},
+          {"http", node.http_address},
+          {"peer", node.peer_address},
           {"zone", node.zone},
           {"outside_leader_zones", node.outside_leader_zones},
           {"release", node.process ? Json(node.process->release) : Json()},
@@ -77,8 +71,6 @@ Json DescribeNode(const Frontend& frontend, const cluster::NodeDescription& node
           {"drained", node.drained},
           {"read_replica", node.read_replica},
           {"hold", node.hold},
-          {"problems", node.problems},
-          {"troubles", node.process.value_or(cluster::ProcessDescription()).troubles},
           {"unanswered", node.unanswered},
           {"handicaps", std::move(handicaps)},
           {"sync_micros", node.sync_time ? Json(node.sync_time->count()) : Json()},
@@ -169,8 +161,7 @@ Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
 }
 
 // The status must also answer while this node cannot read the meta partition.
-void AddTrials(const Frontend& frontend, Json& json) {
-  const auto trials = frontend.deps.trials->Summarize(frontend.services.deps.clock.WallUnix());
+void AddTrials(const Result<archive::TrialSummary>& trials, Json& json) {
   if (!trials) {
     json["unknown"] = trials.error().message();
     return;
@@ -183,13 +174,11 @@ void AddTrials(const Frontend& frontend, Json& json) {
                         {"without_room", ReasonsJson(trials->without_space)}};
 }
 
-Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription& cluster) {
+Json DescribeCluster(const cluster::ClusterDescription& cluster,
+                     const Result<archive::TrialSummary>& trials) {
   Json nodes = Json::array();
   for (const cluster::NodeDescription& node : cluster.nodes) {
-    nodes.push_back(DescribeNode(frontend, node));
-  }
-  if (nodes.size() == 1 && frontend.options.peer_address.empty()) {
-    nodes.front()["peer"] = "";  // The node has a default address, but does not listen there.
+    nodes.push_back(DescribeNode(node));
   }
   Json partitions = DescribePartitions(cluster.partitions);
   Json transfers = Json::array();
@@ -199,9 +188,11 @@ Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription
                          {"bytes_done", transfer.bytes_done},
                          {"bytes", transfer.bytes}});
   }
-  Json json = {{"nodes", std::move(nodes)},         {"partitions", std::move(partitions)},
-               {"transfers", std::move(transfers)}, {"version", cluster.version},
-               {"advice", cluster.advice},          {"id", HexEncode(cluster.id)}};
+  Json json = {{"nodes", std::move(nodes)},
+               {"partitions", std::move(partitions)},
+               {"transfers", std::move(transfers)},
+               {"version", cluster.version},
+               {"id", HexEncode(cluster.id)}};
   json["replicas"] = cluster.replicas;
   json["version_rise"] =
       cluster.finalization ? DescribeFinalization(*cluster.finalization) : Json();
@@ -215,16 +206,25 @@ Json DescribeCluster(const Frontend& frontend, const cluster::ClusterDescription
         {"failing", ReasonsJson(cluster.archive->failing)},
         {"unknown", cluster.archive->unknown.empty() ? Json() : Json(cluster.archive->unknown)},
         {"nodes_without", std::move(without)}};
-    AddTrials(frontend, json["archive"]);
+    AddTrials(trials, json["archive"]);
   }
   return json;
 }
 
-Result<Json> JudgeCluster(Request& request, const Json& status) {
-  const auto ask = [&request]() -> Result<health::Json> {
-    return health::Json(QUORATE_TRY(ShowRecoveryResult(request)));
-  };
-  return Json(QUORATE_TRY(health::Judge(health::Json(status), ask)));
+// The table of nodes lacks the addresses of a node that stands alone, and may have an old one of this node.
+void AddOwnAddresses(const Frontend& frontend, cluster::ClusterDescription& cluster) {
+  const HttpOptions& options = frontend.options;
+  for (cluster::NodeDescription& node : cluster.nodes) {
+    if (node.id == frontend.services.deps.node.id()) {
+      const std::string& host = options.public_host.empty() ? options.host : options.public_host;
+      node.http_address = options.advertised.empty() ? JoinHostPort(host, frontend.port.load())
+                                                     : options.advertised;
+    }
+    // A single node without the option has a default address, but does not listen there.
+    if (node.peer_address.empty() || (cluster.nodes.size() == 1 && options.peer_address.empty())) {
+      node.peer_address = options.peer_address;
+    }
+  }
 }
 
 Result<NodeId> NodeOf(const Request& request) {
@@ -254,12 +254,19 @@ Result<Json> ShowCluster(Request& request) {
   if (page) {
     return DescribePageOfPartitions(node, *page);
   }
-  const cluster::ClusterDescription cluster = QUORATE_TRY(
+  cluster::ClusterDescription cluster = QUORATE_TRY(
       is_summary ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
-  Json json = DescribeCluster(request.frontend, cluster);
+  const Frontend& frontend = request.frontend;
+  AddOwnAddresses(frontend, cluster);
+  const Result<archive::TrialSummary> trials =
+      cluster.archive ? frontend.deps.trials->Summarize(frontend.services.deps.clock.WallUnix())
+                      : archive::TrialSummary();
+  Json json = DescribeCluster(cluster, trials);
+  const cluster::Conditions conditions =
+      health::FindConditions(cluster, trials ? *trials : archive::TrialSummary());
+  health::AddConditions(cluster, conditions, json);
   if (judges) {
-    Json verdict = QUORATE_TRY(JudgeCluster(request, json));
-    json["health"] = std::move(verdict);
+    json["health"] = health::DescribeVerdict(cluster, conditions);
   }
   if (Json mirrors = has_mirrors ? SummarizeMirrors(request) : Json(); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);
@@ -328,10 +335,7 @@ Result<Json> ShowRecoveryResult(Request& request) {
   Json nodes = Json::array();
   for (const auto& [node, report] : request.node().admin().DescribeRecovery()) {
     if (!report) {
-      // A node refuses a call that its release does not know as an invalid argument.
-      nodes.push_back({{"id", node.value},
-                       {"error", report.error().message()},
-                       {"earlier_release", report.error().code() == Code::kInvalidArgument}});
+      nodes.push_back({{"id", node.value}, {"error", report.error().message()}});
       continue;
     }
     Json set_aside = Json::array();

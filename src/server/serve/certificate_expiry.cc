@@ -61,25 +61,25 @@ env::Gauge& CertificateExpiry::RefusedGauge(const std::string& use) {
                            "1 while the files of a certificate cannot be used.", {{"use", use}});
 }
 
-std::vector<std::string> CertificateExpiry::Warnings() const {
-  std::vector<std::string> warnings;
-  const MutexLock lock(mutex_);
-  for (const auto& [use, times] : times_) {
-    if (std::optional<std::string> warning = WarningFor(use, times)) {
-      warnings.push_back(*std::move(warning));
-    }
-  }
-  return warnings;
-}
-
-std::vector<std::string> CertificateExpiry::Troubles() const {
-  std::vector<std::string> troubles;
+cluster::Conditions CertificateExpiry::FindConditions() const {
+  cluster::Conditions conditions;
   const MutexLock lock(mutex_);
   for (const auto& [use, reason] : refusals_) {
-    troubles.push_back(fmt::format("cannot use the files of its certificate for {}: {}",
-                                   WordsForUse(use), reason));
+    // `certificate_refused`: A node cannot use the new files of a certificate, and keeps the former one.
+    conditions.push_back({"certificate_refused", cluster::Severity::kError,
+                          fmt::format("cannot use the files of its certificate for {}: {}",
+                                      WordsForUse(use), reason),
+                          "Correct the files. The node reads them again without a restart."});
   }
-  return troubles;
+  for (const auto& [use, times] : times_) {
+    if (std::optional<std::string> warning = WarningFor(use, times)) {
+      // `certificate_expiring`: A certificate in use is due for its renewal, or has expired.
+      conditions.push_back(
+          {"certificate_expiring", cluster::Severity::kWarning, *std::move(warning),
+           "Renew the certificate. The node reads the new files without a restart."});
+    }
+  }
+  return conditions;
 }
 
 std::optional<std::string> CertificateExpiry::WarningFor(

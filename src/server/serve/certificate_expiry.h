@@ -7,9 +7,9 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "base/mutex.h"
+#include "cluster/common/condition.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
@@ -26,11 +26,9 @@ class CertificateExpiry {
   // `use` is "https" or "peer". The result refers to this object.
   peer::CertificateEvents EventsFor(const std::string& use);
 
-  // Both return sentences without their subject, the node.
-  // For each certificate with less than two weeks left, and less than a quarter of its lifetime.
-  std::vector<std::string> Warnings() const;
-  // For each certificate whose files the node has refused.
-  std::vector<std::string> Troubles() const;
+  // Returns a condition for each certificate whose files the node has refused, and for each one with less than two weeks
+  // and less than a quarter of its lifetime left.
+  cluster::Conditions FindConditions() const;
 
  private:
   void Set(const std::string& use, const peer::CertificateTimes& times);

@@ -19,6 +19,14 @@ class CertificateExpiryTest : public ::testing::Test {
     const std::chrono::sys_seconds now(std::chrono::floor<std::chrono::seconds>(clock_.WallUnix()));
     events_.on_use({.begin = now, .expiry = now + lifetime});
   }
+  std::vector<std::string> TextsOf(const std::string& code) const {
+    std::vector<std::string> texts;
+    for (const cluster::Condition& one : expiry_.FindConditions()) {
+      EXPECT_EQ(one.code, code);
+      texts.push_back(one.text);
+    }
+    return texts;
+  }
 
   env::ManualEnv clock_;
   env::RecordingLogger logger_;
@@ -30,24 +38,24 @@ class CertificateExpiryTest : public ::testing::Test {
 TEST_F(CertificateExpiryTest, WarnsTwoWeeksAheadAndUntilTheRenewal) {
   UseFreshOne(std::chrono::days(90));
   clock_.Pass(std::chrono::days(75));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre());
   EXPECT_THAT(metrics_.Render(),
               HasSubstr(R"(quorate_certificate_expiry_timestamp_seconds{use="https"})"));
 
   clock_.Pass(std::chrono::days(2));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("HTTPS that expires at")));
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre(HasSubstr("HTTPS that expires at")));
   clock_.Pass(std::chrono::days(14));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("HTTPS that expired at")));
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre(HasSubstr("HTTPS that expired at")));
   UseFreshOne(std::chrono::days(90));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre());
 }
 
 TEST_F(CertificateExpiryTest, WarnsInTheLastQuarterOfAShortLifetime) {
   UseFreshOne(std::chrono::hours(24));
   clock_.Pass(std::chrono::hours(17));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre());
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre());
   clock_.Pass(std::chrono::hours(2));
-  EXPECT_THAT(expiry_.Warnings(), ElementsAre(HasSubstr("replace its files")));
+  EXPECT_THAT(TextsOf("certificate_expiring"), ElementsAre(HasSubstr("replace its files")));
 }
 
 TEST_F(CertificateExpiryTest, ReportsARefusalUntilItEnds) {
@@ -55,10 +63,11 @@ TEST_F(CertificateExpiryTest, ReportsARefusalUntilItEnds) {
   UseFreshOne(std::chrono::days(90));
   EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "0"));
   events_.on_refusal("no key");
-  EXPECT_THAT(expiry_.Troubles(), ElementsAre(HasSubstr("certificate for HTTPS: no key")));
+  EXPECT_THAT(TextsOf("certificate_refused"),
+              ElementsAre(HasSubstr("certificate for HTTPS: no key")));
   EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "1"));
   events_.on_refusal("");
-  EXPECT_THAT(expiry_.Troubles(), ElementsAre());
+  EXPECT_THAT(TextsOf("certificate_refused"), ElementsAre());
   EXPECT_THAT(metrics_.Render(), HasSubstr(gauge + "0"));
 }
 

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <utility>
 
-#include "cluster/cluster_status.h"
+#include "health/checks.h"
 #include "server/process/version.h"
 
 namespace quorate::server {
@@ -44,11 +44,12 @@ void ScrapeMetrics::Set(const char* name, const char* help, double value) {
   metrics_.GetGauge(name, help, {}).Set(value);
 }
 
-void ScrapeMetrics::Update(const cluster::Node& node, bool ready) {
+void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trials, bool ready) {
   const MutexLock lock(mutex_);
   Set("quorate_ready", "1 if /readyz answers 200.", ready ? 1 : 0);
   Set("quorate_leaving", "1 while this node hands over its replicas to leave the cluster.",
       node.FindMembership() == cluster::Node::Membership::kLeaves ? 1 : 0);
+  Set("quorate_read_replica", "1 if this node is a read replica.", node.is_read_replica() ? 1 : 0);
   UpdateProcess();
   UpdatePeers(node);
   // Each open or irregular replica costs a read of the store. With very many, that takes 2 % of the time at most.
@@ -56,7 +57,9 @@ void ScrapeMetrics::Update(const cluster::Node& node, bool ready) {
   constexpr int kPauseFactor = 50;
   const std::chrono::nanoseconds begun = clock_.Monotonic();
   if (begun >= groups_due_) {
-    UpdateGroups(node);
+    const cluster::ClusterDescription cluster = node.SummarizeLocally();
+    UpdateGroups(cluster);
+    UpdateConditions(cluster, trials);
     const std::chrono::nanoseconds took = clock_.Monotonic() - begun;
     groups_due_ = took < kCheap ? begun : begun + kPauseFactor * took;
   }
@@ -130,23 +133,33 @@ void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
   peer_gauges_ = std::move(current);
 }
 
-void ScrapeMetrics::UpdateGroups(const cluster::Node& node) {
-  cluster::ClusterDescription cluster;
-  cluster.nodes = node.DescribeNodes();
-  cluster.replicas = node.replicas();
-  if (cluster.nodes.empty()) {
-    cluster.nodes.push_back(
-        {.id = node.id(), .http_address = {}, .peer_address = {}, .alive = true});
+void ScrapeMetrics::UpdateConditions(const cluster::ClusterDescription& cluster,
+                                     archive::TrialIndex& trials) {
+  for (auto& [labels, count] : conditions_) {
+    count = 0;
   }
+  const auto summary =
+      cluster.archive ? trials.Summarize(clock_.WallUnix()) : archive::TrialSummary();
+  for (const cluster::Condition& one :
+       health::FindConditions(cluster, summary ? *summary : archive::TrialSummary())) {
+    ++conditions_[{one.code, one.severity}];
+  }
+  for (const auto& [labels, count] : conditions_) {
+    metrics_
+        .GetGauge("quorate_conditions",
+                  "Conditions that this node finds without asking other nodes.",
+                  {{"code", labels.first}, {"severity", cluster::NameOf(labels.second)}})
+        .Set(count);
+  }
+}
+
+void ScrapeMetrics::UpdateGroups(const cluster::ClusterDescription& cluster) {
   Set("quorate_nodes", "Members of the cluster.", static_cast<double>(cluster.nodes.size()));
   Set("quorate_replicas_wanted", "Voters that each repository should have: 3 or 5.",
       static_cast<double>(cluster.replicas));
-  Set("quorate_read_replica", "1 if this node is a read replica.", node.is_read_replica() ? 1 : 0);
   Set("quorate_nodes_unreachable", "Members that this node does not reach.",
       static_cast<double>(
           std::ranges::count(cluster.nodes, false, &cluster::NodeDescription::alive)));
-  cluster.partitions = node.SummarizeReplicas();
-  cluster::AddReports({}, cluster);
   const auto count = [&cluster](auto matches) {
     std::size_t sum = 0;
     for (const cluster::PartitionDescription& one : cluster.partitions) {

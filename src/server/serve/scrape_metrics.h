@@ -3,10 +3,12 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "archive/format/trial_index.h"
 #include "base/mutex.h"
 #include "cluster/node.h"
 #include "env/clock.h"
@@ -21,18 +23,23 @@ class ScrapeMetrics {
   ScrapeMetrics(const env::Clock& clock, env::Metrics& metrics);
 
   // Blocks.
-  void Update(const cluster::Node& node, bool ready);
+  void Update(const cluster::Node& node, archive::TrialIndex& trials, bool ready);
 
  private:
   void UpdateProcess() QUORATE_REQUIRES(mutex_);
   void UpdatePeers(const cluster::Node& node) QUORATE_REQUIRES(mutex_);
-  void UpdateGroups(const cluster::Node& node);
+  void UpdateGroups(const cluster::ClusterDescription& cluster);
+  void UpdateConditions(const cluster::ClusterDescription& cluster, archive::TrialIndex& trials)
+      QUORATE_REQUIRES(mutex_);
   void Set(const char* name, const char* help, double value);
 
   const env::Clock& clock_;
   env::Metrics& metrics_;
   Mutex mutex_;
   std::set<std::pair<std::string, env::Labels>> peer_gauges_ QUORATE_GUARDED_BY(mutex_);
+  // The count of a condition stays here as 0 after it has ended.
+  std::map<std::pair<std::string, cluster::Severity>, double> conditions_
+      QUORATE_GUARDED_BY(mutex_);
   double cpu_seconds_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::chrono::nanoseconds groups_due_ QUORATE_GUARDED_BY(mutex_) = std::chrono::nanoseconds::min();
 };

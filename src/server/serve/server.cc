@@ -345,7 +345,7 @@ Status Server::StartHttp() {
                       .on_scrape =
                           [this] {
                             executor_.UpdateMetrics();
-                            scrape_metrics_.Update(*node_, CheckReady().has_value());
+                            scrape_metrics_.Update(*node_, *trials_, CheckReady().has_value());
                           },
                       .status = &executor_[Tasks::kStatus],
                       .trials = trials_.get(),
@@ -422,8 +422,7 @@ Status Server::StartGitLab() {
 
 cluster::ProcessDescription Server::DescribeProcess() {
   cluster::ProcessDescription process{.release = kVersion,
-                                      .warnings = certificates_.Warnings(),
-                                      .troubles = certificates_.Troubles(),
+                                      .conditions = certificates_.FindConditions(),
                                       .stopping = !stop_notice_.Check()};
   const MutexLock lock(gitlab_mutex_);
   if (gitlab_ != nullptr) {

@@ -23,7 +23,7 @@ bool IsServed(const Status& answer) {
 }
 
 // What `cluster health` reports of a node.
-bool ShowsTrouble(const cluster::NodeDescription& node) {
+bool ShowsCondition(const cluster::NodeDescription& node) {
   return !node.alive || !node.joins || node.spare_bytes == 0U || !node.problems.empty() ||
          (node.unreachable && !node.unreachable->empty());
 }
@@ -72,11 +72,11 @@ GreyCheck::Complaint GreyCheck::CheckStatus(NodeLife& life) const {
   if (!status) {
     return fmt::format("{} has no status: {}", life.name(), status.error().ToString());
   }
-  const auto names_volume = [this](const std::string& problem) {
-    return problem.find(fault_.volume) != std::string::npos;
+  const auto names_volume = [this](const cluster::Condition& problem) {
+    return problem.text.find(fault_.volume) != std::string::npos;
   };
   const auto names_fault = [&](const cluster::NodeDescription& node) {
-    return IsBad(node.id) && ShowsTrouble(node) &&
+    return IsBad(node.id) && ShowsCondition(node) &&
            (fault_.volume.empty() || std::ranges::any_of(node.problems, names_volume));
   };
   if (fault_.kind == GreyFault::Kind::kSlow || fault_.kind == GreyFault::Kind::kFlapping ||

@@ -1,4 +1,4 @@
-// The state of the cluster, for administrators. The server's verdict names the troubles; this view judges nothing.
+// The state of the cluster, for administrators. The server's verdict names the conditions; this view judges nothing.
 'use strict';
 
 const kClusterRoute = 'cluster?summary=true&health=true';
@@ -35,16 +35,27 @@ function unknownVerdict(...reason) {
   return verdictBox('unknown', 'The health of the cluster is unknown', paragraph(reason));
 }
 
-function healthVerdict({health, advice}) {
-  const advised = advice.map((text) => warning(withCode(text)));
+// A node of release 0.4.0 sends only texts.
+function conditionsOf({conditions, health, advice}) {
+  const of = (severity) => (text) => ({severity, text});
+  return conditions ?? [...health.troubles.map(of('error')), ...advice.map(of('warning'))];
+}
+
+function conditionLines({code: name, text, remedy}) {
+  return [withCode(text), name && [' ', span('badge', name), span('line-of-its-own', withCode(remedy))]];
+}
+
+function healthVerdict(cluster) {
+  const {healthy, tolerance, stops} = cluster.health;
+  const all = (severity) => conditionsOf(cluster).filter((one) => one.severity === severity).map(conditionLines);
   return [
     verdictBox(
-        health.healthy ? 'good' : 'bad',
-        health.healthy ? 'The cluster is healthy' : 'The cluster is not healthy',
-        !health.healthy && element('ul', {}, health.troubles.map((trouble) => listRow(withCode(trouble)))),
-        paragraph(health.tolerance),
-        paragraph(`${health.stops[0].toUpperCase()}${health.stops.slice(1)}.`)),
-    advised,
+        healthy ? 'good' : 'bad',
+        healthy ? 'The cluster is healthy' : 'The cluster is not healthy',
+        !healthy && element('ul', {}, all('error').map((lines) => listRow(lines))),
+        paragraph(tolerance),
+        paragraph(`${stops[0].toUpperCase()}${stops.slice(1)}.`)),
+    all('warning').map((lines) => warning(lines)),
   ];
 }
 
@@ -102,7 +113,7 @@ function updatePart(part, content) {
   replaceIfChanged(part, [element('div', {}, content)]);
 }
 
-// The parts of the view that follow the status. It is read more often while there are troubles, copies or moves.
+// The parts of the view that follow the status. It is read more often while there are errors, copies or moves.
 class ClusterParts {
   #mirrors;
   #mirrorsReadAt = Date.now();

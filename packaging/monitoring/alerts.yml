@@ -38,6 +38,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs, but /readyz answers 503."
           runbook: /usr/share/doc/quorate/operating/monitoring.md#quoratenotready
+      # This rule also covers the errors that have no rule of their own.
+      - alert: QuorateUnhealthy
+        expr: quorate_conditions{severity="error"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has had the condition {{ $labels.code }} for half an hour. `quorate cluster health` shows the remedy."
+          runbook: /usr/share/doc/quorate/operating/monitoring.md#quorateunhealthy
       - alert: QuorateNodeUnreachable
         expr: quorate_nodes_unreachable > 0
         for: 5m

@@ -124,7 +124,8 @@ is_degraded() {
 }
 test_expect_success 'one node of three is killed, and misses more than 100 entries' '
   end c && add_entries a 110 && eventually is_degraded &&
-  check healthy degraded --after 30 --fire QuorateDown QuorateNodeUnreachable QuorateShortOfReplicas QuorateReplicasBehind \
+  same "$(value degraded "quorate_conditions{code=\"node_unreachable\",severity=\"error\"}")" 2 &&
+  check healthy degraded --after 30 --fire QuorateDown QuorateUnhealthy QuorateNodeUnreachable QuorateShortOfReplicas QuorateReplicasBehind \
     --silent QuorateMajorityLost QuorateNotReady QuorateReleasesDiffer'
 
 test_expect_success 'a node that is away for a minute fires no alert' '

@@ -1,8 +1,10 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
+find_library(ISAL_LIBRARY isal REQUIRED)
 
-# quorate-ssh must not load Abseil's libraries for time.
+# quorate-ssh must not load Abseil's libraries for time, or ISA-L.
+set_source_files_properties(crc32c.cc PROPERTIES UNITY_GROUP crc)
 set_source_files_properties(time_span.cc PROPERTIES UNITY_GROUP time)
 
 quorate_module(base
@@ -11,4 +13,4 @@ quorate_module(base
   SOURCES api_path.cc byte_size.cc bytes.cc check.cc crc32c.cc digest.cc edit_distance.cc fault_point.cc field_error.cc hmac.cc host_port.cc nearest_name.cc network_range.cc percent.cc result.cc secret_text.cc shell_word.cc time_span.cc to_utf8.cc utf8.cc
   TESTS api_path_test.cc byte_size_test.cc bytes_test.cc crc32c_test.cc digest_test.cc fault_point_test.cc fields_test.cc hmac_test.cc host_port_test.cc network_range_test.cc percent_test.cc result_test.cc secret_text_test.cc time_span_test.cc to_utf8_test.cc utf8_test.cc
   EXTERNAL absl::any_invocable absl::hash fmt::fmt
-  PRIVATE_EXTERNAL absl::strings absl::time OpenSSL::Crypto)
+  PRIVATE_EXTERNAL absl::strings absl::time ${ISAL_LIBRARY} OpenSSL::Crypto)

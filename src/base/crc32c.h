@@ -6,11 +6,7 @@
 
 namespace quorate {
 
-// Continues the checksum `before` (0 at the start) with `bytes`. Uses the processor's instruction
-// if there is one.
+// Continues the checksum `before` (0 at the start) with `bytes`.
 std::uint32_t Crc32c(std::string_view bytes, std::uint32_t before = 0);
-
-// The same with a table, for any processor. Public for its test.
-std::uint32_t Crc32cPortable(std::string_view bytes, std::uint32_t before = 0);
 
 }  // namespace quorate

@@ -10,7 +10,7 @@ resume_all_tasks  # Some alerts watch them.
 unpack promtool || exit 1
 promtool() { "$unpacked/usr/bin/promtool" "$@"; }
 rules=$source_dir/packaging/monitoring/alerts.yml
-page=$source_dir/docs/operating/monitoring.md
+page=$source_dir/docs/reference/alerts.md
 
 # on NODE COMMAND...: a command of quorate.
 on() { "$QUORATE" "${@:2}" --server "unix:$work/data-$1/admin.sock"; }
@@ -75,7 +75,7 @@ test_expect_success 'promtool accepts the rules, the queries of the dashboard, a
   { echo "groups: [{name: dashboard, rules: [" && sed -n "s/^ *\(\"expr\": .*\),$/{record: panel, \1},/p" "${rules%/*}/grafana.json" && echo "]}]"; } >panels.yml &&
   promtool check rules --lint none panels.yml &&
   cp tls/ca.crt quorate-ca.crt && echo token >quorate-token && cp "$rules" quorate-alerts.yml &&
-  sed -n "/^\`\`\`yaml/,/^\`\`\`$/{/^\`/d; s#/etc/prometheus#$PWD#; p}" "$page" >prometheus.yml && grep "job_name: quorate$" prometheus.yml &&
+  sed -n "/^\`\`\`yaml/,/^\`\`\`$/{/^\`/d; s#/etc/prometheus#$PWD#; p}" "$source_dir/docs/operating/monitoring.md" >prometheus.yml && grep "job_name: quorate$" prometheus.yml &&
   promtool check config prometheus.yml'
 
 is_calm() {
@@ -248,8 +248,8 @@ test_expect_success 'the job has another name' '
 test_expect_success 'each alert has fired, and links to its section of the manual' '
   for name in $(sed -n "s/^ *- alert: //p" "$rules"); do
     grep --quiet --word-regexp "$name" fired || { echo "$name has no scenario" && return 1; }
-    grep --quiet --line-regexp "### $name" "$page" || { echo "$name has no section" && return 1; }
-    same "$(sed -n "/- alert: $name$/,/runbook:/s/^ *runbook: //p" "$rules")" "/usr/share/doc/quorate/operating/monitoring.md#${name,,}" || return 1
+    grep --quiet --line-regexp "## $name" "$page" || { echo "$name has no section" && return 1; }
+    same "$(sed -n "/- alert: $name$/,/runbook:/s/^ *runbook: //p" "$rules")" "/usr/share/doc/quorate/reference/alerts.md#${name,,}" || return 1
   done'
 
 test_done

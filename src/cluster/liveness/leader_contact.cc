@@ -4,7 +4,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kWithoutLeaderMax(5);
-// Longer than the ten seconds between the probes of Kubernetes. docs/operating/cluster.md states it.
+// Longer than the ten seconds between the probes of Kubernetes. docs/operating/timings.md states it.
 constexpr std::chrono::nanoseconds kAfterStartMax = std::chrono::seconds(12);
 
 }  // namespace
